@@ -1,8 +1,6 @@
 //! The journal on a faulty disk: crashes, corruption, and arbitrary bytes. The guarantees under test are listed in the
 //! documentation of `seaworthy_core::journal`.
 
-#[path = "raft/amount.rs"]
-mod amount;
 #[path = "journal/crash.rs"]
 mod crash;
 #[path = "journal/simulated_disk.rs"]

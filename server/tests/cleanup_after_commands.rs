@@ -3,9 +3,8 @@
 
 #![cfg(target_os = "linux")]
 
-mod skip;
-
 use seaworthy_server::torture::{check_disk_faults_possible, check_kernel_network_possible};
+use seaworthy_test_support::skip;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{BufRead, BufReader, Write as _};

@@ -3,8 +3,6 @@
 //! Control experiments show that the test finds bugs: a server that does not write to its disk, one without pre-vote,
 //! and stale reads.
 
-mod skip;
-
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::Record;
@@ -22,6 +20,7 @@ use seaworthy_server::torture::{
     server_command, torture,
 };
 use seaworthy_sim::internal::linearizability::Verdict;
+use seaworthy_test_support::skip;
 use std::process::Command;
 use std::time::Duration;
 

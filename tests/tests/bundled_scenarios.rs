@@ -1,13 +1,10 @@
 //! Runs each bundled scenario with a few seeds, to check its claim. `seaworthy sweep` does the same with many seeds.
 
-#[path = "../amount.rs"]
-mod amount;
-
-use amount::short_or_full;
 use seaworthy_sim::Raft;
 use seaworthy_sim::cargo_test::Sweep;
 use seaworthy_sim::internal::scenarios::bundled;
 use seaworthy_sim::scenario::Scenario;
+use seaworthy_test_support::test_size::short_or_full;
 use seaworthy_tests::{expected_violation, scenario, topic};
 use std::collections::BTreeSet;
 

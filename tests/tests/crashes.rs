@@ -1,8 +1,6 @@
 //! A system that ends its process loses neither that run nor the failures before it.
 
-#[path = "../skip.rs"]
-mod skip;
-
+use seaworthy_test_support::skip;
 use std::process::Command;
 use tempfile::TempDir;
 

@@ -1,16 +1,13 @@
 //! A run depends on the binary, the scenario and the seed alone: not on other threads, on recording, on the process or
 //! on its environment. `.ci/determinism` also compares build profiles, and runs more seeds.
 
-#[path = "../amount.rs"]
-mod amount;
-
-use amount::{plain_or_gate, short_or_full};
 use seaworthy_sim::internal::built_in::generate;
 use seaworthy_sim::internal::built_in::{run, run_recorded};
 use seaworthy_sim::internal::injected_bug_search;
 use seaworthy_sim::internal::report::VERSION;
 use seaworthy_sim::internal::sweep::{Batch, Options, Outcome, Source, bundled_sources, sweep};
 use seaworthy_sim::run::Simulator;
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 use seaworthy_tests::{root, scenario};
 use std::fmt::Write;
 use std::num::NonZeroUsize;

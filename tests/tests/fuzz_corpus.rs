@@ -1,13 +1,10 @@
 //! Runs the fuzz targets on the committed corpora, without a fuzzer.
 
-#[path = "../amount.rs"]
-mod amount;
-
-use amount::plain_or_gate;
 use seaworthy_sim::internal::built_in_targets::{self, TARGETS};
 use seaworthy_sim::internal::catch_panic;
 use seaworthy_sim::randomness::{Randomness, Stream};
 use seaworthy_sim::{Property, Raft, Sweep};
+use seaworthy_test_support::test_size::plain_or_gate;
 use seaworthy_tests::{files, root};
 use std::path::PathBuf;
 

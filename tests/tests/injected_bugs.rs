@@ -1,15 +1,10 @@
 //! Tests of the checkers: each injected bug must be found by one of the checkers that the catalogue names for it, and
 //! the same seeds without a bug must find nothing.
 
-#[path = "../amount.rs"]
-mod amount;
-#[path = "../skip.rs"]
-mod skip;
 #[path = "../small_systems.rs"]
 mod small_systems;
 
 use Property as P;
-use amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
 use seaworthy_sim::internal::bug_catalogue::{self, InjectedBug};
@@ -27,6 +22,8 @@ use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::scalar::Ppm;
 use seaworthy_sim::{Raft, System};
+use seaworthy_test_support::skip;
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 use seaworthy_tests::{expected_violation, root, scenario, topic};
 use small_systems::Mistake;
 use std::ops::Range;
@@ -85,34 +82,26 @@ fn random_scenarios_find_bugs_in_elections() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn random_scenarios_find_bugs_in_replication() {
-    if is_left_to_gate() {
-        return;
-    }
     assert_found_at_random(bug_catalogue::replication::BUGS);
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn random_scenarios_find_bugs_in_reads_and_sessions() {
-    if is_left_to_gate() {
-        return;
-    }
     assert_found_at_random(bug_catalogue::reads_and_sessions::BUGS);
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn random_scenarios_find_bugs_in_membership() {
-    if is_left_to_gate() {
-        return;
-    }
     assert_found_at_random(bug_catalogue::membership_and_transfers::BUGS);
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn random_scenarios_find_bugs_in_snapshots() {
-    if is_left_to_gate() {
-        return;
-    }
     assert_found_at_random(bug_catalogue::snapshots::BUGS);
 }
 
@@ -255,10 +244,8 @@ fn rare_schedules_find_the_bugs_that_they_are_made_for() {
 /// Each row of `tests/recent-bugs.txt`. With `SEARCHES=15` it also demands a median of at most 20 seeds, which a single
 /// search cannot judge. `--nocapture` shows the medians.
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn recent_bugs_are_found_by_their_properties() {
-    if is_left_to_gate() {
-        return;
-    }
     let searches: u64 = std::env::var("SEARCHES").map_or(1, |number| number.parse().expect("a number"));
     let most_seeds = if searches == 1 { 200 } else { 20 };
     let property = |name: &str| {

@@ -1,10 +1,7 @@
 //! A system in Rust with two versions: the default sweep finds each mistake of its new version, and none in a compatible one.
 
-#[path = "../amount.rs"]
-mod amount;
-
-use amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use seaworthy_sim::prelude::*;
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
@@ -184,10 +181,8 @@ fn each_mistake_of_the_new_version_is_found_and_needs_both_versions() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_bug_of_both_versions_is_reported_as_such() {
-    if is_left_to_gate() {
-        return;
-    }
     let report = report_of(Sweep::generator("upgrades").seeds(0..200).inject("in_both_versions"));
     let alone = ["also violates linearizability", "the old version fails on its own"]
         .map(|it| report.matches(it).count());

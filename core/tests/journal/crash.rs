@@ -1,12 +1,12 @@
 //! After any crash recovery succeeds. The recovered state is that after some prefix of the records, which contains all
 //! durable ones.
 
-use super::amount::{is_left_to_gate, plain_or_gate};
 use super::journal_run::{IDENTITY, JOURNAL_CONFIG, JournalRun, Step, formatted, founding, recover};
 use super::simulated_disk::{Choices, Disk};
 use proptest::prelude::*;
 use seaworthy_core::injected_bug::{Bug, Bugs, InjectedBugs, NoBugs};
 use seaworthy_core::journal::{Journal, RecoveryError};
+use seaworthy_test_support::test_size::plain_or_gate;
 
 /// Calls `visit` once for every combination of choices.
 fn every_combination(mut visit: impl FnMut(Choices<'_>) -> Result<(), String>) -> Result<(), String> {
@@ -188,10 +188,8 @@ fn kill_and_crash_everywhere<F: Bugs + Default>(bugs: F, steps: &[Step]) -> Resu
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_crash_during_the_start_after_a_kill_loses_no_durable_record() {
-    if is_left_to_gate() {
-        return;
-    }
     kill_and_crash_everywhere(NoBugs, &LONG).expect("the invariant holds");
 }
 

@@ -1,7 +1,6 @@
 //! A single node under arbitrary messages: it never panics, keeps its invariants, and ignores impossible terms and
 //! snapshots.
 
-use crate::amount::{plain_or_gate, short_or_full};
 use crate::cluster::node_with_scripted_peers::{NodeUnderTest, append};
 use crate::cluster::{Options, disk, entry};
 use proptest::prelude::*;
@@ -13,6 +12,7 @@ use seaworthy_core::message::{AppendOutcome, Body, Entry, Message, Payload, Snap
 use seaworthy_core::quorum::{JointMajority, Majority};
 use seaworthy_core::snapshot::Snapshot;
 use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, Round, Term, Token};
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 
 fn number() -> impl Strategy<Value = u64> {
     prop_oneof![8 => 0..6u64, 1 => Just(u64::MAX), 1 => Just(u64::MAX - 1), 1 => Just(u64::MAX / 2), 1 => any::<u64>()]

@@ -1,6 +1,5 @@
 //! The tests of the protocol. They are one program, so that the generic node and the test cluster are compiled once.
 
-mod amount;
 mod cluster;
 mod etcd_test_data;
 

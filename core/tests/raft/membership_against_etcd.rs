@@ -79,7 +79,8 @@ fn tracked(membership: &Membership) -> String {
 
 /// All cases agree. The cases of a file build on each other, starting from an empty configuration.
 #[test]
-fn changes_agree_with_etcd() {
+#[ignore = "needs test data from other projects"]
+fn changes_agree_with_the_public_data_of_etcd() {
     let files = crate::etcd_test_data::cases(
         "confchange",
         &[

@@ -142,7 +142,8 @@ fn picture(known: &BTreeMap<NodeId, Option<u64>>) -> String {
 
 /// All cases have identical output.
 #[test]
-fn quorums_agree_with_etcd() {
+#[ignore = "needs test data from other projects"]
+fn quorums_agree_with_the_public_data_of_etcd() {
     let files = ["majority_commit.txt", "joint_commit.txt", "majority_vote.txt", "joint_vote.txt"];
     let files = crate::etcd_test_data::cases("quorum", &files);
     for case in files.iter().flatten() {

@@ -1,10 +1,8 @@
 //! The verdicts about files: however an answer is written, and however long the file is.
 
-#[path = "../../../tests/amount.rs"]
-mod amount;
-
 use seaworthy_history_files::formats::Events;
 use seaworthy_history_files::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
+use seaworthy_test_support::test_size::plain_or_gate;
 
 fn verdict(text: &str, in_memory_max: usize) -> String {
     let mut events = Events::new(text.as_bytes(), None).unwrap();
@@ -301,7 +299,7 @@ fn a_long_file_has_the_same_verdict_while_it_is_read() {
 
 #[test]
 fn a_write_that_stands_much_too_late_in_a_long_file_is_no_violation() {
-    for place in (2_900..=3_000).step_by(amount::plain_or_gate(100, 10)) {
+    for place in (2_900..=3_000).step_by(plain_or_gate(100, 10)) {
         let mut history = long_history();
         history[600..place].rotate_left(1);
         assert_eq!(verdict(&history.concat(), 500), "NeedsWholeHistory: 3000");

@@ -1,7 +1,5 @@
 //! Files have the verdicts of brute force, although their violations are found and explained in other ways.
 
-#[path = "../../../tests/amount.rs"]
-mod amount;
 #[path = "../../tests/random_histories/generator.rs"]
 #[expect(dead_code, reason = "the checker's tests use the rest")]
 mod generator;

@@ -1,13 +1,11 @@
 //! The checker gives the known verdicts for histories that were recorded from real systems.
 //!
 //! The histories are test data of Porcupine and Knossos and not part of this repository. The tests look for them in
-//! `shared/data/histories` next to the folder of the repository. Without that folder they are skipped.
-
-#[path = "../../../tests/skip.rs"]
-mod skip;
+//! `shared/data/histories` next to the folder of the repository.
 
 use seaworthy_history_files::formats::Events;
 use seaworthy_history_files::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
+use seaworthy_test_support::public_data;
 use std::fs::{self, File};
 use std::path::PathBuf;
 
@@ -38,7 +36,7 @@ fn assert_verdicts(model: StandardModel, files: &[(PathBuf, bool)]) {
 
 /// The histories of Porcupine in this folder. `VERDICTS.csv` has the path and the verdict of each.
 fn porcupine(part: &str) -> Vec<(PathBuf, bool)> {
-    let Some(folder) = skip::shared_data("histories/porcupine") else { return Vec::new() };
+    let folder = public_data::folder("histories/porcupine");
     let verdicts = fs::read_to_string(folder.join("VERDICTS.csv")).expect("the verdicts are there");
     let lines = verdicts.lines().filter(|line| line.starts_with(part));
     let verdict = |line: &str| {
@@ -52,7 +50,7 @@ fn porcupine(part: &str) -> Vec<(PathBuf, bool)> {
 
 /// The histories of Knossos in these folders.
 fn knossos(folders: &[(&str, bool)]) -> Vec<(PathBuf, bool)> {
-    let Some(root) = skip::shared_data("histories/knossos") else { return Vec::new() };
+    let root = public_data::folder("histories/knossos");
     let mut files = Vec::new();
     for (folder, is_linearizable) in folders {
         let entries = fs::read_dir(root.join(folder)).expect("the folder is there");
@@ -63,27 +61,32 @@ fn knossos(folders: &[(&str, bool)]) -> Vec<(PathBuf, bool)> {
 }
 
 #[test]
-fn registers_of_etcd() {
+#[ignore = "needs test data from other projects"]
+fn registers_of_etcd_in_public_data() {
     assert_verdicts(StandardModel::Register, &porcupine("jepsen/"));
 }
 
 #[test]
-fn stores_with_appends() {
+#[ignore = "needs test data from other projects"]
+fn stores_with_appends_in_public_data() {
     assert_verdicts(StandardModel::Register, &porcupine("kv/"));
 }
 
 #[test]
-fn registers_with_compare_and_set() {
+#[ignore = "needs test data from other projects"]
+fn registers_with_compare_and_set_in_public_data() {
     let files = knossos(&[("cas-register/good", true), ("cas-register/bad", false)]);
     assert_verdicts(StandardModel::Register, &files);
 }
 
 #[test]
-fn locks() {
+#[ignore = "needs test data from other projects"]
+fn locks_in_public_data() {
     assert_verdicts(StandardModel::Lock, &knossos(&[("mutex/bad", false)]));
 }
 
 #[test]
-fn several_registers_at_once() {
+#[ignore = "needs test data from other projects"]
+fn several_registers_at_once_in_public_data() {
     assert_verdicts(StandardModel::Transactions, &knossos(&[("multi-register/good", true)]));
 }

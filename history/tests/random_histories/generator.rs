@@ -1,8 +1,8 @@
 //! Small random histories of a system that is correct most of the time.
 
-use crate::amount::plain_or_gate;
 use crate::random::Random;
 use seaworthy_history::{Model, Operation, Outcome};
+use seaworthy_test_support::test_size::plain_or_gate;
 
 /// The number of histories per model.
 #[expect(clippy::disallowed_methods, reason = "a campaign is larger than what a normal run tests")]

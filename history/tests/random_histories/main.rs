@@ -2,7 +2,6 @@
 //!
 //! `HISTORIES=1000000 cargo test --release -p seaworthy-history --test random_histories` checks that many per model.
 
-mod amount;
 mod erased;
 mod explanation;
 mod generator;

@@ -1,12 +1,12 @@
 //! A history gets the same verdict while it happens as afterwards.
 
-use crate::amount::plain_or_gate;
 use crate::explanation::assert_is_shortest_prefix;
 use crate::generator::{History, Workload, history};
 use crate::random::Random;
 use crate::{is_linearizable, register_command};
 use seaworthy_history::models::Register;
 use seaworthy_history::{Budget, Model, OnlineChecker};
+use seaworthy_test_support::test_size::plain_or_gate;
 
 /// Passes a history to a checker, and checks after this many events. Returns the end of the shortest prefix without an order.
 fn first_violation<M: Model>(

@@ -1,7 +1,5 @@
 //! The checkers of workloads: each rule, each weaker promise, and random histories beside other judges.
 
-#[path = "../random_histories/amount.rs"]
-mod amount;
 #[path = "../random_histories/random.rs"]
 mod random;
 mod script;
@@ -13,7 +11,9 @@ mod random_runs;
 mod isolation;
 mod locks;
 
+use seaworthy_test_support::test_size::short_or_full;
+
 /// The seeds of a test, which has five times as many in the gate.
 fn seeds(short: u64) -> std::ops::Range<u64> {
-    0..amount::short_or_full(short, 5 * short)
+    0..short_or_full(short, 5 * short)
 }

@@ -33,7 +33,4 @@ mod subject;
 #[cfg(feature = "process")]
 pub mod process;
 
-#[cfg(test)]
-mod amount;
-
 pub use subject::subject_of;

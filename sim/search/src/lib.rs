@@ -33,6 +33,3 @@ pub mod injected_bug_search;
 pub mod guided;
 pub mod linked;
 pub mod built_in;
-
-#[cfg(test)]
-mod amount;

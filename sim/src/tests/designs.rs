@@ -1,6 +1,5 @@
 //! The world keeps to the design of a system. The built-in Raft stands in for systems that declare one.
 
-use crate::amount::plain_or_gate;
 use crate::base::capabilities::Feature;
 use crate::base::design::Design;
 use crate::base::randomness::Randomness;
@@ -14,6 +13,7 @@ use crate::search::generators::sample_systems::any_design;
 use crate::search::generators::{MEMBERSHIP, MESSAGE_ORDERS, RECONFIGURATIONS, STAGED};
 use seaworthy_core::kv::Store;
 use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
+use seaworthy_test_support::test_size::plain_or_gate;
 use std::time::Duration;
 
 fn system(design: Design) -> SystemDescription {

@@ -1,12 +1,12 @@
 //! The rules that only a whole run can break. The file of this name in the engine has all others.
 
-use crate::amount::plain_or_gate;
 use crate::base::property::rule::RULES;
 use crate::engine::report::RunReport;
 use crate::scenarios::Scenario;
 use crate::search::sweep::Source;
 use crate::simulator::Simulator;
 use seaworthy_engine::testing;
+use seaworthy_test_support::test_size::plain_or_gate;
 
 fn broken_in(report: &RunReport) -> Option<&'static str> {
     report.violation.as_ref().map(|found| found.rule())

@@ -1,7 +1,6 @@
 //! The generators of servers and the shrinker, on a server.
 
 use super::toy_server::ToyServer;
-use crate::amount::is_left_to_gate;
 use crate::base::fault::FaultKind;
 use crate::engine::report::{Verdict, headline};
 use crate::engine::run::run_replica;
@@ -92,10 +91,8 @@ fn a_backlog_of_some_hundred_writes_is_found() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn each_fault_at_a_file_happens_and_a_correct_server_survives_it() {
-    if is_left_to_gate() {
-        return;
-    }
     let simulator = toy_with(&["rewrite"]);
     let mut kinds = BTreeSet::new();
     for seed in 0..80 {

@@ -1,11 +1,11 @@
 use super::toy_server::ToyServer;
-use crate::amount::plain_or_gate;
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::Property;
 use crate::engine::report::{RunReport, Verdict, headline};
 use crate::engine::trace::Recording;
 use crate::frontend::system::System;
 use crate::output::explanation::explain;
+use seaworthy_test_support::test_size::plain_or_gate;
 
 fn run(fields: &str, seed: u64) -> (RunReport, Recording) {
     let simulator = System::<ToyServer>::new().simulator();

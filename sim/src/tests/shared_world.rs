@@ -1,6 +1,5 @@
 //! A replica makes the same run in the shared world as in a world of its own type.
 
-use crate::amount::plain_or_gate;
 use crate::base::randomness::Randomness;
 use crate::engine::run::{HAS_SHARED_WORLD, run_replica, run_world};
 use crate::engine::specification::TestedApplication;
@@ -11,6 +10,7 @@ use crate::search::generators::{MEMBERSHIP, STAGED, SWARM};
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
 use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
+use seaworthy_test_support::test_size::plain_or_gate;
 
 type Raft = RaftReplica<Store, InjectedBugs>;
 

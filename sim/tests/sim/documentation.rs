@@ -1,8 +1,8 @@
 //! The documents show what the program prints.
 
-use crate::amount::is_full;
 use crate::generated_files::read;
 use crate::program::{CommandResult, seaworthy};
+use seaworthy_test_support::test_size::is_full;
 use serde_json::Value;
 use std::fs;
 use std::path::Path;

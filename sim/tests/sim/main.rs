@@ -1,15 +1,11 @@
 //! Tests of the library and of the program `seaworthy` from outside. They are one program, because each would compile
 //! the generic code and link again.
 
-#[path = "../../../tests/amount.rs"]
-mod amount;
 #[macro_use]
 mod requirements;
 mod generated_files;
 mod program;
 mod test_directory;
-#[path = "../../../tests/skip.rs"]
-mod skip;
 
 mod scenarios;
 mod command_line;
@@ -25,6 +21,7 @@ mod references;
 /// Stands in for the module of this name, so that its tests are not left out silently.
 #[cfg(not(unix))]
 #[test]
+#[ignore = "needs Unix"]
 fn process() {
-    skip::needs("Unix");
+    panic!("these tests need Unix");
 }

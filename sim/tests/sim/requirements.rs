@@ -4,7 +4,7 @@
 //! looks like Linux on x86-64, but cannot run a server.
 
 use crate::program::{self, CommandResult};
-use crate::skip;
+use seaworthy_test_support::skip;
 use std::sync::LazyLock;
 
 /// Returns from the test unless the function of this name finds what the test needs.

@@ -23,21 +23,6 @@ const PACKAGES: [&str; 11] = [
 /// The folders with what a plain `cargo test` compiles or reads.
 const DEFAULT_MEMBERS: [&str; 7] = ["core", "history", "sim", "programs", "tests", "scenarios", "docs"];
 
-/// A published package must contain the modules that its tests use, so it has copies of them.
-const COPIES: [(&str, &[&str]); 2] = [
-    (
-        "tests/amount.rs",
-        &[
-            "core/tests/raft/amount.rs",
-            "history/tests/random_histories/amount.rs",
-            "sim/search/src/amount.rs",
-            "programs/systems/src/amount.rs",
-            "sim/src/amount.rs",
-        ],
-    ),
-    ("tests/skip.rs", &["core/tests/skip/mod.rs", "server/tests/skip/mod.rs"]),
-];
-
 /// The symbolic links below `folder`, apart from those that builds and package managers make.
 fn links(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).unwrap().map(Result::unwrap);
@@ -63,7 +48,7 @@ fn cargo_reads_nothing_through_a_symbolic_link() {
     let is_included =
         |link: &str| ["sim/included/", "sim/search/included/"].iter().any(|it| link.starts_with(it));
     found.retain(|link| !is_included(link) && !link.ends_with("/LICENSE"));
-    assert!(found.is_empty(), "use `#[path]`, or a copy that is listed in this file, instead of: {found:#?}");
+    assert!(found.is_empty(), "use `#[path]` instead of: {found:#?}");
 
     for (path, text) in sources(&["sim/src", "sim/tests/sim"]) {
         let mut paths = text.split("/included/").skip(1);
@@ -83,24 +68,6 @@ fn each_included_file_has_a_link_for_the_package() {
         // The link may stand for a whole folder. Without symbolic links, it is a text file.
         let is_link = |path: &Path| folder.join(path).symlink_metadata().is_ok_and(|entry| !entry.is_dir());
         assert!(Path::new(file).ancestors().any(is_link), "add a symbolic link sim/included/{file}");
-    }
-}
-
-#[test]
-fn copies_of_shared_test_modules_are_current() {
-    for (original, copies) in COPIES {
-        let text = read(original.as_ref()).unwrap();
-        for copy in copies {
-            let is_current = || read(copy.as_ref()).as_ref() == Some(&text);
-            if !is_current() && std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
-                fs::write(root().join(copy), &text).unwrap();
-            }
-            assert!(
-                is_current(),
-                "{copy} differs from {original}; this command updates it:\n\
-                 INSTA_UPDATE=always cargo test --test source_rules copies"
-            );
-        }
     }
 }
 

@@ -1,7 +1,6 @@
 //! The data-driven tests of etcd's raft, unmodified, in `shared/data/etcd-raft` beside the checkout.
 
-#[path = "../../skip/mod.rs"]
-mod skip;
+use seaworthy_test_support::public_data;
 
 /// One case: the lines of its input and, after a line of dashes, the expected output.
 pub(crate) struct Case {
@@ -11,12 +10,12 @@ pub(crate) struct Case {
     pub(crate) expected: String,
 }
 
-/// The cases of each of these files. Without `shared/data`, there are none.
+/// The cases of each of these files.
 ///
 /// # Panics
 /// If a file does not consist of such cases.
 pub(crate) fn cases(folder: &str, names: &[&str]) -> Vec<Vec<Case>> {
-    let Some(directory) = skip::shared_data(&format!("etcd-raft/{folder}")) else { return vec![] };
+    let directory = public_data::folder(&format!("etcd-raft/{folder}"));
     let read = |name: &&str| {
         let text =
             std::fs::read_to_string(directory.join(name)).unwrap_or_else(|why| panic!("{name}: {why}"));

@@ -6,6 +6,7 @@ mod random_walk;
 use crate::cluster::Tally;
 use random_walk::Walk;
 use seaworthy_core::injected_bug::{Bug, Bugs, InjectedBugs, NoBugs};
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The number of walks.
@@ -26,7 +27,7 @@ fn random_walks_break_no_property_of_figure_3() {
     }
     let mut committed = 0;
     let mut tally = Tally::new();
-    let walks = crate::amount::short_or_full(WALKS / 10, WALKS);
+    let walks = short_or_full(WALKS / 10, WALKS);
     for number in 0..walks {
         let (count, rare) = walk(number, NoBugs).unwrap_or_else(|| {
             panic!("to reproduce: SEAWORTHY_WALK={number} cargo test -p seaworthy-core --test raft figure_3")
@@ -53,10 +54,8 @@ fn random_walks_break_no_property_of_figure_3() {
 
 /// The walks find injected bugs. Bugs that need longer runs are left to the scripts and to the simulator.
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn random_walks_find_injected_bugs() {
-    if crate::amount::is_left_to_gate() {
-        return;
-    }
     let bugs = [
         Bug::VoteNotPersisted,
         Bug::VoteReplyNotGated,
@@ -92,7 +91,7 @@ fn random_walks_find_injected_bugs() {
         Bug::ChunkOffsetIgnored,
         Bug::WipedNodeAccepted,
     ];
-    for bug in bugs.into_iter().step_by(crate::amount::plain_or_gate(3, 1)) {
+    for bug in bugs.into_iter().step_by(plain_or_gate(3, 1)) {
         let found = (0..WALKS).find(|number| walk(*number, InjectedBugs::new([bug])).is_none());
         assert!(found.is_some(), "none of {WALKS} walks finds {bug:?}");
     }

@@ -2,15 +2,12 @@
 //!
 //! `cargo test -p seaworthy-history-files --test layouts -- --nocapture` prints the shares of the results.
 
-#[path = "../../../../tests/amount.rs"]
-mod amount;
 mod flags;
 mod history;
 mod layout;
 #[path = "../../../tests/random_histories/random.rs"]
 mod random;
 
-use amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use flags::with_flags;
 use history::{CLIENTS, RandomHistory};
 use layout::Layout;
@@ -18,6 +15,7 @@ use random::Random;
 use seaworthy_history_files::report::{
     FileError, FileOptions, FileReport, NamedFile, ReportedVerdict, check_file, check_joined,
 };
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 use std::io::Cursor;
 
 const LAYOUTS_PER_HISTORY: usize = 10;
@@ -103,10 +101,8 @@ fn no_layout_gets_a_wrong_verdict() {
 
 /// The flags are added one by one and all together, and then those of the guesses that this brings up.
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_flag_that_confirms_a_guess_keeps_the_verdict() {
-    if is_left_to_gate() {
-        return;
-    }
     let passes = |result: &FileReport| matches!(result.report.verdict, ReportedVerdict::Linearizable);
     let (mut wrong, mut confirmed, mut unconfirmed) = (Vec::new(), 0, 0);
     for seed in seeds() {

@@ -2,7 +2,6 @@ mod short_runs;
 mod situations;
 mod upgrades;
 
-use crate::amount::plain_or_gate;
 use seaworthy_engine::base::capabilities::{Capabilities, Feature, Shows};
 use seaworthy_engine::base::design::{DeclaredDesign, Design};
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
@@ -22,6 +21,7 @@ use seaworthy_search::generators::{
 };
 use seaworthy_search::scenarios::{SystemDescription, bundled};
 use seaworthy_search::sweep::{Mix, built_in_names};
+use seaworthy_test_support::test_size::plain_or_gate;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 

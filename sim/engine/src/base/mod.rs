@@ -40,7 +40,3 @@ pub mod quorums;
 pub mod node_sets;
 pub mod excuse;
 pub(crate) mod health;
-
-#[cfg(test)]
-#[path = "../../../../tests/amount.rs"]
-pub(crate) mod amount;

@@ -1,18 +1,16 @@
 use super::sample_systems::{any_design, system_with, systems};
 use super::*;
-use crate::amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use crate::base::fault::FaultKind;
 use crate::built_in::run;
 use crate::engine::report::{RunReport, Verdict};
 use crate::scenarios::CommandText;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn each_scenario_keeps_to_the_design_of_its_system() {
-    if is_left_to_gate() {
-        return;
-    }
     for (number, mut system) in (0..).zip(systems()) {
         system.declaration.capabilities.min_voters = 1;
         system.declaration = system.declaration.with_design(any_design(number, true)).unwrap();

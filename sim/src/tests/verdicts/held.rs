@@ -1,7 +1,6 @@
 //! "Held" means tested: for each kind of system, a property that nothing has fed is listed as not judged.
 
 use super::{excuse, scenario_for};
-use crate::amount::short_or_full;
 use crate::base::excuse::Excuse;
 use crate::base::property::rule::RULES;
 use crate::base::property::{Property, TABLE};
@@ -9,6 +8,7 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::prelude::*;
 use crate::search::sweep::Mix;
 use crate::simulator::Simulator;
+use seaworthy_test_support::test_size::short_or_full;
 use std::collections::BTreeSet;
 
 /// The properties that the system checks. A run without suspects makes no claim that anything holds, so they are left out.

@@ -1,7 +1,6 @@
 //! A reason is true: the records of a run show what each of its excuses names.
 
 use super::{excuse, scenario_for};
-use crate::amount::{part_or_whole, short_or_full};
 use crate::base::excuse::Excuse::{self, *};
 use crate::base::fault::FaultKind;
 use crate::base::time::Time;
@@ -12,6 +11,7 @@ use crate::engine::trace::{InstructionName, Record};
 use crate::scenarios::Scenario;
 use crate::search::sweep::Mix;
 use crate::simulator::{RunRequest, Simulator};
+use seaworthy_test_support::test_size::{part_or_whole, short_or_full};
 use std::collections::BTreeSet;
 
 /// A run of our Raft with all checks. `records` are those before the end of its faults.

@@ -1,6 +1,5 @@
 //! Sweeps with a time limit, and on several machines.
 
-use crate::amount::is_left_to_gate;
 use crate::program::{CommandResult, Signal, shell};
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
@@ -339,10 +338,8 @@ fn a_sweep_under_nohup_ignores_sighup() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn merge_refuses_anything_but_each_shard_once() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(bash);
     let directory = TestDirectory::new();
     run_shards(&directory, "sweep calm.json --seeds 3 --format json", 3);

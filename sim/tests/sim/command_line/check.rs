@@ -1,9 +1,8 @@
 //! `seaworthy check` judges recorded histories.
 
-use crate::amount::is_left_to_gate;
 use crate::program::seaworthy;
-use crate::skip;
 use crate::test_directory::TestDirectory;
+use seaworthy_test_support::public_data;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
@@ -219,10 +218,8 @@ const SAVED_FILES: [(&str, i32, &str); 43] = [
 ];
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn files_as_people_save_them_have_the_right_result() {
-    if is_left_to_gate() {
-        return;
-    }
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/saved-files");
     for (file, code, part) in SAVED_FILES {
         let text = as_text(&seaworthy(&folder).args(["check", file]).output().unwrap());
@@ -442,8 +439,9 @@ fn the_page_of_a_cycle_has_its_transactions_and_their_lines() {
 
 /// The verdicts of Porcupine and Knossos, whose histories may lie in `shared/data/histories` next to this repository.
 #[test]
-fn recorded_histories_have_the_known_verdicts() {
-    let Some(folder) = skip::shared_data("histories") else { return };
+#[ignore = "needs test data from other projects"]
+fn histories_in_public_data_have_the_known_verdicts() {
+    let folder = public_data::folder("histories");
     let check = |arguments: &[&str]| {
         seaworthy(&folder).args(["check", "--format", "json"]).args(arguments).output().unwrap()
     };

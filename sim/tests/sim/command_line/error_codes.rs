@@ -1,10 +1,11 @@
 //! `seaworthy explain` knows every code, and its examples do what they claim.
 
-use crate::amount::plain_or_gate;
 use crate::requirements;
 use crate::test_directory::TestDirectory;
 use seaworthy_sim::internal::built_in::load;
 use seaworthy_sim::scenario::SystemDescription;
+use seaworthy_test_support::skip;
+use seaworthy_test_support::test_size::plain_or_gate;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
@@ -63,7 +64,7 @@ fn each_wrong_example_gets_its_code_and_each_right_one_no_message() {
         let text = directory.run(&format!("explain {code}")).stdout;
         assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
         if text.contains("python3") && !has_python {
-            crate::skip::needs(&format!("Python 3.15 for the examples of {code}"));
+            skip::needs(&format!("Python 3.15 for the examples of {code}"));
             continue;
         }
         if text.contains(".toml") && !requirements::linux_host() {

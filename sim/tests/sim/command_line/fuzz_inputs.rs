@@ -1,7 +1,7 @@
 //! `replay`, `shrink` and `keep` take the artifact of a fuzzer.
 
-use crate::amount::short_or_full;
 use crate::test_directory::TestDirectory;
+use seaworthy_test_support::test_size::short_or_full;
 use std::fs;
 
 const HASH: &str = "0123456789abcdef0123456789abcdef01234567";

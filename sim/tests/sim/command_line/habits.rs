@@ -1,7 +1,7 @@
 //! What people expect of any command line.
 
-use crate::skip;
 use crate::test_directory::{TestDirectory, json};
+use seaworthy_test_support::skip;
 use std::fs;
 use std::path::Path;
 

@@ -1,6 +1,5 @@
 //! `harm` follows a broken rule to what it costs.
 
-use crate::amount::is_left_to_gate;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 
@@ -47,10 +46,8 @@ fn a_broken_rule_leads_to_a_scenario_that_breaks_it_first_and_then_does_harm() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn the_result_does_not_depend_on_the_number_of_threads() {
-    if is_left_to_gate() {
-        return;
-    }
     let directory = TestDirectory::new();
     let [one, three] =
         ["--jobs 1", "--jobs 3"].map(|jobs| harm_of(&directory, "vote-not-persisted", jobs, 1));

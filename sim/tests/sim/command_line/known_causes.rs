@@ -1,8 +1,8 @@
 //! A sweep goes on past the causes in a file, and fails only for others.
 
-use crate::amount::is_left_to_gate;
 use crate::test_directory::{TestDirectory, json};
 use seaworthy_sim::prelude::*;
+use seaworthy_test_support::skip;
 use serde_json::Value;
 use std::fs;
 
@@ -130,10 +130,8 @@ fn a_mistake_in_the_file_is_refused_with_its_line() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn crashes_differ_by_their_stacks_and_keep_their_ids_after_an_edit_in_another_folder() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     const SOURCE: &str = "#include <sys/random.h>
         static volatile int *volatile nowhere;
@@ -144,7 +142,7 @@ fn crashes_differ_by_their_stacks_and_keep_their_ids_after_an_edit_in_another_fo
     for (line, flags) in [(4, "-g"), (9, "-g -O2")] {
         let directory = TestDirectory::new();
         if directory.shell("command -v cc").code != 0 {
-            return crate::skip::needs("cc");
+            return skip::needs("cc");
         }
         for (file, text) in [
             ("two.c", &*("\n".repeat(line - 4) + SOURCE)),

@@ -72,19 +72,15 @@ fn a_sweep_uses_fewer_threads_if_the_address_space_is_limited() {
 
 /// Without the time limit, the run would end at its limit of steps, and count as undecided.
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_sweep_stops_a_run_that_outlasts_its_time_limit() {
-    if crate::amount::is_left_to_gate() {
-        return;
-    }
     let directory = with_scenario(r#""duration": "20h", "workload": {"clients": 4}"#);
     directory.run("sweep a.json --for 1ms --jobs 1").expect(4, "stopped without a verdict");
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_long_result_is_not_recorded_after_the_budget() {
-    if crate::amount::is_left_to_gate() {
-        return;
-    }
     let directory = with_scenario(
         r#""duration": "130s", "workload": {"clients": 4}, "expect": [{"that": {"elections_at_least": 1000}}]"#,
     );

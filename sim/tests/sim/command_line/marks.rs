@@ -1,6 +1,5 @@
 //! The marks of our Raft, and scenarios that would pass without testing anything.
 
-use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
@@ -29,10 +28,8 @@ fn places(result: &CommandResult) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn the_default_mix_reaches_every_mark_of_our_raft() {
-    if is_left_to_gate() {
-        return;
-    }
     let summary = TestDirectory::new()
         .run("sweep --seeds 0..0 --swarm-seeds 12 --all-rows")
         .expect(0, "log_truncated (")

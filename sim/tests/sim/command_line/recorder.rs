@@ -3,7 +3,7 @@
 use super::check::as_text;
 use crate::generated_files::read;
 use crate::program::seaworthy;
-use crate::skip;
+use seaworthy_test_support::skip;
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::path::Path;

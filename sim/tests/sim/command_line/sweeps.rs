@@ -1,8 +1,8 @@
 //! `seaworthy sweep`: which runs it makes, and its summary.
 
-use crate::amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use crate::program::Signal;
 use crate::test_directory::{TestDirectory, json};
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 use serde_json::Value;
 use std::fs;
 use std::io::{BufRead, BufReader};
@@ -148,10 +148,8 @@ fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
 
 /// The SDKs rely on these.
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn the_defaults_of_a_test_give_way_to_options() {
-    if is_left_to_gate() {
-        return;
-    }
     let directory = TestDirectory::new();
     let result = |options: &str| {
         let summary = json(&directory.run(&format!("sweep {options} --format json")).stdout);

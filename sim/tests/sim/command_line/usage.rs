@@ -1,7 +1,7 @@
 //! Tests of the command line without long runs: help, errors and exit codes.
 
-use crate::amount::short_or_full;
 use crate::program::seaworthy;
+use seaworthy_test_support::test_size::short_or_full;
 use std::io::Read;
 use std::process::{Output, Stdio};
 

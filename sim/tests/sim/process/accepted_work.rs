@@ -1,8 +1,8 @@
 //! The first runs of a sweep report each everyday way to lose or double accepted work, and say nothing once it is fixed.
 
 use super::test_commands::Suite;
-use crate::amount::is_left_to_gate;
 use crate::test_directory::json;
+use seaworthy_test_support::test_size::plain_or_gate;
 use std::fs;
 
 const SYSTEM: &str = r#"
@@ -73,17 +73,14 @@ fn is_reported_until_fixed(work: &str, variables: &str, account: &str) {
 fn two_commits_to_sqlite_can_be_left_half_done() {
     require!(linux_host);
     let account = "left `POST /orders/#` half done: it made `INSERT INTO orders` in shop.db of api, but not `INSERT INTO items`";
-    is_reported_until_fixed("two_commits", "", account);
-    if !is_left_to_gate() {
-        is_reported_until_fixed("two_commits", ", JOURNAL = 'wal'", account);
+    for &journal in plain_or_gate(&[""][..], &["", ", JOURNAL = 'wal'"]) {
+        is_reported_until_fixed("two_commits", journal, account);
     }
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_power_loss_destroys_an_answered_write_unless_the_system_file_allows_that() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let runs = "sweep first-faults --seeds 5 --jobs 1";
     shop("unsynced", "", "").expect(runs, 3, &["a power loss then destroyed `write /data/orders` in api"]);
@@ -92,19 +89,15 @@ fn a_power_loss_destroys_an_answered_write_unless_the_system_file_allows_that() 
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_retry_after_a_lost_reply_doubles_the_write_of_another_service() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     is_reported_until_fixed("retry", "", "`INSERT INTO charges` (2 times) in shop.db of bank");
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_missing_write_is_no_suspect_if_a_relay_makes_it_minutes_later() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     is_reported_until_fixed("swallowed", "", "half done");
     for (variables, code, part) in
@@ -117,29 +110,23 @@ fn a_missing_write_is_no_suspect_if_a_relay_makes_it_minutes_later() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_relay_doubles_a_write_whose_reply_its_request_has_lost() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let shop = shop("swallowed", ", FIXED = '1', CHARGES_AGAIN = '1'", "");
     shop.expect(FIRST_RUN, 3, &["`INSERT INTO charges` (2 times) in shop.db of bank"]);
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_file_may_be_rewritten_in_place_only_if_it_has_a_second_copy() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     is_reported_until_fixed("two_copies", "", "it made `truncate /data/state.a` in api, but not");
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_job_that_is_an_upsert_can_be_done_twice() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let two_orders = format!(
         "customer=$RANDOM$RANDOM\nfor item in 1 2; do {} || exit; done",
@@ -155,10 +142,8 @@ fn a_job_that_is_an_upsert_can_be_done_twice() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn an_idle_database_takes_few_steps_while_a_run_waits_for_repairs() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let shop = shop("notify", "", "");
     write_scenario_with_lost_call(&shop);
@@ -169,10 +154,8 @@ fn an_idle_database_takes_few_steps_while_a_run_waits_for_repairs() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_record_in_another_service_is_half_done_unless_a_compensation_cancels_it() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     is_reported_until_fixed(
         "saga",
@@ -182,10 +165,8 @@ fn a_record_in_another_service_is_half_done_unless_a_compensation_cancels_it() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_job_in_memory_is_lost_with_its_process() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     is_reported_until_fixed(
         "job",
@@ -195,10 +176,8 @@ fn a_job_in_memory_is_lost_with_its_process() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_first_start_is_killed_between_its_migrations() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let runs = "sweep first-faults --seeds 2 --jobs 1";
     shop("migration", "", "").0.run(runs).expect(1, "table orders already exists");

@@ -2,7 +2,6 @@
 
 use super::machine::{results, script};
 use super::system_files::{run, system, write_scenario};
-use crate::amount::is_left_to_gate;
 use crate::test_directory::TestDirectory;
 use std::collections::BTreeSet;
 
@@ -54,10 +53,8 @@ fn a_small_record_is_torn_at_its_sector_with_every_seed() {
 
 /// The header of the file has its size, which grows in the twentieth update only.
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_power_loss_after_growth_can_keep_the_header_without_the_size() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = script(
         "cd /data; if [ -e db ]; then echo = $(head -c 4 db) $(stat -c %s db); exit; fi
@@ -74,10 +71,8 @@ fn a_power_loss_after_growth_can_keep_the_header_without_the_size() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_slow_transfer_arrives_whole_unless_a_fault_breaks_it_off() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = with_program(script("exec ./peer $ID"));
     let received = |events: &[(u64, &str)]| {
@@ -136,10 +131,8 @@ fn each_is_ruled_out_by_its_name_and_by_that_of_its_relative() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_server_that_detects_damage_may_refuse_or_forget_but_not_invent() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = with_program(TestDirectory::new());
     let fields = r#""duration": "500ms", "read_back": true, "liveness": {"within": "2s"}, "timeline": [

@@ -1,8 +1,8 @@
 //! A process that serves several runs at once gives the same results as one that does not.
 
 use super::{PYTHON, Seaworthy};
-use crate::amount::{is_left_to_gate, short_or_full};
 use crate::program::{CommandResult, shell};
+use seaworthy_test_support::test_size::short_or_full;
 use serde_json::Value;
 
 pub(super) fn batched(statement: &str, run_key: &str) -> String {
@@ -36,10 +36,8 @@ fn results_depend_neither_on_batches_nor_on_threads() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_failure_in_a_batch_is_blamed_on_its_own_run() {
-    if is_left_to_gate() {
-        return;
-    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let inputs = seaworthy.expect(&batched("", ""), "process transcript calm.json --seed 5", 0, &[]);
     let start: Value = serde_json::from_str(inputs.lines().nth(2).unwrap()).unwrap();

@@ -1,7 +1,6 @@
 //! What a Linux program prints tells its bugs apart, and a listed id hides no other bug.
 
 use super::folders::checkout;
-use crate::amount::is_left_to_gate;
 use crate::test_directory::{TestDirectory, json};
 use std::collections::BTreeSet;
 use std::fs;
@@ -115,20 +114,16 @@ impl Program {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_error_before_a_generic_last_line_is_the_cause_whatever_its_key() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let forms = ["ERROR no index entry for #", "ERROR bad checksum of #"];
     Program::exiting(TWO_BUGS).has_two_causes(OF_LAST_LINE, forms);
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn what_a_test_command_has_printed_is_its_cause() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let script = r#"[ $coin = 0 ] && echo "the stock is -$n" || echo "order $n was never shipped"
         for i in $(seq 30); do echo "INFO closing connection $i of the pool"; done; echo 1 failed; exit 1"#;
@@ -142,10 +137,8 @@ fn what_a_test_command_has_printed_is_its_cause() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_test_command_has_another_cause_after_a_power_loss_and_the_same_id_of_0_1_5() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let keys = "cluster_sizes = [2]
         [[roles]]\nname = 'store'\ncount = 1\nstart = 'for i in 1 2 3 4 5 6 7 8; do seq 999 >/data/$i; done; sleep 1000'
@@ -162,10 +155,8 @@ fn a_test_command_has_another_cause_after_a_power_loss_and_the_same_id_of_0_1_5(
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn what_stuck_nodes_keep_logging_is_their_cause() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let keys = "start = 'exec ./script'\ncluster_sizes = [1]\nworkloads = ['register']\noperations = { read = 'sleep 99; echo $KEY', write = 'sleep 99; echo $KEY $VALUE' }";
     let script = r#"[ $coin = 0 ] && what="snapshot $n is stale" || what="$key is locked"
@@ -184,10 +175,8 @@ fn a_non_latin_sentence_with_a_number_keeps_its_words() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn tests_whose_names_differ_in_a_number_are_two_causes() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let script = "echo FAILED a.py::test_returns_$((200 + 204 * coin)) >/shared/output";
     Program::stuck_after_restart(script)
@@ -195,10 +184,8 @@ fn tests_whose_names_differ_in_a_number_are_two_causes() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_lasting_error_tells_two_failures_of_one_test_apart_however_the_connection_failed() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let script = r#"echo "not ok 1 - test_order" >/shared/output
         peers=(db cache); errors=(BrokenPipeError OSError TimeoutError)
@@ -215,10 +202,8 @@ fn the_lasting_error_tells_two_failures_of_one_test_apart_however_the_connection
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_lasting_error_tells_two_wrong_answers_apart() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let script = r#"parts=(index journal); while sleep 1; do echo "ERROR the ${parts[coin]} is stale"; done"#;
     let program = Program::new(&format!("start = 'exec ./script'\n{FORGETFUL_REGISTER}"), script);
@@ -229,10 +214,8 @@ fn the_lasting_error_tells_two_wrong_answers_apart() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn an_exact_id_does_not_cover_the_finer_ones() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let script = r#"echo "not ok 1 - test_order" >/shared/output
         [ $coin = 0 ] || for i in {1..20}; do sleep 3; echo "ERROR the pool is exhausted"; done"#;
@@ -247,10 +230,8 @@ fn an_exact_id_does_not_cover_the_finer_ones() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_disk_fault_after_the_first_wrong_answer_is_not_part_of_the_cause() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let program = Program::new(&format!("start = 'sleep 9999'\n{FORGETFUL_REGISTER}"), "");
     // The final reads would end the run before its disk is full.
@@ -264,10 +245,8 @@ fn a_disk_fault_after_the_first_wrong_answer_is_not_part_of_the_cause() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn an_id_without_words_matches_nothing_and_a_warning_names_the_new_one() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let program = Program::exiting(r#"echo '{"level": "fatal", "msg": "too many open sessions"}'; exit 1"#);
     let new = program.ids().remove(0);
@@ -281,10 +260,8 @@ fn an_id_without_words_matches_nothing_and_a_warning_names_the_new_one() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_forms_of_a_listed_assertion_are_shown_also_after_a_merge() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let keys = "start = 'exec ./script'\nforbidden_lines = { no_error = 'ERROR' }";
     let program = Program::new(keys, &TWO_BUGS.replace("exit 1", "sleep 9"));

@@ -1,8 +1,8 @@
 //! A program that has only changed does not count as fixed.
 
 use super::folders::{RUN, checkout};
-use crate::amount::is_left_to_gate;
 use crate::test_directory::json;
+use seaworthy_test_support::skip;
 use std::fs;
 
 const SYSTEM: &str = "--system checkout/test/s.toml";
@@ -47,14 +47,12 @@ fn a_replay_that_passes_by_chance_finds_the_failure_in_a_similar_run() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_kept_stall_follows_its_function_and_says_when_that_is_gone() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = checkout("/tmp", "true", "start = 'exec ./race'");
     if directory.shell("command -v cc").code != 0 {
-        return crate::skip::needs("cc");
+        return skip::needs("cc");
     }
     fs::write(directory.path("race.c"), RACE).unwrap();
     let build = |flags| {

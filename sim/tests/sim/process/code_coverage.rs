@@ -1,9 +1,9 @@
 //! The code of a native program that a sweep has reached. `programs/linux/tests/coverage` compares it with other tools, also for Go.
 
 use super::system_files::{system, write_scenario};
-use crate::amount::is_left_to_gate;
 use crate::program::PROGRAM;
 use crate::test_directory::{TestDirectory, json};
+use seaworthy_test_support::skip;
 use serde_json::Value;
 use std::fs;
 
@@ -51,10 +51,8 @@ fn the_report_has_the_code_that_never_ran_and_the_code_that_needs_a_fault() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn observing_changes_no_run_and_merged_shards_equal_the_whole_sweep() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = server("start = 'exec ./server'");
     let stalls = r#""fault_points": [{"name": "short_stall", "probability": 0.5, "after": "200ms"}]"#;
@@ -113,7 +111,7 @@ fn built(files: &[(&str, &str)], build: &str) -> Option<TestDirectory> {
     let directory = system("start = 'echo always true it starts >/proc/seaworthy; exec ./server'");
     let compiler = build.split(' ').next().unwrap();
     if directory.shell(&format!("command -v {compiler}")).code != 0 {
-        crate::skip::needs(compiler);
+        skip::needs(compiler);
         return None;
     }
     for (name, text) in files {
@@ -174,10 +172,8 @@ fn code_after_a_call_that_never_returns_is_unreached() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_go_program_that_is_built_by_file_includes_the_packages_of_its_module() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let files = [
         ("go.mod", "module example.com/kv\ngo 1.21\n"),
@@ -193,10 +189,8 @@ fn a_go_program_that_is_built_by_file_includes_the_packages_of_its_module() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn an_ordinary_go_build_lists_the_functions_that_were_inlined() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let main = r#"package main
         import ("os"; "strings"; "example.com/kv/store")
@@ -270,10 +264,8 @@ fn a_named_dependency_counts_and_a_name_without_code_is_reported() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_named_go_module_counts() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let library = |name: &str| {
         format!(
@@ -326,7 +318,7 @@ fn a_full_disk_is_an_error_for_lcov() {
     require!(linux_host);
     let directory = server("start = 'exec ./server'");
     if directory.shell("mkdir small && unshare -rm mount -t tmpfs none small").code != 0 {
-        return crate::skip::needs("the permission to mount a tmpfs");
+        return skip::needs("the permission to mount a tmpfs");
     }
     let sweep = "mount -t tmpfs -o size=4k none small && TMPDIR=$PWD/small \"$0\" sweep x.json --seeds 1 --lcov lines.info";
     directory.shell(&format!("unshare -rm sh -c '{sweep}' {PROGRAM}")).expect(2, "No space left on device");

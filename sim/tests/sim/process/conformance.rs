@@ -1,7 +1,7 @@
 //! `process check` accepts each legal design, and names each broken rule with the lines that show it.
 
 use super::{PYTHON, Seaworthy, broken};
-use crate::amount::{is_left_to_gate, part_or_whole};
+use seaworthy_test_support::test_size::part_or_whole;
 
 fn design(hello: &str, classes: &str) -> String {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/sim/process/raft_designs.py");
@@ -24,10 +24,8 @@ fn check(system: &str, code: i32, parts: &[&str]) -> String {
 const UNUSUAL: &str = "Eager Lingering Slow Flexible Forgetful";
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_declared_design_passes_without_a_warning() {
-    if is_left_to_gate() {
-        return;
-    }
     let unusual = r#""campaigns_at_boot":true, "late_proposals":true, "leader_replaces_vote":true,
         "quorums":[{"voters":4, "election":3, "commit":2}],
         "timeouts":{"heartbeat_interval":1000000, "election_timeout_min":4000000, "election_timeout_max":8000000}"#;
@@ -129,10 +127,8 @@ fn a_broken_rule_is_named() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_declared_feature_must_work() {
-    if is_left_to_gate() {
-        return;
-    }
     let claims_too_much = broken("assert event['type'] != 'persisted'")
         + " reads snapshots transfers step_down membership_changes";
     check(&claims_too_much, 1, &["ok       propose", "5 checks failed"]);
@@ -140,10 +136,8 @@ fn a_declared_feature_must_work() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_node_that_cannot_return_needs_its_declaration() {
-    if is_left_to_gate() {
-        return;
-    }
     let hello = r#""features":["membership_changes"]"#;
     check(
         &design(hello, "Final"),

@@ -3,7 +3,6 @@
 use super::machine::results;
 use super::services::{services, timeline};
 use super::system_files::{run, system};
-use crate::amount::is_left_to_gate;
 
 /// A run must check something.
 const END: &str = "echo always 1 asked >/proc/seaworthy; sleep 99";
@@ -20,10 +19,8 @@ fn looks_up(names: &str, seconds: u32) -> String {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_name_resolves_while_its_node_runs_even_if_that_is_paused_or_cut_off() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let (db, tests) = ("aliases = ['pg']\nready = 'false'", looks_up("pg 10.0.0.1 n1", 8));
     let directory = services("", &[("db", db), ("tests", &tests)]);

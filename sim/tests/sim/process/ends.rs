@@ -1,8 +1,8 @@
 //! Each excuse for the end of a process has a correct server that needs it, and a broken one that it does not hide.
 
-use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
+use seaworthy_test_support::skip;
 use serde_json::json;
 use std::fs;
 
@@ -30,7 +30,7 @@ impl Server {
     fn new() -> Option<Self> {
         let directory = TestDirectory::new();
         if directory.shell("command -v cc").code != 0 {
-            crate::skip::needs("cc");
+            skip::needs("cc");
             return None;
         }
         fs::write(directory.path("ends.c"), include_str!("ends.c")).unwrap();
@@ -100,10 +100,8 @@ fn a_fault_excuses_an_exit_and_a_panic_but_no_crash() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn no_handler_or_parent_hides_a_crash() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let Some(server) = Server::new() else { return };
     let after_fault =
@@ -145,10 +143,8 @@ fn a_fault_of_the_disk_excuses_only_an_end_that_follows_from_it() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_supervisor_excuses_an_exit_but_no_panic_and_no_loop() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let Some(server) = Server::new() else { return };
     let panics = format!("({PANIC}; exit 101)");
@@ -164,10 +160,8 @@ fn a_supervisor_excuses_an_exit_but_no_panic_and_no_loop() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_child_may_be_killed_and_may_fail_but_must_not_crash() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let Some(server) = Server::new() else { return };
     let run =
@@ -248,10 +242,8 @@ fn the_steps_of_a_report_have_the_log_but_no_frame_of_a_stack() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn only_a_node_that_is_down_for_good_excuses_the_exit_loop_of_another() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = TestDirectory::new();
     // Node 1 refuses a damaged disk. Node 2 gives up again and again.
@@ -284,10 +276,8 @@ fn only_a_process_that_has_met_a_full_disk_is_restarted() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_supervisor_skips_only_starts_that_would_have_failed() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = TestDirectory::new();
     let scenario = r#"{"name": "x", "claim": "It works.", "duration": "1s", "cluster": {"nodes": 1},

@@ -1,7 +1,6 @@
 //! Faults between the steps of a request.
 
 use super::test_commands::Suite;
-use crate::amount::is_left_to_gate;
 
 /// For each order, the API writes two lines into the ledger, and tries again after an error. The ledger ignores a repetition.
 const SHOP: &str = r#"
@@ -77,10 +76,8 @@ fn the_kill_that_left_a_request_half_done_is_told_and_no_pause() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn no_interruption_is_blamed_for_a_failure_that_needs_none() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let order = "(exec 3<>/dev/tcp/10.0.0.2/7000; echo ORDER 1 >&3; read <&3) || true";
     let shop = Suite::new(
@@ -92,10 +89,8 @@ fn no_interruption_is_blamed_for_a_failure_that_needs_none() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let list = "11 runs interrupt these exchanges: serial_driver_order: tester → api: ORDER serial_driver_order: api → ledger: DEBIT";
     shop(true, 99).expect("sweep --exchanges --jobs 1", 0, &[list, "finally_balanced 11 of 11"]);
@@ -181,10 +176,8 @@ const ORDER: &str = "(exec 3<>/dev/tcp/10.0.0.2/7000; echo ORDER $RANDOM$RANDOM 
 const CHARGED_ONCE: &str = "sleep 20; exec 3<>/dev/tcp/10.0.0.1/7000; echo COUNT >&3; read <&3; read <&3; read twice <&3; [ $twice = 0 ]";
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_late_call_that_differs_from_others_only_in_its_body_is_interrupted() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let calls = r#"call $_, $id for qw(price check); syswrite C, "done\n"; sleep 7; call "charge", $id"#;
     let commands =
@@ -197,10 +190,8 @@ fn a_late_call_that_differs_from_others_only_in_its_body_is_interrupted() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_first_window_of_a_suite_finds_a_half_done_request() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let shop = |methods: &str, code| {
         let calls = format!(r#"call $_, $id for qw({methods}); syswrite C, "done\n""#);

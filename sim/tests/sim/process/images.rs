@@ -2,7 +2,6 @@
 
 use super::machine::results;
 use super::system_files::write_scenario;
-use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
 use crate::test_directory::TestDirectory;
 use std::fs;
@@ -108,10 +107,8 @@ fi'''"#;
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_power_loss_can_undo_a_change_but_keeps_what_the_image_has() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = with_image();
     let keys = "user = '0'\nstart = 'echo = $(cat kept twin); echo more >>kept; rm -f twin'";
@@ -152,10 +149,8 @@ fn a_role_has_its_own_root_and_the_health_check_of_its_image() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_timeout_of_an_images_health_check_counts_unless_a_key_replaces_it() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let with_timeout = |nanoseconds: i64| {
         let (directory, test) = (with_image(), r#""Test": ["CMD", "sleep", "0.8"]"#);
@@ -196,10 +191,8 @@ fn the_first_process_has_pid_1_at_each_start_unless_it_has_an_init() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn pid_1_adopts_orphans_and_gets_only_the_signals_that_it_handles() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = with_image();
     let run =

@@ -2,7 +2,6 @@
 
 use super::Seaworthy;
 use super::batches::batched;
-use crate::amount::is_left_to_gate;
 use serde_json::Value;
 
 /// Each run fails at its first proposal, and adds a byte to the file `errors`.
@@ -41,10 +40,8 @@ fn recorded(seaworthy: &Seaworthy, summary: &Value) -> Vec<u64> {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_failure_with_a_known_cause_is_saved_without_another_run_or_process() {
-    if is_left_to_gate() {
-        return;
-    }
     for run_key in ["", "run"] {
         let Some(seaworthy) = Seaworthy::with_python() else { return };
         let system = system(FAIL, run_key);

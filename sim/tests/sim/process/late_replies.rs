@@ -1,17 +1,15 @@
 //! The window that delays single replies in a system with workloads.
 
 use super::system_files::system;
-use crate::amount::is_left_to_gate;
+use seaworthy_test_support::skip;
 use std::fs;
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_late_reply_exposes_a_proxy_that_reuses_its_connection_after_a_timeout() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     if !fs::exists("/usr/bin/python3").unwrap() {
-        return crate::skip::needs("/usr/bin/python3");
+        return skip::needs("/usr/bin/python3");
     }
     for (mode, code) in [("reuses", 1), ("reconnects", 0)] {
         let directory = system(&format!(

@@ -1,7 +1,6 @@
 //! The mistakes and the limits of Seaworthy are never a violation of the system.
 
 use super::{Seaworthy, after_start};
-use crate::amount::is_left_to_gate;
 use crate::program::{CommandResult, seaworthy};
 
 const SERVER: &str = r#"{"protocol":1,"name":"sh","guarantee":"linearizability","server":{}}"#;
@@ -42,10 +41,8 @@ fn exceeds(variable: &str, step: &str, cause: &str) {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_server_that_loops_or_waits_is_undecided_with_its_place() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux);
     let handler = "trap 'echo seaworthy: at main.sh:3 >&2; exit' WINCH";
     for (step, cause) in [
@@ -76,10 +73,8 @@ fn a_step_that_is_too_slow_only_once_is_no_difference_between_runs() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn memory_and_output_have_limits() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux);
     let holds_memory = "trap exit WINCH; text=$(seq 500000); sleep 600 & wait";
     exceeds("SEAWORTHY_MAX_MEMORY_MIB", holds_memory, "of memory");

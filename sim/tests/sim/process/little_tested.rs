@@ -1,6 +1,5 @@
 //! A server that passes may hardly have been tested. `process check` and the summary say so, and name the cause.
 
-use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
@@ -34,10 +33,8 @@ fn has(text: &str, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_first_check_names_silent_nodes_hidden_errors_and_broken_commands() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let file = OWN_VALUES.replace("[1]", "[3]").replace("= '", "= '[ $ID = 1 ] || exit 111; ")
         + "operator_commands = { compact = 'echo unknown option; exit 2', trim = '[ $ID = 3 ]' }";
@@ -159,10 +156,8 @@ fn a_harmless_probe_is_listed_only_with_all_rows() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_standstill_names_its_operation_and_the_updates_that_were_last_seen_missing() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let file = OWN_VALUES
         .replace("without =", "stale_reads = true\nworkloads.register.without =")
@@ -193,10 +188,8 @@ fn a_standstill_names_its_operation_and_the_updates_that_were_last_seen_missing(
 
 /// The first run of a process does not know yet whether n2 is a standby, and its repetition does.
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_run_is_the_same_before_and_after_a_run_without_faults_has_shown_the_standbys() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let write =
         r#"{"invoke": {"client": 2, "node": 1, "command": {"type": "write", "key": "z", "value": 7}}}"#;

@@ -1,9 +1,9 @@
 //! The machine around the calls of a Linux program: what a restart keeps, how nodes differ, its date and its limits.
 
 use super::system_files::{run, system, write_scenario};
-use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
 use crate::test_directory::TestDirectory;
+use seaworthy_test_support::skip;
 use std::collections::BTreeSet;
 
 const SOURCE: &str = include_str!("machine.c");
@@ -73,10 +73,8 @@ fn process_ids_go_on_after_a_kill_and_only_a_power_loss_is_a_boot() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_report_names_the_setting_that_decides_a_failure() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let pid_file = script("if kill -0 $(cat /data/pid); then exit 1; fi; echo $$ >/data/pid");
     report(&pid_file, &restarts(&[])).expect(1, "no_panic");
@@ -87,10 +85,8 @@ fn a_report_names_the_setting_that_decides_a_failure() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_kept_test_still_fails_if_the_program_needs_longer_to_get_to_its_bug() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = script("[ ! -e /run/lock ] || { sleep $(cat delay); exit 1; }; : >/run/lock");
     std::fs::write(directory.path("delay"), "0").unwrap();
@@ -101,10 +97,8 @@ fn a_kept_test_still_fails_if_the_program_needs_longer_to_get_to_its_bug() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn files_in_memory_outlast_a_kill_but_no_power_loss() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     for folder in ["/run", "/tmp", "/var/tmp", "/dev/shm"] {
         let directory = script(&format!(
@@ -168,10 +162,8 @@ fn a_process_knows_the_uptime_of_its_start() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn distinct_hosts_differ_from_each_other_and_keep_their_order_of_listings() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let listing = "cd /data; touch a b c d e f g h; echo = $(ls -U)";
     let directory = script(&format!("{listing}; echo = $$; echo = $(cut -d. -f1 /proc/uptime)"));
@@ -195,10 +187,8 @@ fn two_files_can_have_one_time_and_one_after_the_other_one_number() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_connection_buffers_as_much_as_on_linux_unless_a_fault_shrinks_it() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = with_program("[ $ID = 3 ] || ./machine buffers", "");
     assert_eq!(of_three_nodes(&directory, &[]), ["256 KiB"]);
@@ -274,10 +264,8 @@ fn a_certificate_that_has_expired_gets_a_hint() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_limit_of_memory_counts_each_page_once_and_also_those_of_files() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     for (case, timeout, cause) in
         [("workers", "500ms", "too slow"), ("unmapped", "60s", "more than 150 MiB of memory")]
@@ -293,10 +281,8 @@ fn the_limit_of_memory_counts_each_page_once_and_also_those_of_files() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_finding_of_address_sanitizer_is_a_crash_with_its_stack() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = with_program(
         "./machine shared_memory; ASAN_OPTIONS=abort_on_error=1 ./machine overflow || sleep 1",
@@ -321,7 +307,7 @@ fn ss_lists_sockets_without_a_complaint() {
     require!(linux_host);
     let directory = script("echo = $(ss -Htuxan 2>&1)end");
     if directory.shell("command -v ss").code != 0 {
-        return crate::skip::needs("ss");
+        return skip::needs("ss");
     }
     assert_eq!(results(run(&directory, "", "")), ["end"]);
 }

@@ -74,9 +74,9 @@ mod short_stalls;
 mod stuck_clusters;
 mod upgrades;
 
-use crate::amount::{is_left_to_gate, short_or_full};
 use crate::program::{CommandResult, seaworthy, shell};
-use crate::skip;
+use seaworthy_test_support::skip;
+use seaworthy_test_support::test_size::short_or_full;
 use std::process::Command;
 use std::sync::LazyLock;
 use tempfile::TempDir;
@@ -354,10 +354,8 @@ fn a_raft_may_answer_a_reset_with_a_deadline() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn nodes_that_answer_each_other_endlessly_are_named() {
-    if is_left_to_gate() {
-        return;
-    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     // A write that changes nothing is no progress.
     let system = broken(
@@ -388,10 +386,8 @@ fn a_server_that_fails_at_its_start_has_the_same_violation_when_it_is_recorded()
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn each_cause_of_nondeterminism_is_named_with_the_first_line_that_differs() {
-    if is_left_to_gate() {
-        return;
-    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     for (statement, difference) in [
         (
@@ -422,10 +418,8 @@ fn each_cause_of_nondeterminism_is_named_with_the_first_line_that_differs() {
 /// If the failure were saved, `replay` would report it as fixed. The sample run is too short to show that the state
 /// survives.
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_failure_that_needs_the_state_of_earlier_runs_is_not_saved() {
-    if is_left_to_gate() {
-        return;
-    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let system = broken(
         "shared[0] = shared.get(0, 0) + (event['type'] == 'start'); \

@@ -1,11 +1,11 @@
 //! The text of users stays text, from every field to every output.
 
 use super::{PYTHON, Seaworthy};
-use crate::amount::part_or_whole;
 use crate::program::{CommandResult, shell};
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
+use seaworthy_test_support::test_size::part_or_whole;
 use serde_json::json;
 
 const PIECES: [&str; 12] = [

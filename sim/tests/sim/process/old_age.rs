@@ -2,7 +2,6 @@
 
 use super::system_files::system;
 use super::test_commands::Suite;
-use crate::amount::is_left_to_gate;
 use crate::test_directory::TestDirectory;
 use std::fs;
 
@@ -79,10 +78,8 @@ start = "echo 0 >/data/last; echo ready >/proc/seaworthy; sleep 1000"
 "#;
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn an_application_grows_old_but_not_until_one_of_its_programs_is_done() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let count =
         "read -t 1 now </dev/tcp/10.0.0.1/7000 || exit 0\n[ $now -gt $(</data/last) ]; echo $now >/data/last";

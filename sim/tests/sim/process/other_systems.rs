@@ -1,7 +1,7 @@
 //! Processes that are no Raft, and the marks, fault points and notes of any process.
 
 use super::{PYTHON, Seaworthy, broken};
-use crate::amount::{is_left_to_gate, short_or_full};
+use seaworthy_test_support::test_size::short_or_full;
 
 const FOLDER: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -126,10 +126,8 @@ fn a_compare_and_set_must_run_at_most_once() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn the_conformance_check_names_what_is_wrong() {
-    if is_left_to_gate() {
-        return;
-    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     for (hello, statement, expected) in [
         (r#""guarantee": "causal""#, "", "`linearizability`, `convergence`, `none`"),

@@ -1,7 +1,6 @@
 //! `seaworthy pack`, and the replay of its file.
 
 use super::folders::{RUN, checkout};
-use crate::amount::is_left_to_gate;
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
 use std::io::Read;
@@ -132,10 +131,8 @@ fn edit_index(entries: &mut Entries, pointer: &str, value: serde_json::Value) {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_wrong_pack_is_refused_and_leaves_no_file() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = failure();
     directory.run(PACK).expect(0, "");

@@ -1,6 +1,7 @@
 //! After a pause, a Linux program finds what has arrived meanwhile.
 
 use crate::test_directory::TestDirectory;
+use seaworthy_test_support::skip;
 use serde_json::json;
 use std::fs;
 
@@ -9,7 +10,7 @@ fn a_read_times_out_after_a_pause_only_if_its_answer_has_not_arrived() {
     require!(linux_host);
     let directory = TestDirectory::new();
     if directory.shell("command -v cc").code != 0 {
-        return crate::skip::needs("cc");
+        return skip::needs("cc");
     }
     fs::write(directory.path("node.c"), include_str!("paused_reads.c")).unwrap();
     directory.shell("cc node.c -pthread -o node").expect(0, "");

@@ -1,8 +1,8 @@
 //! On a machine that cannot run servers, the error says why, and what works instead.
 
 use crate::program::CommandResult;
-use crate::skip;
 use crate::test_directory::TestDirectory;
+use seaworthy_test_support::skip;
 use std::fs;
 
 /// Sweeps a system file, and runs `host` in place of the real host. The simulator starts its host through `sh`.

@@ -1,8 +1,8 @@
 //! Locks, consumers, a prefix after a power loss, and a limit of nodes that are down: each with mistakes and with a correct server.
 
 use super::system_files::{run, system, write_scenario};
-use crate::amount::is_left_to_gate;
 use crate::test_directory::TestDirectory;
+use seaworthy_test_support::skip;
 use serde_json::{Value, json};
 use std::fs;
 
@@ -43,7 +43,7 @@ const BUSY: &str =
 pub(super) fn compiled(source: &str, keys: &str) -> Option<TestDirectory> {
     let directory = system(keys);
     if directory.shell("command -v cc").code != 0 {
-        crate::skip::needs("cc");
+        skip::needs("cc");
         return None;
     }
     fs::write(directory.path("node.c"), source).unwrap();
@@ -83,10 +83,8 @@ fn the_clients_of_a_lock_find_each_mistake_and_a_correct_lock_passes() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_default_sweep_finds_that_a_lock_without_tokens_fails_when_its_holder_is_paused() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let Some(directory) = store(LOCK) else { return };
     directory.run("sweep --runs 20 --jobs 1 --max-failures 1 --inject no_tokens").expect(1, "lock.unfenced");
@@ -94,10 +92,8 @@ fn the_default_sweep_finds_that_a_lock_without_tokens_fails_when_its_holder_is_p
 
 /// The server grants every lock, after three seconds or at once.
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_lease_that_a_client_states_is_judged_if_it_comes_within_the_client_timeout() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let acquire = |client| invoke(client, 1, json!({"type": "acquire", "key": "a", "lease_ms": 100}));
     let fields = timeline(&[(100, acquire(1)), (600, acquire(2))]);
@@ -140,10 +136,8 @@ fn a_wrong_clock_excuses_a_short_lease_by_as_much_as_it_is_wrong() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_power_loss_may_take_the_last_updates_but_no_earlier_ones_and_a_kill_takes_none() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let Some(directory) = store(LAZY) else { return };
     let with = |first: &str, second: &str, options: &str| {
@@ -164,10 +158,8 @@ fn a_power_loss_may_take_the_last_updates_but_no_earlier_ones_and_a_kill_takes_n
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn only_consumers_that_confirm_late_or_elsewhere_find_the_mistakes_of_receipts() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let Some(plain) = store(QUEUE) else { return };
     let fields = format!(r#"{BUSY}, "duration": "4s", "cluster": {{"nodes": 2}}"#);
@@ -208,10 +200,8 @@ fn a_scenario_names_the_message_and_the_node_of_a_confirm() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_node_counts_as_down_from_a_prepared_fault_until_it_has_recovered() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let keys = "cluster_sizes = [2]\nstart = 'exec ./node'\nbugs = ['drops_its_copy']\nmax_nodes_down = 1\nrecovery_time = '2s'";
     let Some(directory) = compiled(include_str!("in_memory.c"), keys) else { return };

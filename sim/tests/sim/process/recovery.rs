@@ -2,7 +2,6 @@
 
 use super::services::{services, timeline};
 use super::system_files::{run, system};
-use crate::amount::is_left_to_gate;
 
 /// A service that gives each run something to check.
 const ASSERTS: (&str, &str) =
@@ -14,10 +13,8 @@ fn restart() -> String {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_health_check_must_pass_again_after_the_faults() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let api = |delay: u64| {
         let start =
@@ -37,10 +34,8 @@ fn a_health_check_must_pass_again_after_the_faults() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_health_check_also_runs_again_on_a_node_that_has_had_no_fault() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let api = "start = ': >/run/up; sleep 5; rm /run/up; exec sleep 100000'\nready = 'test -e /run/up'";
     run(&services("", &[ASSERTS, ("api", api)]), &restart(), "").expect(1, "did not succeed on api");
@@ -57,10 +52,8 @@ fn a_slow_health_check_passes_or_its_time_limit_is_named() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_role_can_state_the_time_limit_of_its_health_check() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let api = |keys| run(&services("", &[("api", keys), ASSERTS]), &restart(), "");
     api("ready = 'sleep 80'\nready_timeout = '90s'").expect(0, "");
@@ -68,10 +61,8 @@ fn a_role_can_state_the_time_limit_of_its_health_check() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_server_whose_ready_never_succeeds_is_told_so() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let file = "start = 'exec sleep 1000'\ncluster_sizes = [1]\nready = 'echo no such page; exit 3'\noperations.ask = 'true'";
     system(file)
@@ -81,10 +72,8 @@ fn a_server_whose_ready_never_succeeds_is_told_so() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_service_that_keeps_failing_is_a_violation_however_slowly() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let worker = |script: &str| {
         services("", &[("worker", &format!("supervised = true\nstart = '{script}'")), ASSERTS])
@@ -103,10 +92,8 @@ fn a_service_that_keeps_failing_is_a_violation_however_slowly() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_service_may_end_with_0_only_if_it_does_so_without_faults() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let worker = |keys: &str, script: &str| {
         services("", &[("worker", &format!("{keys}\nstart = '{script}'")), ASSERTS])

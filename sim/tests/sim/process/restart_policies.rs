@@ -2,7 +2,6 @@
 
 use super::services::{services, timeline};
 use super::system_files::run;
-use crate::amount::is_left_to_gate;
 
 /// A role that makes each run one that has checked something.
 const WITNESS: (&str, &str) = ("witness", "start = 'echo always true up >/proc/seaworthy; exec sleep 1000'");
@@ -15,10 +14,8 @@ fn ends_thrice(keys: &str, end: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_policy_restarts_after_the_same_ends_as_a_container_engine() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     for (keys, end, starts, code) in [
         ("restart = 'always'", "exit 0", 4, 0),

@@ -1,9 +1,9 @@
 //! `sweep --resume` for system files and commands.
 
 use super::system_files::{system, write_scenario};
-use crate::amount::is_left_to_gate;
 use crate::command_line::resume::{assert_survives_kills, outcome};
 use crate::test_directory::TestDirectory;
+use seaworthy_test_support::skip;
 use std::fs;
 
 /// A server that fails in some runs.
@@ -14,10 +14,8 @@ forbidden_lines = { keeps_index = "the index is lost" }
 "#;
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn failures_and_coverage_survive_three_kills() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = system(SERVER);
     fs::write(directory.path("server.c"), include_str!("resume.c")).unwrap();
@@ -73,7 +71,7 @@ fn a_change_of_the_system_file_or_of_what_it_runs_is_named() {
 fn a_change_of_a_command_is_noticed_in_its_modules_or_in_a_run() {
     require!(bash);
     if !fs::exists("/usr/bin/python3").unwrap() {
-        return crate::skip::needs("/usr/bin/python3");
+        return skip::needs("/usr/bin/python3");
     }
     let directory = TestDirectory::new();
     fs::write(directory.path("main.py"), "import detector\n").unwrap();

@@ -1,7 +1,7 @@
 //! A system in another process gets the same search and the same options as our Raft.
 
 use super::{PYTHON, Seaworthy};
-use crate::amount::{is_full, is_left_to_gate};
+use seaworthy_test_support::test_size::is_full;
 use serde_json::Value;
 
 fn mistakes() -> String {
@@ -34,10 +34,8 @@ fn bugs_prints_the_table_and_obeys_its_options() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_sweep_has_all_kinds_of_random_scenarios() {
-    if is_left_to_gate() {
-        return;
-    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let command = "sweep calm.json --seeds 1 --swarm-seeds 1 --all-rows";
     seaworthy.expect(
@@ -58,10 +56,8 @@ fn a_sweep_has_all_kinds_of_random_scenarios() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_bug_is_injected_and_a_property_is_switched_off() {
-    if is_left_to_gate() {
-        return;
-    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let sweep = "sweep message-orders --inject votes_twice --max-failures 1 --verify-determinism";
     seaworthy.expect(&mistakes(), sweep, 1, &["VIOLATION monotonicity"]);

@@ -1,7 +1,6 @@
 //! What a sweep of a server does besides its search, and when.
 
 use super::system_files::{system, write_scenario};
-use crate::amount::is_left_to_gate;
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
 
@@ -55,10 +54,8 @@ fn the_check_of_determinism_needs_one_further_start_and_can_fail() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_failure_is_reported_before_its_controls_and_outlasts_them() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let directory = system("start = 'mkdir /run/lock; sleep 9'");
     let timeline = r#"[{"at": "500ms", "do": {"kill": [1]}}, {"at": "600ms", "do": {"restart": [1]}}]"#;

@@ -2,7 +2,6 @@
 
 use super::machine::results;
 use super::system_files::{run, system, write_scenario};
-use crate::amount::is_left_to_gate;
 use crate::test_directory::TestDirectory;
 use std::collections::BTreeSet;
 
@@ -91,10 +90,8 @@ fn a_role_gets_no_fault_that_it_rules_out() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_role_without_faults_of_the_network_reaches_all_others() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     // A connection that arrives is refused, with the exit code 1. Any other runs into the timeout.
     let probe = "start = 'sleep 2; timeout 1 bash -c \": </dev/tcp/db/1\" || echo = $ROLE $?'";
@@ -118,10 +115,8 @@ fn a_role_without_faults_of_the_network_reaches_all_others() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn only_a_supervised_role_may_panic_and_only_during_a_fault() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let dies_of = |signal| {
         let again = "echo always true again >/proc/seaworthy; sleep 1000";
@@ -264,10 +259,8 @@ fn without_operations_no_role_needs_clients() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn an_operation_may_have_any_name() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let operation = "operations.submit = 'echo always $((ID == 2)) no job is asked >/proc/seaworthy'";
     let directory =

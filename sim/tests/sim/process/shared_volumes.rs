@@ -3,7 +3,6 @@
 use super::machine::results;
 use super::services::{services, timeline};
 use super::system_files::{run, system};
-use crate::amount::is_left_to_gate;
 use std::collections::BTreeSet;
 use std::fs;
 
@@ -70,10 +69,8 @@ fn two_services_see_each_others_files_locks_and_mappings_as_on_linux() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_default_sweep_finds_a_missing_lock() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let counter = |lock: &str| {
         system(&format!(
@@ -106,10 +103,8 @@ fn a_lock_ends_with_its_service_and_a_new_start_finds_those_of_the_others() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_volume_loses_unsynced_files_only_when_all_its_services_lose_power() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let script = "if test -e synced; then echo = $(cat *synced); else
         echo kept >synced; sync synced .; echo cached >unsynced; fi; exec sleep 1000";

@@ -3,7 +3,6 @@
 use super::cause_ids::OF_LOSS;
 use super::promises::compiled;
 use super::system_files::write_scenario;
-use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::{Value, json};
@@ -91,11 +90,9 @@ fn a_large_transfer_or_a_periodic_job_is_no_livelock() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_livelock_is_also_found_at_the_memory_limit() {
     require!(linux_host);
-    if is_left_to_gate() {
-        return;
-    }
     let Some(directory) = cluster(write(), &[3]) else { return };
     let mut run = directory.command("run x.json --inject slow --inject loops --inject leaks");
     CommandResult::of(run.env("SEAWORTHY_MAX_MEMORY_MIB", "300")).expect(1, "[liveness.livelock]");

@@ -1,7 +1,6 @@
 //! A suite that fails after the faults and then passes: which of these failures a fault explains.
 
 use super::test_commands::Suite;
-use crate::amount::is_left_to_gate;
 
 const KILL_DATABASE: &str = r#"{"kill": [1]}"#;
 const KILL_API: &str = r#"{"kill": [2]}"#;
@@ -48,10 +47,8 @@ while (1) {
 }"#;
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_failure_is_excused_only_by_a_broken_connection_or_by_time() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let excused = "excused as recovery";
     let unexplained = "neither a broken connection nor the time to recover explains";

@@ -2,7 +2,6 @@
 
 use super::suites::{ASK, OUTAGE, with_suite};
 use super::test_commands::Suite;
-use crate::amount::is_left_to_gate;
 
 const SWEEP: &str = "sweep x.json --seeds 1";
 
@@ -80,10 +79,8 @@ fn a_generated_file_checks_the_suite_thoroughly() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_pass_at_another_replica_does_not_hide_a_broken_one() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     for count in [2, 5] {
         let suite = replicas(count, &format!("10.0.0.$((runs % {count} + 1))"));
@@ -96,10 +93,8 @@ fn a_pass_at_another_replica_does_not_hide_a_broken_one() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_name_server_leads_the_suite_to_each_replica() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let suite = replicas(5, "api");
     let trace = suite.0.run("replay x.json --seed 1 --trace").expect(0, "").stdout;
@@ -108,10 +103,8 @@ fn the_name_server_leads_the_suite_to_each_replica() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_lasting_error_is_reported_with_its_rate() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let broken_worker = after_outage("[ $((later % 4)) != 0 ]");
     broken_worker.expect(SWEEP, 1, &["fails 1 in 4 after them"]);
@@ -131,10 +124,8 @@ fn a_suite_that_wears_itself_out_does_not_blame_the_application() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_late_recovery_is_measured_and_is_another_cause() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let lease = after_outage("[ $((EPOCHSECONDS - since)) -gt 300 ]");
     lease.expect(SWEEP, 1, &["recovers after about 300s", "`election_timeout_max = "]);

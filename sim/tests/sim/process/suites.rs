@@ -1,7 +1,6 @@
 //! The key `suite`: ordinary tests, which must pass before and after the faults.
 
 use super::test_commands::{STORE, Suite};
-use crate::amount::is_left_to_gate;
 
 pub(super) const ASK: &str = "read -t 1 now </dev/tcp/10.0.0.1/7000";
 
@@ -57,10 +56,8 @@ fn the_headline_of_a_suite_has_the_assertion_and_its_traceback_stays_in_lines() 
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_suite_that_fails_without_faults_is_no_finding() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     for (script, reason) in [
         (

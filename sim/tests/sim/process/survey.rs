@@ -1,9 +1,9 @@
 //! Generated faults wait until the cluster is ready, and fit what the server does.
 
 use super::system_files::system;
-use crate::amount::{is_left_to_gate, plain_or_gate};
 use crate::test_directory::{TestDirectory, json};
 use seaworthy_sim::time::Span;
+use seaworthy_test_support::test_size::plain_or_gate;
 use serde_json::Value;
 
 /// A client that answers by itself, as far as `condition` holds for the node `$ID` at the second `$now` of the run.
@@ -43,10 +43,8 @@ fn ready_time(scenario: &Value) -> u64 {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn faults_wait_for_the_last_node_that_answers_and_for_no_standby() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let cases =
         [(1, "1", 4..5), (2, "ID == 1 || now > 8", 9..20), (1, "now > 40", 40..70), (2, "ID == 1", 4..5)];
@@ -72,10 +70,8 @@ fn the_command_ready_decides_if_there_is_one() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_server_without_files_gets_no_fault_of_its_disk() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let result = answering_if(1, "1", "unchecked = ['register']")
         .run(&format!("sweep walk windows --seeds {} --format json", plain_or_gate(3, 8)));
@@ -87,10 +83,8 @@ fn a_server_without_files_gets_no_fault_of_its_disk() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_report_of_a_fault_in_the_first_start_says_so() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     // Its reads find no value, so each run fails.
     let directory = answering_if(1, "1", "");

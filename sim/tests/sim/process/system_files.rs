@@ -1,8 +1,8 @@
 //! The programs of a system file, with shell commands and the starter as the systems.
 
-use crate::amount::is_left_to_gate;
 use crate::program::{CommandResult, PROGRAM};
 use crate::test_directory::{TestDirectory, json};
+use seaworthy_test_support::skip;
 use std::fs;
 
 /// A client keeps the values itself, so that no server is needed. That is linearizable with one client.
@@ -24,7 +24,7 @@ pub(super) fn system(keys: &str) -> TestDirectory {
 /// The starter with one change in one file. `None` without Python.
 fn starter(file: &str, from: &str, to: &str) -> Option<TestDirectory> {
     if !fs::exists("/usr/bin/python3").unwrap() {
-        crate::skip::needs("/usr/bin/python3");
+        skip::needs("/usr/bin/python3");
         return None;
     }
     let directory = TestDirectory::new();
@@ -132,10 +132,8 @@ fn a_scenario_without_a_size_gets_the_nearest_one_of_the_system() {
 
 /// After a restart, the server listens only once it has been told to on a second port.
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_operator_does_what_the_file_says_once_the_faults_have_ended() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     const SERVER: &str = "import os, socket, time
 if os.path.exists('/data/started'):
@@ -146,7 +144,7 @@ server = socket.create_server(('', 7000))
 while True:
     server.accept()[0].close()";
     if !fs::exists("/usr/bin/python3").unwrap() {
-        return crate::skip::needs("/usr/bin/python3");
+        return skip::needs("/usr/bin/python3");
     }
     let with = |key: &str| {
         let operations = OWN_VALUES
@@ -270,10 +268,8 @@ fn a_failed_command_is_refused_only_if_it_says_so_or_has_sent_nothing() {
 
 /// Each operation takes eight seconds, which is longer than any timeout of a scenario or a short run.
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_late_answer_is_judged_and_waiting_for_it_is_no_standstill() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let slow = |value: &str| {
         let operations = format!("read = 'sleep 8; : $KEY; echo {value}', write = 'sleep 8; : $KEY $VALUE'");
@@ -323,10 +319,8 @@ fn faults_hit_the_node_that_leads_and_the_operator_gets_its_address() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn values_must_converge_and_properties_must_hold() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let three = r#""cluster": {"nodes": 3}"#;
     let with_value = |value| {
@@ -417,10 +411,8 @@ fn the_first_check_names_a_mistake_in_the_terms_of_the_user() {
 
 /// The host does not search generated code for `rdrand`.
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_first_check_names_the_first_call_at_which_two_runs_differ() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     const CHANCE: &str = "import ctypes, mmap, os
 code = mmap.mmap(-1, 4096, prot=7)

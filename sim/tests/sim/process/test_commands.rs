@@ -1,7 +1,7 @@
 //! The user's own tests: the rules of the kinds, the verdicts, and the search with them.
 
-use crate::amount::{is_left_to_gate, plain_or_gate};
 use crate::test_directory::TestDirectory;
+use seaworthy_test_support::test_size::plain_or_gate;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
@@ -119,10 +119,8 @@ fn no_scenario_breaks_the_rules_of_the_kinds() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_sweep_finds_a_bug_and_its_shrunk_run_passes_without_it() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let suite = Suite::new(STORE, &COUNTING);
     suite.expect(
@@ -169,10 +167,8 @@ fn a_command_can_stop_the_faults_for_a_while() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn commands_that_never_end_are_no_success() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let suite = Suite::new(STORE, &[("parallel_driver_a", "sleep 9999")]);
     suite.expect(
@@ -189,10 +185,8 @@ fn commands_that_never_end_are_no_success() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_last_command_that_never_begins_leaves_the_sweep_unchecked() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let commands = [("parallel_driver_a", "true"), ("anytime_a", "sleep 9999"), ("finally_a", "exit 1")];
     let suite = Suite::new(STORE, &commands);
@@ -376,10 +370,8 @@ fn with_main_process(before: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn faults_wait_for_a_main_process_that_begins_late() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let starts =
         ["sleep 70; echo ready >/proc/seaworthy;", "echo ready >/proc/seaworthy; sleep 70;", "sleep 70;"];
@@ -395,10 +387,8 @@ fn faults_wait_for_a_main_process_that_begins_late() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_first_command_may_release_a_main_process_that_drives() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let file = with_main_process("echo ready >/proc/seaworthy; until [ -e /data/go ]; do sleep 1; done;");
     let suite = |first| {

@@ -2,7 +2,7 @@
 
 use super::suites::{ASK, OUTAGE, with_suite};
 use super::test_commands::{STORE, Suite};
-use crate::amount::is_left_to_gate;
+use seaworthy_test_support::skip;
 
 const SWEEP: &str = "sweep x.json --seeds 1";
 
@@ -39,16 +39,14 @@ const PYTHON: &str = "import unittest\nclass A(unittest.TestCase):\n def test_a(
 const NODE: &str = "const test = require('node:test'); test('a', () => {}); test('b', t => { BODY }); test('c', {todo: true}, () => { throw 1 })";
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_suite_fails_if_a_real_runner_reports_a_failure_or_a_new_skip() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     for (runner, file, source, bodies) in RUNNERS {
         let suite = with_suite(&format!("if {ASK}; then cat passed; else cat later; fi"));
         let program = runner.split(' ').next().unwrap();
         if suite.0.shell(&format!("command -v {program}")).code != 0 {
-            crate::skip::needs(program);
+            skip::needs(program);
             continue;
         }
         for (body, result) in bodies.into_iter().zip(["passed", "failed", "skipped"]) {

@@ -2,6 +2,7 @@
 
 use super::system_files::{system, write_scenario};
 use crate::test_directory::{TestDirectory, json};
+use seaworthy_test_support::skip;
 use std::fs;
 use std::io::{BufRead, BufReader, Read};
 use std::process::Stdio;
@@ -78,7 +79,7 @@ fn merge_accepts_another_checkout_and_other_reads_but_no_other_content() {
 #[test]
 fn merge_compares_the_words_and_the_modules_of_a_command() {
     if !fs::exists("/usr/bin/python3").unwrap() {
-        return crate::skip::needs("/usr/bin/python3");
+        return skip::needs("/usr/bin/python3");
     }
     let [one, other] = [(); 2].map(|()| {
         let directory = TestDirectory::new();

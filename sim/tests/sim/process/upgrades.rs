@@ -1,8 +1,8 @@
 //! Two programs in one cluster.
 
 use super::{PYTHON, Seaworthy, broken};
-use crate::amount::{is_left_to_gate, part_or_whole, plain_or_gate, short_or_full};
 use crate::program::{CommandResult, seaworthy, shell};
+use seaworthy_test_support::test_size::{part_or_whole, plain_or_gate, short_or_full};
 
 const ROLLING: &str = r#"{ "name": "rolling", "claim": "It holds.", "duration": "1500ms", "workload": { "clients": 1 },
     "old_nodes": "all", "timeline": [{ "at": "500ms", "do": { "upgrade": 1 } }, { "at": "1s", "do": { "upgrade": [2, 3] } }] }"#;
@@ -52,10 +52,8 @@ fn the_default_sweep_finds_each_mistake_and_says_that_it_needs_both_versions() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_compatible_pair_passes() {
-    if is_left_to_gate() {
-        return;
-    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let (pair, seeds) = ([&*version("old"), &version("new")], short_or_full(plain_or_gate(3, 10), 40));
     seaworthy.expect_of_pair(
@@ -71,10 +69,8 @@ fn a_compatible_pair_passes() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_failure_of_two_programs_is_replayed_shrunk_and_kept() {
-    if is_left_to_gate() {
-        return;
-    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let pair = [&*version("old"), &version("new stored_format")];
     let text = seaworthy.expect_of_pair(
@@ -104,10 +100,8 @@ fn a_failure_of_two_programs_is_replayed_shrunk_and_kept() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn two_rafts_keep_their_own_features_and_must_both_be_deterministic() {
-    if is_left_to_gate() {
-        return;
-    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let raft = broken("");
     seaworthy.expect_of_pair([&raft, &raft], "sweep upgrades --seeds 4 --jobs 1", 0, &["ok: 4 runs"]);

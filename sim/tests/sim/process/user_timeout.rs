@@ -1,6 +1,7 @@
 //! `TCP_USER_TIMEOUT` between two hosts. The tests of `linux` compare it with real Linux on loopback.
 
 use crate::test_directory::TestDirectory;
+use seaworthy_test_support::skip;
 use serde_json::json;
 use std::fs;
 
@@ -9,7 +10,7 @@ fn a_sender_gives_up_a_paused_peer_but_not_after_its_own_pause() {
     require!(linux_host);
     let directory = TestDirectory::new();
     if directory.shell("command -v cc").code != 0 {
-        return crate::skip::needs("cc");
+        return skip::needs("cc");
     }
     fs::write(directory.path("node.c"), include_str!("user_timeout.c")).unwrap();
     directory.shell("cc node.c -o node").expect(0, "");

@@ -1,7 +1,7 @@
 //! `seaworthy check` gives each stored history the verdict that the last release gave, unless that was wrong.
 
-use crate::amount::plain_or_gate;
 use crate::program::seaworthy;
+use seaworthy_test_support::test_size::plain_or_gate;
 use std::path::Path;
 
 /// Written by `.ci/record-release`.

@@ -2,10 +2,10 @@
 
 use super::json_subset::assert_contains;
 use super::stored_files::{NINTH, TENTH, names_in, releases};
-use crate::amount::plain_or_gate;
 use crate::program::CommandResult;
 use crate::requirements;
 use crate::test_directory::{TestDirectory, json};
+use seaworthy_test_support::test_size::plain_or_gate;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 

@@ -12,8 +12,8 @@
 //! | `<` | the output with which `play_server.sh` answers it |
 
 use super::json_subset::lost_value;
-use crate::amount::{part_or_whole, plain_or_gate};
 use crate::test_directory::{TestDirectory, json};
+use seaworthy_test_support::test_size::{part_or_whole, plain_or_gate};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;

@@ -2,13 +2,14 @@
 
 use super::causes;
 use super::json_subset::assert_contains;
-use crate::amount::part_or_whole;
 use crate::requirements;
 use crate::test_directory::{TestDirectory, json};
 use flate2::read::GzDecoder;
 use seaworthy_sim::internal::Link;
 use seaworthy_sim::internal::artifact::{self, HistoryRecord, TraceRecord};
 use seaworthy_sim::internal::report::{SCHEMA_VERSION, VERSION};
+use seaworthy_test_support::skip;
+use seaworthy_test_support::test_size::part_or_whole;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
@@ -154,7 +155,7 @@ fn a_stored_suspect_is_replayed_listed_and_merged() {
     require!(linux_host);
     // A simulated host has only the system's folders on its path.
     if !Path::new("/usr/bin/python3").exists() {
-        return crate::skip::needs("/usr/bin/python3");
+        return skip::needs("/usr/bin/python3");
     }
     for (release, name) in [(NINTH, "suspects"), (TENTH, "accepted-work")] {
         assert_stored_results(&TestDirectory::of_archive(release, &format!("sdk-{name}")), release, name);

@@ -1,7 +1,6 @@
 //! The keys, defaults and variables of system files, and the lines of `/proc/seaworthy`, mean what they meant in the last release.
 
 use super::json_subset::lost_value;
-use crate::amount::is_left_to_gate;
 use crate::test_directory::{TestDirectory, json};
 
 /// What `tests/system-files/run` printed with the release's program.
@@ -26,10 +25,8 @@ fn lost_lines(now: &str, released: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn system_files_keep_their_meaning() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let script = concat!("'", env!("CARGO_MANIFEST_DIR"), "/tests/system-files/run'");
     let now = TestDirectory::new().shell(script).expect(0, "").stdout;

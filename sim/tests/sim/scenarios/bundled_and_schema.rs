@@ -7,6 +7,7 @@ use crate::generated_files::assert_current;
 use seaworthy_sim::internal::built_in::{load, parse};
 use seaworthy_sim::internal::scenarios::{bundled, index, schema, template};
 use seaworthy_sim::scenario::SystemDescription;
+use seaworthy_test_support::skip;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -153,7 +154,7 @@ fn a_file_that_cannot_be_read_is_refused_with_a_reason() {
     let mut answers = String::new();
     for (code, path) in cases {
         if !path.exists() && code != "E0001" {
-            crate::skip::needs(&path.to_string_lossy());
+            skip::needs(&path.to_string_lossy());
             continue;
         }
         let problems = load(&path).expect_err("this cannot be read");

@@ -1,6 +1,5 @@
 //! Random tests of the scenario reader: valid scenarios survive their text, and other bytes never cause a panic.
 
-use crate::amount::short_or_full;
 use seaworthy_sim::internal::SWARM_FAULTS;
 use seaworthy_sim::internal::built_in::{parse, validate};
 use seaworthy_sim::internal::scenarios::CRASH_POINTS;
@@ -10,6 +9,7 @@ use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::model::*;
 use seaworthy_sim::scenario::scalar::{Ppm, Target};
 use seaworthy_sim::time::Span;
+use seaworthy_test_support::test_size::short_or_full;
 
 /// Generates valid scenarios at random.
 struct Draw {

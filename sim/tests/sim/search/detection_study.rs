@@ -1,10 +1,10 @@
 //! The study of what checkers gain from seeing inside a cluster.
 
-use crate::amount::{is_left_to_gate, part_or_whole, short_or_full};
 use seaworthy_sim::bug_catalogue::find;
 use seaworthy_sim::internal::VISIBILITIES;
 use seaworthy_sim::internal::injected_bug_search::BugSearch;
 use seaworthy_sim::internal::injected_bug_search::{Study, search_by_visibility};
+use seaworthy_test_support::test_size::{part_or_whole, short_or_full};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
@@ -14,10 +14,8 @@ fn swarm(bug: &str) -> BugSearch {
 
 /// Searches that share their clean runs find what each would find alone.
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn each_visibility_finds_in_the_same_run_what_it_finds_alone() {
-    if is_left_to_gate() {
-        return;
-    }
     let never = AtomicBool::new(false);
     let mut later = [0; VISIBILITIES.len()];
     let bugs = ["votes_twice", "vote_not_persisted", "commit_regresses", "no_noop"];

@@ -5,9 +5,9 @@ mod late_messages;
 mod shrink;
 mod shrunk_cause;
 
-use crate::amount::short_or_full;
 use seaworthy_sim::internal::built_in::generate;
 use seaworthy_sim::internal::built_in::{parse, validate};
+use seaworthy_test_support::test_size::short_or_full;
 
 #[test]
 fn every_scenario_is_valid_and_survives_its_text() {

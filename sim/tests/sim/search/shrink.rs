@@ -1,6 +1,5 @@
 //! Shrinking.
 
-use crate::amount::{is_left_to_gate, part_or_whole, short_or_full};
 use seaworthy_sim::internal::built_in::generate;
 use seaworthy_sim::internal::built_in::run;
 use seaworthy_sim::internal::built_in::{parse, validate};
@@ -10,6 +9,7 @@ use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::model::{Action, Liveness, TimelineEvent};
 use seaworthy_sim::{Property, bug_catalogue};
+use seaworthy_test_support::test_size::{part_or_whole, short_or_full};
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -236,10 +236,8 @@ fn a_missed_expectation_keeps_what_it_needs_to_hold() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn events_that_only_keep_the_count_of_a_rule_right_are_removed() {
-    if is_left_to_gate() {
-        return;
-    }
     let write = |number| {
         format!(
             r#"{{"at": "{number}00ms", "do": {{"invoke": {{"client": 1, "command": "SET a v", "node": 1}}}}}}"#

@@ -1,6 +1,5 @@
 //! Shrinking keeps the cause of a failure.
 
-use crate::amount::{plain_or_gate, short_or_full};
 use proptest::prelude::*;
 use seaworthy_sim::internal::built_in::parse;
 use seaworthy_sim::internal::built_in::run;
@@ -9,6 +8,7 @@ use seaworthy_sim::report::Verdict;
 use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::model::{self, Distribution};
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 use std::num::NonZeroUsize;
 
 /// Bugs that show within a short run.

@@ -2,7 +2,6 @@
 
 mod detector;
 
-use crate::amount::{is_left_to_gate, plain_or_gate};
 use detector::{Detector, all_are_alive, system};
 use seaworthy_sim::internal::output::Explanation;
 use seaworthy_sim::internal::sweep::Source;
@@ -11,6 +10,7 @@ use seaworthy_sim::report::{RunReport, Verdict};
 use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::time::Span;
+use seaworthy_test_support::test_size::plain_or_gate;
 use std::sync::{Arc, Mutex};
 
 /// Node 1 crashes while it writes its first incarnation.
@@ -30,10 +30,8 @@ fn run(system: System<Detector>, fields: &str) -> RunReport {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn the_correct_system_passes_the_mix() {
-    if is_left_to_gate() {
-        return;
-    }
     Sweep::random().system(system()).seeds(0..plain_or_gate(1, 3)).assert_holds();
     Sweep::generator("swarm").system(system()).seeds(0..plain_or_gate(4, 20)).assert_holds();
 }

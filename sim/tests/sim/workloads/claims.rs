@@ -5,10 +5,10 @@ use super::puppet::SCRIPT;
 use super::records::{Answered, LATENCY, Records, fields, has};
 use super::sentences::{SCRIPTS, SEEDS, run_recorded, stage, what_happened};
 use super::server::DESIGN;
-use crate::amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use seaworthy_sim::ServerDesign;
 use seaworthy_sim::internal::output::Explanation;
 use seaworthy_sim::workloads::Workload;
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -399,10 +399,8 @@ fn stormy(behaviour: &str, letter_keys: bool) -> Value {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn each_claim_of_a_report_is_true() {
-    if is_left_to_gate() {
-        return;
-    }
     let (mut matched, mut false_claims) = (BTreeSet::new(), Vec::new());
     for (name, script) in SCRIPTS {
         let scenario = stage(script);

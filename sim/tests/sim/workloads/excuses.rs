@@ -1,8 +1,8 @@
 //! Each weaker promise has a correct server that needs it, and a broken one that it does not hide.
 
 use super::{log, random};
-use crate::amount::{plain_or_gate, short_or_full};
 use seaworthy_sim::workloads::Workload;
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 
 /// The stronger promise and the weaker one; the behaviour that only the weaker allows, and the rule that it breaks under the
 /// stronger; a mistake, and the rule that it breaks under the weaker.

@@ -12,13 +12,13 @@ mod sentences;
 mod records;
 mod claims;
 
-use crate::amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use crate::test_directory::TestDirectory;
 use seaworthy_history::workloads::Rule;
 use seaworthy_sim::ServerDesign;
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::time::{Span, Time};
 use seaworthy_sim::workloads::Workload;
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 use server::{DESIGN, Server};
 use std::collections::BTreeSet;
 
@@ -88,10 +88,8 @@ fn mistakes() -> Vec<(&'static str, Workload, &'static str)> {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn the_default_sweep_finds_each_mistake_by_its_own_rule() {
-    if is_left_to_gate() {
-        return;
-    }
     let properties =
         [Property::REGISTER, Property::COUNTER, Property::TRANSACTIONS, Property::LOG, Property::QUEUE];
     let mut wrong = Vec::new();

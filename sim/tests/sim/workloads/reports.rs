@@ -1,7 +1,6 @@
 //! The report of a server says what became of the data.
 
 use super::server::{DESIGN, Server};
-use crate::amount::is_left_to_gate;
 use seaworthy_sim::ServerDesign;
 use seaworthy_sim::internal::output::explain;
 use seaworthy_sim::prelude::*;
@@ -116,10 +115,8 @@ fn a_proxy_has_got_the_value_that_it_has_passed_on() {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn a_message_that_does_not_come_again_is_told_from_its_take() {
-    if is_left_to_gate() {
-        return;
-    }
     DESIGN.set(ServerDesign::new().workload(Workload::queue().redelivers()));
     let sweep =
         || Sweep::<Server>::generator("servers").inject("never redelivers").seeds(0..200).assert_holds();

@@ -2,7 +2,6 @@
 
 use super::puppet::{SCRIPT, timeline};
 use super::server::{DESIGN, Server};
-use crate::amount::is_left_to_gate;
 use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::engine::run::run_replica;
@@ -129,10 +128,8 @@ pub(super) fn what_happened(report: &RunReport, recording: &Recording) -> Option
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn each_way_to_lose_an_update_has_its_sentences() {
-    if is_left_to_gate() {
-        return;
-    }
     let mut table = String::new();
     for (name, script) in SCRIPTS {
         let scenario = stage(script);

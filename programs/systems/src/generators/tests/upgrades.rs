@@ -1,4 +1,3 @@
-use crate::amount::short_or_full;
 use seaworthy_core::kv::Store;
 use seaworthy_engine::base::capabilities::Capabilities;
 use seaworthy_engine::base::declaration::Declaration;
@@ -11,6 +10,7 @@ use seaworthy_search::generators::{FULL_RAFT, UPGRADES};
 use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_search::simulator::Simulator;
 use seaworthy_search::sweep::Mix;
+use seaworthy_test_support::test_size::short_or_full;
 use std::collections::BTreeSet;
 
 fn server(design: ServerDesign) -> SystemDescription {

@@ -1,7 +1,7 @@
 //! The memory of the checkers does not grow with the length of a run.
 
 use super::scripted_cluster::ScriptedCluster;
-use crate::base::amount::plain_or_gate;
+use seaworthy_test_support::test_size::plain_or_gate;
 
 /// Runs three nodes for some rounds. In each round the leader changes, a node restarts, and, if `compacts`, all nodes
 /// take a snapshot. Returns the highest memory of the checkers at the end of a round, in items.

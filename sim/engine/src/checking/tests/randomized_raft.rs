@@ -5,7 +5,6 @@ mod reads;
 mod changes;
 
 use super::scripted_cluster::{ScriptedCluster, Snapshot, Write, limits};
-use crate::base::amount::plain_or_gate;
 use crate::base::design::DeclaredDesign;
 use crate::base::observation::{EntryFact, Promise};
 use crate::base::property::{Property, Violation};
@@ -14,6 +13,7 @@ use crate::checking::{Delivery, Limits};
 use reads::Reads;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use seaworthy_test_support::test_size::plain_or_gate;
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 

@@ -1,5 +1,4 @@
 use super::*;
-use crate::amount::short_or_full;
 use crate::base::fault::SWARM_FAULTS;
 use crate::built_in::generate;
 use crate::generators::language::claim::describe;
@@ -8,6 +7,7 @@ use crate::interface::replica::MessageKind;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Distribution, Fault, InitialDisk, ReadModeName, Rule, Verdict};
 use crate::scenarios::scalar::Ppm;
+use seaworthy_test_support::test_size::short_or_full;
 use std::collections::{BTreeMap, BTreeSet};
 
 const DRAWS: u64 = 2_000;

@@ -56,7 +56,6 @@ pub fn for_each_line(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::amount::plain_or_gate;
     use crate::base::time::Span;
     use crate::built_in::generate;
     use crate::output::explanation::Explanation;
@@ -64,6 +63,7 @@ mod tests {
     use crate::scenarios::parse;
     use crate::shrink::Size;
     use crate::simulator::{RunRequest, Simulator};
+    use seaworthy_test_support::test_size::plain_or_gate;
 
     fn history_and_trace(recording: &Recording) -> Vec<u8> {
         let mut bytes = Vec::new();

@@ -1,7 +1,6 @@
 use super::causal_past::CausalPast;
 use super::steps::{Effect, Fate};
 use super::*;
-use crate::amount::plain_or_gate;
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::{Quoted, Subjects};
 use crate::base::work_counter::work_of;
@@ -11,6 +10,7 @@ use crate::engine::trace::{Detail, TraceLine};
 use crate::scenarios::{bundled, parse};
 use crate::simulator::Simulator;
 use seaworthy_core::types::{EntryId, LogIndex, Term};
+use seaworthy_test_support::test_size::plain_or_gate;
 
 /// A bundled scenario's run. It goes on past the rules of reads, so that a client receives the wrong answer.
 fn recorded(path: &str) -> (RunReport, Recording) {

@@ -171,6 +171,7 @@ fn find(system: &SystemDescription, given: &str) -> Result<String, Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use seaworthy_test_support::test_size::plain_or_gate;
 
     #[test]
     fn no_name_hides_another() {
@@ -189,7 +190,7 @@ mod tests {
             Vec::from_iter(error.split_once("expected one of").unwrap().1.split('`').skip(1).step_by(2));
         assert_eq!(names.len(), Excuse::ALL.len());
         let list = find(&system, "not judged").unwrap();
-        for name in names.into_iter().step_by(crate::amount::plain_or_gate(4, 1)) {
+        for name in names.into_iter().step_by(plain_or_gate(4, 1)) {
             let excuse: Excuse = serde_json::from_value(name.into()).unwrap();
             let text = find(&system, name).unwrap();
             assert!(text.contains(excuse.meaning()) && text.ends_with(excuse.advice()), "{text}");

@@ -5,7 +5,6 @@ mod entries;
 mod standstills;
 
 use super::scenario_for;
-use crate::amount::{part_or_whole, short_or_full};
 use crate::base::property::rule::{OF_PROCESSES, READ_IS_CONFIRMED, READ_IS_RECENT, RULES};
 use crate::base::property::{PropertyRule, TABLE};
 use crate::base::time::{Span, Time};
@@ -18,6 +17,7 @@ use crate::search::sweep::{Mix, Source};
 use crate::simulator::Simulator;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::systems::builtin::bug_catalogue::{self, InjectedBug};
+use seaworthy_test_support::test_size::{part_or_whole, short_or_full};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 

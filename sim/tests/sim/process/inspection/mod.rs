@@ -1,8 +1,8 @@
 //! `replay` opens any moment of a run of Linux programs. `programs/linux/tests/inspection` has the tests with Rust, Go, Redis and tshark.
 
-use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
+use seaworthy_test_support::skip;
 use serde_json::json;
 use std::fs;
 
@@ -27,7 +27,7 @@ fn system(start: &str, timeline: &str) -> TestDirectory {
 fn with_ticker(start: &str) -> Option<TestDirectory> {
     let directory = system(start, "");
     if directory.shell("command -v cc && command -v gdb").code != 0 {
-        crate::skip::needs("cc and gdb");
+        skip::needs("cc and gdb");
         return None;
     }
     fs::write(directory.path("ticker.c"), include_str!("ticker.c")).unwrap();
@@ -93,10 +93,8 @@ fn a_break_waits_for_the_gdb_that_it_advises_or_for_enter() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_crash_opens_in_gdb_and_leaves_a_core() {
-    if is_left_to_gate() {
-        return;
-    }
     require!(linux_host);
     let Some(directory) = with_ticker("if [ $ID = 2 ]; then ./ticker 3 crash; fi; sleep 1") else { return };
     directory.run("run x.json").expect(1, " --gdb\n");
@@ -126,7 +124,7 @@ fn a_command_cannot_control_a_terminal() {
     require!(linux_host);
     let directory = system(r"printf 'a\033[2Jb' >/data/text", "");
     if directory.shell("command -v script").code != 0 {
-        return crate::skip::needs("script");
+        return skip::needs("script");
     }
     directory
         .shell(&format!("script -qec \"{REPLAY} --exec 'cat /data/text'\" /dev/null"))

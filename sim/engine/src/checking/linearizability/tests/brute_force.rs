@@ -3,9 +3,9 @@
 use super::super::key_specification::State;
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, first_refused};
-use crate::base::amount::plain_or_gate;
 use seaworthy_core::kv::Command;
 use seaworthy_core::types::Bytes;
+use seaworthy_test_support::test_size::plain_or_gate;
 use std::collections::BTreeMap;
 
 /// An operation of the history.

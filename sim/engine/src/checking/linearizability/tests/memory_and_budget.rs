@@ -3,7 +3,6 @@
 use super::super::key_specification::State;
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, observe_event};
-use crate::base::amount::{is_left_to_gate, plain_or_gate};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::time::Time;
 use crate::checking::linearizability::{Checker, Verdict, check};
@@ -11,6 +10,7 @@ use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::Bytes;
 use seaworthy_history::Budget;
+use seaworthy_test_support::test_size::plain_or_gate;
 
 const CLIENTS: u64 = 5;
 const KEYS: u64 = 3;
@@ -107,10 +107,8 @@ impl Workload {
 }
 
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn memory_does_not_grow_with_the_length_of_the_history() {
-    if is_left_to_gate() {
-        return;
-    }
     let mut workload = Workload::new(u64::MAX, 1_000_000);
     let mut checker = Checker::default();
     let mut most = 0;

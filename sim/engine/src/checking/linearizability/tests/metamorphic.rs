@@ -2,11 +2,11 @@
 
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, first_refused, observe_event};
-use crate::base::amount::{plain_or_gate, short_or_full};
 use crate::base::time::Time;
 use crate::checking::linearizability::Checker;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::Bytes;
+use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 use std::collections::BTreeMap;
 
 fn rounds() -> u32 {

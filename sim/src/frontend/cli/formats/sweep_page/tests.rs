@@ -1,6 +1,5 @@
 use super::markup::Prose;
 use super::*;
-use crate::amount::is_left_to_gate;
 use crate::base::excuse::Excuse;
 use crate::base::property::Property;
 use crate::engine::report::{NotJudged, RunReport, Verdict};
@@ -131,10 +130,8 @@ fn a_name_in_a_gap_keeps_its_backticks() {
 
 /// Every text is as long as it is shown, and grows the most when it is escaped.
 #[test]
+#[ignore = "slow: takes several CPU-seconds"]
 fn the_page_of_a_million_runs_with_many_failures_stays_under_5_mb() {
-    if is_left_to_gate() {
-        return;
-    }
     let (name, long) = ("&".repeat(NAME_MAX), "&".repeat(LINE_MAX));
     let lean =
         RunReport { faults: Default::default(), enabled_faults: Default::default(), ..run(Verdict::Ok, &[]) };
