@@ -54,7 +54,7 @@ jobs:
           cargo metadata --no-deps --format-version 1 |
             jq -r '.workspace_default_members as $default | .packages[] | select(.id | IN($default[]))
               | select(any(.dependencies[]; .name == "proptest")) | "--package=" + .name' |
-            FULL_TESTS=1 xargs cargo test --locked --release --lib --tests
+            FULL_TESTS=1 xargs sh -c 'cargo test --locked --release --lib --tests "$@" -- --include-ignored --skip public_data' sh
 
   long-steps:
     runs-on: ubuntu-24.04
