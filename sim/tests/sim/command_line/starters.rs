@@ -58,7 +58,7 @@ fn a_crate_joins_the_workspace_of_a_clone_only_in_its_folder_mine() {
             "{path}"
         );
         let read = |file| fs::read_to_string(directory.path(path).join(file)).unwrap();
-        assert_eq!(read("Cargo.toml").contains("seaworthy-shared-build"), is_member, "{path}");
+        assert_eq!(read("Cargo.toml").contains("seaworthy-small"), is_member, "{path}");
         assert_eq!(read("Cargo.toml").contains("\n[workspace]"), !is_member, "{path}");
         assert_eq!(read(".cargo/config.toml").contains("\n[profile.dev.package]"), !is_member, "{path}");
         assert!(read(".cargo/config.toml").contains("\n[profile.release.package]"), "{path}");

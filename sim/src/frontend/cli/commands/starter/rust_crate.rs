@@ -91,6 +91,8 @@ pub(super) fn files(
         ("MODULE", &module),
         ("FUZZER_ORIGIN", fuzzer_origin),
         ("ORIGIN", origin),
+        // A server needs more than `cargo sim` compiles, so it reuses the build of the full command.
+        ("SHARED", if is_server { "shared-build" } else { "small" }),
         ("RELEASE_SETTINGS", template!("release-settings.toml")),
         ("\nDEPENDENCIES", dependencies),
         (system, &format!("{name:?}")),
