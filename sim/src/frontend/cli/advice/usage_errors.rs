@@ -30,6 +30,7 @@ pub(crate) fn add_tips(error: &mut clap::Error, typed: &TypedCommand<'_>) {
         error.remove(ContextKind::Usage);
     }
     let tip = match without_error(typed, error) {
+        _ if let Some(tip) = only_in_full_command(error) => Some(tip),
         Some(right) => Some(format!("try: {}", corrected(right))),
         None if error.kind() == ErrorKind::UnknownArgument => place_of_option(typed, error),
         None if error.kind() == ErrorKind::InvalidSubcommand => our_command(error),
@@ -46,6 +47,21 @@ pub(crate) fn add_tips(error: &mut clap::Error, typed: &TypedCommand<'_>) {
         // Clap would advise to pass the option as a file.
         error.remove(ContextKind::Suggested);
     }
+}
+
+/// Points to `seaworthy` if the error is about something that a build without the feature `cli` leaves out.
+fn only_in_full_command(error: &clap::Error) -> Option<String> {
+    const LEFT_OUT: [&str; 5] = ["--system", "process", "pack", "check", "go"];
+    let unknown = match error.kind() {
+        ErrorKind::UnknownArgument => error.get(ContextKind::InvalidArg)?.to_string(),
+        ErrorKind::InvalidSubcommand => error.get(ContextKind::InvalidSubcommand)?.to_string(),
+        _ => return None,
+    };
+    (!cfg!(feature = "cli") && LEFT_OUT.contains(&&*unknown)).then(|| {
+        format!(
+            "`{unknown}` needs the full command: use `seaworthy`, or `cargo run --` in the root of a clone"
+        )
+    })
 }
 
 /// Names our word for the unknown command.
