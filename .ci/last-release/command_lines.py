@@ -13,7 +13,7 @@ BLOCK = re.compile(r"^ *```[\w,]*\n(.*?)^ *```", re.DOTALL | re.MULTILINE)
 COMMAND = re.compile(r"^ *(?:\$ )?(?:[A-Z_]+=\S+ )*(seaworthy(?:-server)? (?:\S| (?! ))+)", re.MULTILINE)
 # Patterns in a block, and what stands for them in a command line.
 REPLACEMENTS = {
-    r"cargo run (--release )?-- ": "seaworthy ",
+    r"cargo (run (--release )?--|sim) ": "seaworthy ",
     r" *\\\n *": " ",
     r"\$\(.*\)": "output",
     r"\$\{\{.*\}\}": "1",
