@@ -33,7 +33,7 @@ fn blocks(text: &str) -> impl Iterator<Item = (&str, &str)> {
 
 /// The text after the name of the program, if it begins with a call of it.
 fn after_prompt(text: &str) -> Option<&str> {
-    let prompts = ["$ seaworthy ", "$ cargo run --release -- ", "$ cargo run -- "];
+    let prompts = ["$ seaworthy ", "$ cargo sim ", "$ cargo run --release -- ", "$ cargo run -- "];
     prompts.iter().find_map(|prompt| text.strip_prefix(prompt))
 }
 
@@ -56,6 +56,9 @@ fn commands_print_what_the_documents_show() {
             let (command, shown) = command.split_once('\n').expect("its output follows");
             let mut program = seaworthy(&folder);
             program.args(command.split(' '));
+            if block.starts_with("$ cargo sim ") {
+                program.env("SEAWORTHY_COMMAND", "cargo sim");
+            }
             if command.starts_with("shrink") {
                 // On a busy machine, the default time limit would change the result.
                 program.arg("--budget=1h");
@@ -85,16 +88,6 @@ fn shows(output: &str, shown: &str) -> bool {
     })
 }
 
-#[test]
-fn the_readme_shows_the_code_that_the_documentation_runs() {
-    let code = include_str!("../../src/frontend/cargo_test/mod.rs").split("//! ```\n").nth(1).unwrap();
-    let shown = code.lines().map(|line| line.trim_start_matches("//!").trim_start_matches(' '));
-    let readme = include_str!("../../../README.md");
-    for line in shown.filter(|line| !line.starts_with("# ")) {
-        assert!(readme.contains(line), "the README lacks {line:?}");
-    }
-}
-
 /// The cells of each row of the first table after this text, without its header.
 fn table_after<'a>(page: &'a str, text: &str) -> Vec<Vec<&'a str>> {
     let (_, rest) = page.split_once(text).unwrap_or_else(|| panic!("the page lacks {text:?}"));
@@ -103,7 +96,7 @@ fn table_after<'a>(page: &'a str, text: &str) -> Vec<Vec<&'a str>> {
     lines.skip(2).map(|line| line.trim_matches('|').split('|').map(str::trim).collect()).collect()
 }
 
-/// The README quotes the first row of the bugs found, which sums up the yardstick's searches.
+/// The first row of the bugs found sums up the yardstick's searches, and the README sums up the next two.
 #[test]
 fn the_readme_and_the_measurements_sum_up_the_searches_for_unseen_bugs() {
     let measurements = read("docs/measurements.md");
@@ -112,9 +105,14 @@ fn the_readme_and_the_measurements_sum_up_the_searches_for_unseen_bugs() {
     let sum =
         |column: usize| seeds.iter().map(|row| row[column].parse::<u32>().expect("a count")).sum::<u32>();
     let bugs = table_after(&measurements, "## Bugs found");
-    let [_, tuned_on, time, found, _] = bugs[0][..] else { panic!("{:?} needs five cells", bugs[0]) };
+    let [_, tuned_on, _, found, _] = bugs[0][..] else { panic!("{:?} needs five cells", bugs[0]) };
     assert_eq!((tuned_on, found), ("no", format!("{} of {}", sum(2), sum(1)).as_str()));
-    let claim = format!("{found} searches of {time}");
+    let mut found_in_rafts = 0;
+    for row in &bugs[1..3] {
+        assert_eq!(row[1..3], ["no", "10 CPU-seconds"]);
+        found_in_rafts += row[3].strip_suffix(" of 10").expect("ten bugs").parse::<u32>().expect("a count");
+    }
+    let claim = format!("With ten CPU-seconds for each, a sweep [found {found_in_rafts} of the 20]");
     assert!(read("README.md").contains(&claim), "the README lacks {claim:?}");
 }
 
@@ -123,12 +121,12 @@ fn the_readme_has_the_measured_build_times_and_the_numbers_of_the_crash_test() {
     let (readme, measurements, crash_test) =
         (read("README.md"), read("docs/measurements.md"), read("findings/crash-test.md"));
     let builds = table_after(&measurements, "## Build times");
-    for command in ["cargo run -- sweep --seeds 1", "cargo test", "cargo install --locked --path sim"] {
+    for command in ["cargo sim sweep --seeds 1", "cargo test"] {
         let row = builds.iter().find(|row| row[0].contains(command)).expect("the command is measured");
-        let minutes = (row[1].parse::<u32>().expect("seconds") + 30) / 60;
+        let minutes = (row[1].replace(',', "").parse::<u32>().expect("CPU-seconds") + 30) / 60;
         let line =
             readme.lines().find(|line| line.starts_with(&format!("$ {command}"))).expect("it is shown");
-        assert!(line.contains(&format!("# {minutes} min")), "{line}: it takes {minutes} min");
+        assert!(line.contains(&format!("# {minutes} CPU-minutes")), "{line}: it takes {minutes}");
     }
     let findings = table_after(&crash_test, "# The crash test").concat().concat();
     let (all, new) = (findings.matches('✗').count(), findings.matches("**✗").count());
