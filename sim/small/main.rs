@@ -1,5 +1,5 @@
 //! The program behind `cargo sim`: the command line for our Raft. It leaves out everything for servers, and so compiles
-//! in less than half the time of `seaworthy`.
+//! in about half the time of `seaworthy`.
 
 #![forbid(unsafe_code)]
 

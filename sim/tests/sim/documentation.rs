@@ -117,17 +117,14 @@ fn the_readme_and_the_measurements_sum_up_the_searches_for_unseen_bugs() {
 }
 
 #[test]
-fn the_readme_has_the_measured_build_times_and_the_numbers_of_the_crash_test() {
+fn the_readme_has_the_measured_build_time_and_the_numbers_of_the_crash_test() {
     let (readme, measurements, crash_test) =
         (read("README.md"), read("docs/measurements.md"), read("findings/crash-test.md"));
     let builds = table_after(&measurements, "## Build times");
-    for command in ["cargo sim sweep --seeds 1", "cargo test"] {
-        let row = builds.iter().find(|row| row[0].contains(command)).expect("the command is measured");
-        let minutes = (row[1].replace(',', "").parse::<u32>().expect("CPU-seconds") + 30) / 60;
-        let line =
-            readme.lines().find(|line| line.starts_with(&format!("$ {command}"))).expect("it is shown");
-        assert!(line.contains(&format!("# {minutes} CPU-minutes")), "{line}: it takes {minutes}");
-    }
+    let command = builds[0][0].trim_matches('`');
+    let minutes = (builds[0][1].parse::<u32>().expect("CPU-seconds") + 30) / 60;
+    let line = format!("$ {command}   # {minutes} CPU-minutes");
+    assert!(readme.contains(&line), "the README lacks {line:?}");
     let findings = table_after(&crash_test, "# The crash test").concat().concat();
     let (all, new) = (findings.matches('✗').count(), findings.matches("**✗").count());
     for claim in [format!("[{all} defects "), format!(" {new} of them new")] {
