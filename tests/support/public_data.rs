@@ -1,4 +1,4 @@
-//! Test data from other projects, which is not in this repository. A test that reads it is marked `#[ignore]`, and has
+//! Test data from other projects, which is not in this repository. A test that reads it is ignored, and has
 //! `public_data` in its name, so that the gate can leave it out where the data is missing.
 
 use std::path::{Path, PathBuf};

@@ -218,10 +218,10 @@ fn global_assembly_names_its_section() {
 }
 
 #[test]
-fn no_unfinished_code_and_no_ignored_tests() {
+fn no_unfinished_code_and_no_test_that_is_ignored_without_a_reason() {
     // Split, so that this file does not match.
     let marks =
-        [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("unimpl", "emented!"), concat!("#[ig", "nore")];
+        [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("unimpl", "emented!"), concat!("#[ig", "nore]")];
     let mut found = Vec::new();
     for (path, text) in
         sources(&["core", "history", "sim", "programs", "server", "tokio", "tests", "fuzz/fuzz_targets"])
