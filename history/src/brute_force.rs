@@ -16,27 +16,29 @@ pub(crate) fn has_order_from<M: Model>(
     start: &M::State,
     mut steps: u64,
 ) -> Option<bool> {
-    let mut open: Vec<&Operation<_, _>> =
+    let mut remaining: Vec<&Operation<_, _>> =
         history.iter().filter(|operation| operation.outcome != Outcome::Failed).collect();
-    let found = has_order((model, start), &mut open, &mut Vec::new(), &mut steps);
+    let found = has_order(model, start, &mut remaining, &mut Vec::new(), &mut steps);
     (found || 0 < steps).then_some(found)
 }
 
-/// Whether the operations in `open` have an order that starts with these states of the parts. Leaves both as they were.
+/// Whether the `remaining` operations can be ordered, starting from `states`. A part that is not in `states`
+/// yet is in the state `start`. Both lists are restored before this returns.
 fn has_order<'a, M: Model>(
-    (model, start): (&M, &M::State),
-    open: &mut Vec<&'a Operation<M::Command, M::Answer>>,
+    model: &M,
+    start: &M::State,
+    remaining: &mut Vec<&'a Operation<M::Command, M::Answer>>,
     states: &mut Vec<(Key<'a>, M::State)>,
     steps: &mut u64,
 ) -> bool {
-    *steps = steps.saturating_sub((open.len() as u64).pow(2));
-    if open.iter().all(|operation| operation.outcome == Outcome::Unknown) {
+    *steps = steps.saturating_sub((remaining.len() as u64).pow(2));
+    if remaining.iter().all(|operation| operation.outcome == Outcome::Unknown) {
         return true;
     }
-    (0..open.len()).any(|chosen| {
-        let operation = open[chosen];
-        if *steps == 0 || open.iter().any(|other| happened_before(model, other, operation)) {
-            return false;
+    for chosen in 0..remaining.len() {
+        let operation = remaining[chosen];
+        if *steps == 0 || remaining.iter().any(|other| happened_before(model, other, operation)) {
+            continue;
         }
         let key = model.key(&operation.command);
         let part = states.iter().position(|(other, _)| *other == key).unwrap_or_else(|| {
@@ -47,17 +49,20 @@ fn has_order<'a, M: Model>(
         if let Outcome::Ok(seen) = &operation.outcome
             && !model.fits(seen, &given)
         {
-            return false;
+            continue;
         }
         let before = next.map(|next| std::mem::replace(&mut states[part].1, next));
-        open.remove(chosen);
-        let found = has_order((model, start), open, states, steps);
-        open.insert(chosen, operation);
+        remaining.remove(chosen);
+        let found = has_order(model, start, remaining, states, steps);
+        remaining.insert(chosen, operation);
         if let Some(before) = before {
             states[part].1 = before;
         }
-        found
-    })
+        if found {
+            return true;
+        }
+    }
+    false
 }
 
 /// Whether `first` must take effect before `second`.

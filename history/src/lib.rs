@@ -31,8 +31,8 @@
 //! write unique values.
 #![forbid(unsafe_code)]
 
-// Most sorts by time use `sort_by_cached_key`, although the key is cheap. Its algorithm is compiled once for each type of key,
-// and that of `sort_by_key` once for each call.
+// Most sorts by time use `sort_by_cached_key`, even though the key is cheap. This shortens the build: its
+// algorithm is compiled once per type of key, whereas `sort_by_key` is compiled once per call.
 
 mod operation;
 mod model;

@@ -45,10 +45,13 @@ impl Sentence {
     }
 
     pub(crate) fn fill(template: &str, arguments: &[&dyn Phrase]) -> Self {
-        let (mut sentence, mut arguments) = (Self::default(), arguments.iter());
+        let mut sentence = Self::default();
+        let mut arguments = arguments.iter();
         for words in template.split("{}") {
             words.add_to(&mut sentence);
-            arguments.next().into_iter().for_each(|argument| argument.add_to(&mut sentence));
+            if let Some(argument) = arguments.next() {
+                argument.add_to(&mut sentence);
+            }
         }
         sentence
     }
@@ -57,7 +60,7 @@ impl Sentence {
         phrase.add_to(self);
     }
 
-    /// The operations in the order in which it names them.
+    /// The operations that the sentence names, in order.
     pub(crate) fn operations(&self) -> impl Iterator<Item = usize> {
         self.0.iter().filter_map(|part| if let Part::Operation(number) = part { Some(*number) } else { None })
     }
@@ -80,7 +83,7 @@ impl Sentence {
     }
 }
 
-/// Whether a template has `{}` so many times, and no other opening brace.
+/// Whether a template contains `{}` exactly `count` times, and no other opening brace.
 pub(crate) const fn has_gaps(template: &str, mut count: usize) -> bool {
     let mut rest = template.as_bytes();
     loop {

@@ -59,7 +59,8 @@ impl Linearization {
                 return Err(InvalidOrder::OtherPart(*first as usize));
             }
             let mut state = model.initial();
-            let (mut last_call, mut last_position) = (0, 0);
+            let mut last_call = 0;
+            let mut last_position = 0;
             for index in order.iter().map(|index| *index as usize) {
                 let operation = &history[index];
                 if operation.outcome == Outcome::Failed || std::mem::replace(&mut is_done[index], true) {

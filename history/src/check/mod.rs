@@ -30,13 +30,20 @@ impl Default for Budget {
     }
 }
 
+/// The first attempt on a part gets this many steps, and `FIRST_STEPS_PER_OPERATION` more for each operation.
+const FIRST_STEPS: u64 = 20_000;
+const FIRST_STEPS_PER_OPERATION: u64 = 1_000;
+
+/// Each attempt gets this many times the steps of the previous one.
+const ATTEMPT_GROWTH: u64 = 16;
+
 impl Budget {
-    /// The steps of the first, second, and further attempts for this number of operations. The last one has the whole
-    /// budget. Short attempts come first, so that a search that is hard does not hide the result of one that is easy.
+    /// The steps for attempt `number` (from 0) on a part with this many operations. The last attempt gets the
+    /// whole budget. Short attempts come first, so that a hard part does not delay the result of an easy one.
     #[doc(hidden)]
     pub fn attempt(self, number: u32, operations: usize) -> u64 {
-        let first = 1_000 * (20 + operations as u64);
-        first.saturating_mul(16_u64.saturating_pow(number)).min(self.steps)
+        let first = FIRST_STEPS + FIRST_STEPS_PER_OPERATION * operations as u64;
+        first.saturating_mul(ATTEMPT_GROWTH.saturating_pow(number)).min(self.steps)
     }
 }
 
@@ -54,7 +61,7 @@ pub enum Verdict {
 /// Shows that no order explains every answer. Call [`Violation::explain`] to find out why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The number of a part without an order.
+    /// The number of a part whose operations cannot be ordered.
     pub(crate) part: usize,
     #[doc(hidden)]
     pub budget: Budget,
@@ -80,7 +87,8 @@ pub fn check<M: Model>(
     budget: Budget,
 ) -> Result<Verdict, InvalidHistory> {
     let mut parts = Parts::new(model, history)?;
-    let (mut checker, start) = (PartChecker::new(), &model.initial());
+    let mut checker = PartChecker::new();
+    let start = &model.initial();
     let mut attempts: VecDeque<(usize, u32)> = (0..parts.len()).map(|part| (part, 0)).collect();
     let mut undecided = Vec::new();
     while let Some((part, attempt)) = attempts.pop_front() {
@@ -88,7 +96,8 @@ pub fn check<M: Model>(
         let steps = budget.attempt(attempt, indices.len());
         let selection = Selection { model, history, indices, start };
         let found = checker.decide(&selection, &|_| Role::Recorded, steps);
-        // Only after a short search, so that histories which that decides take no longer.
+        // The sequential orders are tried only after a short search, so they cost nothing when that search
+        // succeeds.
         if found == Found::Undecided
             && attempt == 0
             && indices.len() as u64 <= steps

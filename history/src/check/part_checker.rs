@@ -1,42 +1,54 @@
-//! Decides one part of the system: by an algorithm for special histories if one applies, and otherwise by the search.
+//! Checks one part of the system. It uses a specialized algorithm if one applies, and the general search
+//! otherwise.
 //!
-//! Every violation that this crate finds comes from here, for a recorded history as for a running system.
+//! Every linearizability violation that this crate finds comes from here, whether the history is recorded or
+//! live.
 
 use crate::model::{Decision, Model};
 use crate::part::Part;
-use crate::part::compact_operation::NumberedEffect;
+use crate::part::compact_operation::{Item, NumberedEffect};
 use crate::part::fields::Fields;
 use crate::part::selected_operations::{Role, Selection};
 use crate::part::zones::Zones;
 use crate::search::{Found, Limits, Search};
 use std::hash::Hash;
 
-/// Checks parts one after another, and uses the same memory for all.
+/// Checks parts one after another, and reuses its buffers.
 #[derive(Debug)]
 pub struct PartChecker<S> {
     part: Part<S>,
     zones: Zones,
     search: Search,
-    /// The items in the order that was found last.
+    /// The items of the most recent valid order.
     order: Vec<u32>,
-    /// The steps of all decisions so far.
+    /// The total number of steps that all checks have used so far.
     pub steps: u64,
 }
 
-/// What comes before the items of a part.
+/// Where the items of a part begin.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Start {
-    /// [`Selection::start`].
+    /// They begin in the state [`Selection::start`].
     State,
-    /// Anything: see [`Part::start_at`].
+    /// They begin at a checkpoint, and the state before it is unknown. See [`Part::start_at`].
     Checkpoint,
 }
 
-/// The steps that it counts to prepare an operation.
+/// The cost of loading an operation, in steps.
 const LOAD_STEPS: u64 = 2;
 
-/// The steps that it counts to prepare the fields of an operation.
+/// The cost of preparing an operation's fields, in steps.
 const FIELD_STEPS: u64 = 32;
+
+/// When the search gives up, it is repeated from these checkpoints, counted backwards from where it got
+/// stuck.
+const CHECKPOINT_DISTANCES: [usize; 4] = [0, 3, 15, 63];
+
+/// The first searches allow only this many optional items in a row.
+const OPTIONAL_IN_A_ROW_LIMITS: [usize; 3] = [1, 2, 4];
+
+/// A search from a checkpoint, or with few optional items, gets the steps of the full search divided by this.
+const SHORT_SEARCH_DIVISOR: u64 = 8;
 
 impl<S: Clone + Eq + Hash> PartChecker<S> {
     #[doc(hidden)]
@@ -50,8 +62,8 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
         }
     }
 
-    /// Searches for an order of the selected operations. Gives up after about this many steps: with 0, if it takes a
-    /// search.
+    /// Searches for an order of the selected operations, and gives up after about `steps` steps. If `steps`
+    /// is 0, only the algorithms that need no search are tried.
     pub fn decide<M: Model<State = S>>(
         &mut self,
         selection: &Selection<M>,
@@ -63,22 +75,28 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
         if found != Found::Undecided || steps == 0 {
             return found;
         }
-        // Before the search gives up at a violation, it tries every order of all earlier operations. From a checkpoint shortly
-        // before it, there are far fewer.
+        // To prove a violation, the search must try every order of all earlier operations. There are far
+        // fewer orders if it starts from a checkpoint shortly before the violation.
         let checkpoints = selection.indices.iter().copied().rev().filter(|index| {
             let operation = &selection.history[*index as usize];
             operation.end < self.search.furthest_call
                 && role(*index) == Role::Recorded
                 && operation.is_checkpoint(selection.model)
         });
-        let checkpoints: Vec<u32> = checkpoints.take(64).collect();
-        let mut tried = [0, 3, 15, 63].into_iter().filter_map(|number| checkpoints.get(number));
-        let has_no_order =
-            tried.any(|checkpoint| self.has_no_order_since(selection, role, *checkpoint, steps / 8));
-        if has_no_order { Found::NoOrder } else { Found::Undecided }
+        let [.., distance_max] = CHECKPOINT_DISTANCES;
+        let checkpoints: Vec<u32> = checkpoints.take(distance_max + 1).collect();
+        for distance in CHECKPOINT_DISTANCES {
+            if let Some(checkpoint) = checkpoints.get(distance)
+                && self.has_no_order_since(selection, role, *checkpoint, steps / SHORT_SEARCH_DIVISOR)
+            {
+                return Found::NoOrder;
+            }
+        }
+        Found::Undecided
     }
 
-    /// Whether the operations since a [checkpoint](Selection::role_since) are shown to have no order.
+    /// Returns true if it can prove that the operations since a [checkpoint](Selection::role_since) cannot be
+    /// ordered.
     pub(crate) fn has_no_order_since<M: Model<State = S>>(
         &mut self,
         selection: &Selection<M>,
@@ -94,7 +112,7 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
         self.decide_loaded(selection, Start::Checkpoint, steps) == Found::NoOrder
     }
 
-    /// The order that was found last, as indices in the history.
+    /// The most recent valid order, as indices in the history.
     pub(crate) fn order(&self) -> impl Iterator<Item = u32> {
         self.order.iter().map(|item| self.part.items[*item as usize].operation)
     }
@@ -123,8 +141,9 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
         selection: &Selection<M>,
         start: Start,
     ) -> Option<Decision> {
-        let (model, part) = (selection.model, &mut self.part);
-        if !part.has_any {
+        let model = selection.model;
+        let part = &mut self.part;
+        if !part.has_general_effects {
             return self.zones.decide(&part.items, part.states.len());
         }
         if start == Start::State
@@ -136,7 +155,7 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
         let fields = part.fields.insert(match start {
             Start::Checkpoint => Fields::of(selection, &part.items)?.starting_at_checkpoint()?,
             Start::State if *selection.start == model.initial() => Fields::of(selection, &part.items)?,
-            // A model does not say which fields a state has.
+            // The model cannot tell us the field values of any other start state.
             Start::State => return None,
         });
         self.steps += FIELD_STEPS * part.items.len() as u64;
@@ -147,15 +166,17 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
     }
 
     fn search<M: Model<State = S>>(&mut self, selection: &Selection<M>, steps: u64) -> Found {
-        // Optional operations with any effect lead to a new state in each of their orders, and most answers need only a few
-        // of them. So orders with few are tried first.
-        let optional =
-            self.part.items.iter().filter(|item| !item.is_required && item.effect == NumberedEffect::Any);
-        let optional = optional.count();
-        let few = [1, 2, 4].into_iter().filter(|few| few + 2 < optional);
-        let short = few.map(|few| Limits { steps: steps / 8, optional_in_a_row: Some(few) });
+        // Optional operations with an arbitrary effect lead to a new state in each of their orders, and most
+        // answers need only a few of them. So we first try orders that use few.
+        let is_optional_update = |item: &&Item| !item.is_required && item.effect == NumberedEffect::Any;
+        let optional_updates = self.part.items.iter().filter(is_optional_update).count();
+        let short_searches = OPTIONAL_IN_A_ROW_LIMITS
+            .into_iter()
+            .filter(|limit| limit + 2 < optional_updates)
+            .map(|limit| Limits { steps: steps / SHORT_SEARCH_DIVISOR, optional_in_a_row: Some(limit) });
+        let full_search = Limits { steps, optional_in_a_row: None };
         let loaded_states = self.part.states.len();
-        for limits in short.chain([Limits { steps, optional_in_a_row: None }]) {
+        for limits in short_searches.chain([full_search]) {
             let found = self.search.run(selection, &mut self.part, limits);
             self.steps += self.search.steps;
             if found != Found::Undecided {

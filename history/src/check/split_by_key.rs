@@ -18,20 +18,22 @@ pub enum InvalidHistory {
     TooLong(usize),
 }
 
-/// The search marks operations with one of 32 bits.
+/// The search stores an operation's number in 32 bits, and uses one of them as a flag.
 const OPERATIONS_MAX: usize = i32::MAX as usize;
 
-/// The operations of all parts. Eight bytes per operation while it is created, then four.
+/// The operations of a history, grouped by part. This takes four bytes per operation, and eight while it is
+/// built.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parts {
     /// Indices of operations, one part after another, sorted by call.
     indices: Vec<u32>,
+    /// The range of each part in `indices`.
     ranges: Vec<Range<u32>>,
 }
 
 #[doc(hidden)]
 impl Parts {
-    /// Splits a history. The parts are in the order of their first operation in it.
+    /// Splits a history. The parts are numbered in the order in which they first appear.
     pub fn new<M: Model>(
         model: &M,
         history: &[Operation<M::Command, M::Answer>],
@@ -40,11 +42,14 @@ impl Parts {
             return Err(InvalidHistory::TooLong(history.len()));
         }
         let mut by_key: FxHashMap<Key, u32> = FxHashMap::default();
-        // Most keys are numbers or short texts. A map for each kind is faster than one that tells the kinds apart.
-        let (mut by_number, mut by_bytes) = (FxHashMap::default(), FxHashMap::default());
+        // Most keys are numbers or short strings. A separate map for each kind is faster than one map for all
+        // keys.
+        let mut by_number = FxHashMap::default();
+        let mut by_bytes = FxHashMap::default();
         let mut ranges: Vec<Range<u32>> = Vec::new();
         let mut part_of = Vec::with_capacity(history.len());
-        let (mut is_sorted, mut last_call) = (true, 0);
+        let mut is_sorted = true;
+        let mut last_call = 0;
         for (index, operation) in history.iter().enumerate() {
             if let Some(later) = history.get(index + PREFETCH_DISTANCE) {
                 later.prefetch();
@@ -68,6 +73,7 @@ impl Parts {
             part_of.push(part);
             ranges[part as usize].end += 1;
         }
+        // This is a counting sort. So far, the end of each range is the size of its part.
         let mut start = 0;
         for range in &mut ranges {
             let length = range.end;
@@ -103,12 +109,15 @@ impl Parts {
         &mut self.indices[start as usize..end as usize]
     }
 
-    /// Replaces the operations of a part by an order of them, which may leave some out.
+    /// Replaces the operations of a part with a valid order of them, which may omit some.
     pub(crate) fn set_order(&mut self, part: usize, order: impl Iterator<Item = u32>) {
-        let slots = self.get_mut(part).iter_mut();
-        let length = slots.zip(order).map(|(slot, index)| *slot = index).count();
+        let mut length = 0;
+        for (slot, index) in self.get_mut(part).iter_mut().zip(order) {
+            *slot = index;
+            length += 1;
+        }
         let range = &mut self.ranges[part];
-        range.end = range.start + length as u32;
+        range.end = range.start + length;
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &[u32]> {
@@ -116,7 +125,8 @@ impl Parts {
     }
 }
 
-/// Faster than `entry` alone if most keys are known.
+/// Returns the part of `key`, which is `next` for a new key. This is faster than `entry` alone when most keys
+/// are known.
 #[inline(always)]
 fn get_or_insert<K: Eq + Hash>(parts: &mut FxHashMap<K, u32>, key: K, next: u32) -> u32 {
     match parts.get(&key) {
@@ -125,15 +135,16 @@ fn get_or_insert<K: Eq + Hash>(parts: &mut FxHashMap<K, u32>, key: K, next: u32)
     }
 }
 
-/// The most bytes that [`packed`] tells apart.
+/// The length of the longest keys that [`packed`] can distinguish.
 const PACKED_MAX: usize = 16;
 
-/// A short key as numbers, which are faster to hash and compare: its first bytes, its last bytes, and its length.
+/// Packs a short key into numbers, which are faster to hash and compare: its first bytes, its last bytes, and
+/// its length.
 #[inline(always)]
 fn packed(bytes: &[u8]) -> (u64, u64, usize) {
-    let (first, last) = if let Some((first, last)) = bytes.first_chunk().zip(bytes.last_chunk()) {
+    let (first, last) = if let Some((first, last)) = bytes.first_chunk::<8>().zip(bytes.last_chunk()) {
         (u64::from_le_bytes(*first), u64::from_le_bytes(*last))
-    } else if let Some((first, last)) = bytes.first_chunk().zip(bytes.last_chunk()) {
+    } else if let Some((first, last)) = bytes.first_chunk::<4>().zip(bytes.last_chunk()) {
         (u32::from_le_bytes(*first).into(), u32::from_le_bytes(*last).into())
     } else {
         (bytes.iter().fold(0, |all, byte| all << 8 | u64::from(*byte)), 0)

@@ -1,4 +1,5 @@
-//! Explains a violation by two numbers, such as those of the times that a lock was taken and freed.
+//! Explains a violation by counting, for example by comparing how often a lock was acquired and how often it
+//! was released.
 //!
 //! The last operation is possible in some states only: an acquire needs a free lock. *Blocking* operations leave these
 //! states, and *enabling* ones return to them. So each blocking operation needs an enabling one of its own, whatever the
@@ -14,7 +15,7 @@ use crate::part::selected_operations::{Role, Selection};
 use crate::sentence::{Sentence, sentence};
 use rustc_hash::FxHashSet;
 
-/// The operations of a prefix, by what they mean for its last one. All lists are sorted by call.
+/// The operations of a prefix, grouped by how they affect its last operation. All lists are sorted by call.
 #[derive(Default)]
 pub(super) struct Tally {
     last: usize,
@@ -27,7 +28,8 @@ pub(super) struct Tally {
     enabling: Vec<usize>,
 }
 
-/// The operations since some moment, of which more are blocking than enabling. Both lists are sorted by call.
+/// A recent stretch of the history with more blocking operations than enabling ones. Both lists are sorted by
+/// call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Shortage {
     /// The first one may be a refusal that ended before the others began.
@@ -38,7 +40,7 @@ pub(super) struct Shortage {
 }
 
 impl Tally {
-    /// `None` unless each operation either replaces one state or is refused.
+    /// Returns `None` unless every operation either replaces one specific state or is refused.
     pub(super) fn new<M: Model>(selection: &Selection<M>, roles: &[Role], last: usize) -> Option<Self> {
         let Selection { model, history, indices, start } = *selection;
         let effect = |index: usize| model.effect(&history[index].command, history[index].outcome.answer());
@@ -50,15 +52,18 @@ impl Tally {
             _ => return None,
         };
         let allows_last = |other: &M::State| (*other == state) != is_refused;
-        let mut allowing: FxHashSet<M::State> = [start.clone()].into_iter().filter(allows_last).collect();
+        let mut allowing_states: FxHashSet<M::State> =
+            [start.clone()].into_iter().filter(allows_last).collect();
         let mut tally = Self { last, ..Self::default() };
         for index in indices.iter().map(|index| *index as usize).filter(|index| *index != last) {
             let is_earlier = history[index].end < history[last].call;
             match effect(index) {
                 _ if history[index].outcome == Outcome::Failed => {}
                 Effect::Replace(from, to) if allows_last(&to) => {
-                    tally.enabling.extend((!allows_last(&from)).then_some(index));
-                    allowing.insert(to);
+                    if !allows_last(&from) {
+                        tally.enabling.push(index);
+                    }
+                    allowing_states.insert(to);
                 }
                 // Unless the last operation is refused, it is blocking too, and its place among the others does not matter.
                 Effect::Replace(from, _) if allows_last(&from) && (is_earlier || !is_refused) => {
@@ -72,28 +77,29 @@ impl Tally {
         tally.blocking.retain(|index| is_answered(*index));
         tally.refusals.retain(|index| {
             is_answered(*index)
-                && allowing.iter().all(|state| effect(*index) == Effect::ReadOther(state.clone()))
+                && allowing_states.iter().all(|state| effect(*index) == Effect::ReadOther(state.clone()))
         });
         is_answered(last).then_some(tally)
     }
 
-    /// The shortage with the fewest blocking operations. It proves that there is no order.
+    /// Finds the shortage with the fewest blocking operations. Any shortage proves that there is no valid
+    /// order.
     pub(super) fn shortage<C, A>(&self, history: &[Operation<C, A>]) -> Option<Shortage> {
         let end =
             |index: &usize| if history[*index].outcome.is_certain() { history[*index].end } else { u64::MAX };
         let mut ends: Vec<u64> = self.enabling.iter().map(end).collect();
         ends.sort_unstable();
         let since = |first: usize| history[first].call.min(history[self.last].call);
+        // A shortage begins at a blocking operation or a refusal, and includes all later blocking operations.
         let from_blocking = (1..).zip(&self.blocking).map(|(next, first)| (*first, &self.blocking[next..]));
         let from_refusal = self.refusals.iter().map(|first| {
             let next = self.blocking.partition_point(|index| history[*index].call <= history[*first].end);
             (*first, &self.blocking[next..])
         });
+        let enabling_since = |time: u64| ends.len() - ends.partition_point(|end| *end < time);
         let (first, rest) = from_blocking
             .chain(from_refusal)
-            .filter(|(first, rest)| {
-                ends.len() - ends.partition_point(|end| *end < since(*first)) <= rest.len()
-            })
+            .filter(|(first, rest)| enabling_since(since(*first)) <= rest.len())
             .min_by_key(|(_, rest)| rest.len())?;
         let enabling = self.enabling.iter().copied().filter(|index| since(first) <= end(index)).collect();
         Some(Shortage { blocking: [&[first], rest].concat(), enabling, ignores_unknown: false })
@@ -108,11 +114,12 @@ impl Tally {
     }
 }
 
-/// The most blocking operations that are shown. With one enabling operation less, and the last one, these are six.
+/// The maximum number of blocking operations to show. With two enabling operations and the last one, that
+/// makes six.
 const BLOCKING_SHOWN_MAX: usize = 3;
 
 impl Shortage {
-    /// The operations that are left if the earliest cancel each other in pairs.
+    /// The operations to show. The earlier ones cancel each other in pairs.
     pub(super) fn latest(&self) -> Vec<usize> {
         let enabling = self.enabling.iter().rev().take(BLOCKING_SHOWN_MAX - 1);
         self.blocking.iter().rev().take(BLOCKING_SHOWN_MAX).chain(enabling).copied().collect()
@@ -121,7 +128,8 @@ impl Shortage {
     /// Why the last operation is impossible.
     pub(super) fn reason(&self) -> Sentence {
         let name = Sentence::operation;
-        let (needed, available) = (self.blocking.len(), self.enabling.len());
+        let needed = self.blocking.len();
+        let available = self.enabling.len();
         let blocking = name(self.blocking[needed - 1]);
         let mut reason = match self.enabling.last().map(|index| name(*index)) {
             None => sentence!("it conflicts with {}, and nothing between them makes it possible", blocking),

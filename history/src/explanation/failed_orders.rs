@@ -1,4 +1,4 @@
-//! Orders of the last operations of a history, and the answer at which each of them fails.
+//! Finds orders of a history's last operations that almost work, and the answer at which each of them fails.
 //!
 //! They illustrate a violation and do not prove it: all of them begin with the same order of the earlier operations.
 
@@ -6,13 +6,13 @@ use crate::model::Model;
 use crate::part::selected_operations::{Role, Selection};
 use std::cmp::Reverse;
 
-/// The most orders of an explanation.
+/// The maximum number of orders in an explanation.
 const ORDERS_MAX: usize = 4;
 
-/// The most operations that are named before the one that fails.
+/// The maximum number of operations to name before the one that fails.
 const PLACED_MAX: usize = 3;
 
-/// The steps of the model that the search may take.
+/// The maximum number of model steps that the search may take.
 const STEPS_MAX: usize = 500;
 
 /// An order that respects real time, shown up to the first answer that it fails to explain. `Id` identifies an
@@ -41,7 +41,8 @@ impl<Id: Copy> FailedOrder<Id> {
     }
 }
 
-/// Rearranges the end of `order`, which gives all answers but that of `last`. The longest orders come first.
+/// Rearranges the end of `order`, which explains every answer except the answer of `last`. Orders that fail
+/// at `last` come first in the result, and longer ones before shorter ones.
 pub(super) fn failed_orders<M: Model>(
     selection: &Selection<'_, M>,
     roles: &[Role],
@@ -58,12 +59,12 @@ pub(super) fn failed_orders<M: Model>(
         model.apply(&mut state, &history[*index].command);
     }
     let mut rest = order[fixed..].to_vec();
-    let under_way = indices.iter().map(|index| *index as usize).filter(|index| {
+    let in_flight = indices.iter().map(|index| *index as usize).filter(|index| {
         history[*index].outcome.is_certain()
             && history[last].end <= history[*index].end
             && !order.contains(index)
     });
-    rest.extend(under_way);
+    rest.extend(in_flight);
     let mut search =
         Search { selection, roles, placed: order[..fixed].to_vec(), steps: 0, found: Vec::new() };
     search.extend(&state, &rest);
@@ -82,12 +83,13 @@ fn sort_best_first(found: &mut [(usize, FailedOrder)], last: usize) {
     found.sort_by_key(|(length, order)| (order.failing != last, Reverse(*length)));
 }
 
+/// A depth-first search that records every order that fails.
 struct Search<'a, M: Model> {
     selection: &'a Selection<'a, M>,
     roles: &'a [Role],
     placed: Vec<usize>,
     steps: usize,
-    /// Each order with its whole length.
+    /// The orders that failed, each with the number of operations that it placed first.
     found: Vec<(usize, FailedOrder)>,
 }
 
@@ -124,7 +126,8 @@ impl<M: Model> Search<'_, M> {
     }
 
     fn must_precede(&self, one: usize, other: usize) -> bool {
-        let (one, other) = (&self.selection.history[one], &self.selection.history[other]);
+        let one = &self.selection.history[one];
+        let other = &self.selection.history[other];
         let by_position = one.position.zip(other.position).is_some_and(|(one, other)| one < other);
         one.outcome.is_certain() && (one.end < other.call || by_position)
     }

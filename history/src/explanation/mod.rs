@@ -17,7 +17,7 @@ use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
 use crate::sentence::{Sentence, sentence};
 use counting::Shortage;
-use shortest_prefix::UnderWay;
+use shortest_prefix::{End, InFlight};
 
 /// A small set of operations that shows why a history isn't linearizable. Operations are identified by their index in
 /// the history.
@@ -42,13 +42,14 @@ pub struct Explanation {
     pub orders: Vec<FailedOrder>,
     /// The operations that contradict `last`.
     contradicting: Vec<usize>,
-    /// The operations after which `last` would be possible otherwise, such as the write of the value that it read.
+    /// The operations that could explain the answer of `last` on their own, such as the write of the value
+    /// that it read.
     origin: Vec<usize>,
-    /// The reason, if it is a matter of counting.
+    /// The reason for a violation that comes down to counting.
     shortage: Option<Shortage>,
 }
 
-/// The most operations that a sentence lists.
+/// The maximum number of operations that a sentence lists.
 const NAMES_MAX: usize = 5;
 
 impl Violation {
@@ -68,44 +69,52 @@ impl Violation {
     }
 }
 
-/// Finds the part with the earliest violation, and explains that. The first part must be one without an order.
+/// Finds the part with the earliest violation, and explains it. The first suspect must be known to have a
+/// violation.
 pub(crate) fn explain_earliest<'a, M: Model>(
     mut suspects: impl Iterator<Item = Suspect<'a, M>>,
     budget: Budget,
 ) -> (Suspect<'a, M>, Explanation) {
     let checker = &mut PartChecker::new();
     let mut earliest = suspects.next().expect("some part has no order");
-    let mut end = earliest.shortest_prefix((u64::MAX, u32::MAX), UnderWay::Unknown, checker, budget);
+    let mut end = earliest.shortest_prefix(End::LATEST, InFlight::Unknown, checker, budget);
     for suspect in suspects {
-        if suspect.has_no_order_until(end, UnderWay::Unknown, checker, budget) {
-            end = suspect.shortest_prefix(end, UnderWay::Unknown, checker, budget);
+        if suspect.has_no_order_until(end, InFlight::Unknown, checker, budget) {
+            end = suspect.shortest_prefix(end, InFlight::Unknown, checker, budget);
             earliest = suspect;
         }
     }
-    let last = earliest.shortest_prefix(end, UnderWay::AsRecorded, checker, budget);
-    let explanation = reduction::reduce(&earliest, end.0, last, checker, budget);
+    let last = earliest.shortest_prefix(end, InFlight::AsRecorded, checker, budget);
+    let explanation = reduction::reduce(&earliest, end.time, last, checker, budget);
     (earliest, explanation)
 }
 
-/// The most operations of a part for which [`Explanation::of_known`] looks for orders, and the steps that this may take.
+/// [`Explanation::of_known`] looks for failed orders only in parts with at most this many operations.
 const ORDERED_MAX: usize = 2_000;
+
+/// The budget for finding those orders.
 const ORDER_STEPS: u64 = 2_000_000;
 
 impl Explanation {
-    /// For operations of a part that are known to have no order. The first one is [`last`](Self::last).
+    /// Builds an explanation from operations that are known to contradict each other. The first of them
+    /// becomes [`last`](Self::last).
     #[doc(hidden)]
     pub fn of_known<M: Model>(selection: Selection<'_, M>, mut operations: Vec<usize>) -> Self {
-        let (history, last) = (selection.history, operations[0]);
+        let history = selection.history;
+        let last = operations[0];
         let certain = operations
             .iter()
             .map(|index| &history[*index])
             .filter(|operation| operation.outcome.is_certain());
         let prefix_end = certain.map(|operation| operation.end).max().unwrap_or(history[last].call);
         operations.sort_by_key(|index| (history[*index].call, *index));
-        let (suspect, end) = (Suspect { selection, checkpoint: None }, (history[last].end, last as u32));
-        let (prefix, mut checker, mut orders) = (suspect.called_until(end.0), PartChecker::new(), Vec::new());
-        let role = |index| suspect.role(index, end, UnderWay::AsRecorded);
-        let without_last = |index| if index == end.1 { Role::Open } else { role(index) };
+        let suspect = Suspect { selection, checkpoint: None };
+        let end = End { time: history[last].end, operation: last as u32 };
+        let prefix = suspect.called_until(end.time);
+        let role = |index| suspect.role(index, end, InFlight::AsRecorded);
+        let without_last = |index| if index == end.operation { Role::Open } else { role(index) };
+        let mut checker = PartChecker::new();
+        let mut orders = Vec::new();
         if prefix.indices.len() <= ORDERED_MAX
             && checker.decide(&prefix, &without_last, ORDER_STEPS) == Found::Order
         {
@@ -113,8 +122,16 @@ impl Explanation {
             let order: Vec<usize> = checker.order().map(|index| index as usize).collect();
             orders = failed_orders::failed_orders(&prefix, &roles, &order, last);
         }
-        let (counted, contradicting, origin, shortage) = Default::default();
-        Self { prefix_end, last, operations, counted, orders, contradicting, origin, shortage }
+        Self {
+            prefix_end,
+            last,
+            operations,
+            counted: Vec::new(),
+            orders,
+            contradicting: Vec::new(),
+            origin: Vec::new(),
+            shortage: None,
+        }
     }
 
     /// Describes the contradiction in one sentence. `name` formats an operation, for example with [`Model::describe`].
@@ -131,34 +148,20 @@ impl Explanation {
         self.shortage.is_none() && self.contradicting.is_empty()
     }
 
-    /// The reason, which names operations by their indices.
+    /// Like [`reason`](Self::reason), but with placeholders for the operations.
     pub(crate) fn sentence<C, A>(&self, history: &[Operation<C, A>]) -> Sentence {
-        let name = Sentence::operation;
-        let names = |indices: &[usize]| match indices.split_last() {
-            None => Sentence::default(),
-            Some((index, [])) => name(*index),
-            Some(_) if NAMES_MAX < indices.len() => {
-                sentence!("{} and {} other operations", name(indices[0]), indices.len() - 1)
-            }
-            Some((index, rest)) => {
-                let first = name(rest[0]);
-                let rest =
-                    rest[1..].iter().fold(first, |list, index| sentence!("{}, {}", list, name(*index)));
-                sentence!("{} and {}", rest, name(*index))
-            }
-        };
         let ends_before = |indices: &[usize], later: usize| {
             let mut operations = indices.iter().map(|index| &history[*index]);
             operations.all(|one| !matches!(one.outcome, Outcome::Unknown) && one.end < history[later].call)
         };
-        let answer = sentence!("{} is impossible", name(self.last));
+        let answer = sentence!("{} is impossible", Sentence::operation(self.last));
         if let Some(shortage) = &self.shortage {
             return sentence!("{}: {}", answer, shortage.reason());
         }
         let Some(first) = self.contradicting.first() else {
             return sentence!("{}: no operation that began before its end leads to this answer", answer);
         };
-        let others = names(&self.contradicting);
+        let others = name_list(&self.contradicting);
         if self.depends_on_positions(history) {
             let is_higher = history[self.last].position < history[*first].position;
             if self.contradicting.len() == 1 && is_higher && ends_before(&self.contradicting, self.last) {
@@ -178,15 +181,15 @@ impl Explanation {
             );
         }
         let events = if !self.origin.is_empty() && ends_before(&self.origin, *first) {
-            sentence!("{} came first, then {}", names(&self.origin), others)
+            sentence!("{} came first, then {}", name_list(&self.origin), others)
         } else {
             sentence!("{} ended before it began", others)
         };
         sentence!("{}: {}, and nothing since then leads to this answer", answer, events)
     }
 
-    /// Whether the [positions](Operation::position) of the operations that contradict each other demand an order that their
-    /// times do not. Otherwise the violation is also one without positions.
+    /// Whether the [positions](Operation::position) of the contradicting operations require an order that
+    /// their times do not. If not, the history would be a violation even without positions.
     #[doc(hidden)]
     pub fn depends_on_positions<C, A>(&self, history: &[Operation<C, A>]) -> bool {
         let operations = self.contradicting.iter().chain([&self.last]).map(|index| &history[*index]);
@@ -194,5 +197,22 @@ impl Explanation {
         positioned.iter().any(|earlier| {
             positioned.iter().any(|later| earlier.position < later.position && later.call <= earlier.end)
         })
+    }
+}
+
+/// Lists operations as "a, b and c". A long list names only its first operation.
+fn name_list(indices: &[usize]) -> Sentence {
+    let name = Sentence::operation;
+    match indices {
+        [] => Sentence::default(),
+        [only] => name(*only),
+        [first, others @ ..] if NAMES_MAX < indices.len() => {
+            sentence!("{} and {} other operations", name(*first), others.len())
+        }
+        [first, middle @ .., last] => {
+            let list =
+                middle.iter().fold(name(*first), |list, index| sentence!("{}, {}", list, name(*index)));
+            sentence!("{} and {}", list, name(*last))
+        }
     }
 }

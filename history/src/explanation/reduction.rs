@@ -1,12 +1,12 @@
-//! Reduces a prefix without an order to the few operations that contradict each other.
+//! Reduces a prefix that cannot be ordered to the few operations that contradict each other.
 //!
-//! Operations are not removed, but made optional. A history without the write of a value that was read has no order either,
-//! but for a reason that the recorded one does not have.
+//! Operations are made optional instead of being removed. Removing the write of a value that was read would
+//! also leave a history that cannot be ordered, but for a reason that doesn't apply to the recorded history.
 
 use super::Explanation;
 use super::counting::Tally;
 use super::failed_orders::{FailedOrder, failed_orders};
-use super::shortest_prefix::{End, Suspect, UnderWay};
+use super::shortest_prefix::{End, InFlight, Suspect};
 use crate::brute_force;
 use crate::check::Budget;
 use crate::check::part_checker::PartChecker;
@@ -14,16 +14,17 @@ use crate::model::Model;
 use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
 
-/// The most operations of an explanation that also shows where their answers come from.
+/// An explanation also shows where its answers come from, as long as it stays within this many operations.
 const SUPPORTED_MAX: usize = 6;
 
-/// The steps of each of the many searches.
+/// The budget for each of the many searches.
 const SEARCH_STEPS: u64 = 2_000_000;
 
-/// The steps of the check by brute force. They suffice for ten concurrent operations, and for hundreds in a row.
+/// The budget for the brute-force check. It is enough for ten concurrent operations, or for hundreds in a
+/// row.
 const BRUTE_FORCE_STEPS: u64 = 50_000_000;
 
-/// Explains the prefix up to `end`, which has no order.
+/// Explains the prefix up to `end`, which cannot be ordered.
 pub(super) fn reduce<M: Model>(
     suspect: &Suspect<M>,
     prefix_end: u64,
@@ -31,11 +32,12 @@ pub(super) fn reduce<M: Model>(
     checker: &mut PartChecker<M::State>,
     budget: Budget,
 ) -> Explanation {
-    let (selection, last) = (suspect.called_until(end.0), end.1 as usize);
+    let selection = suspect.called_until(end.time);
+    let last = end.operation as usize;
     let Selection { history, indices, .. } = selection;
     let mut roles = vec![Role::Absent; history.len()];
     for index in indices {
-        roles[*index as usize] = suspect.role(*index, end, UnderWay::AsRecorded);
+        roles[*index as usize] = suspect.role(*index, end, InFlight::AsRecorded);
     }
     let is_certain = |index: &usize| roles[*index] == Role::Recorded && history[*index].outcome.is_certain();
     let others = indices
@@ -53,7 +55,7 @@ pub(super) fn reduce<M: Model>(
     };
     let mut contradicting = reduction.contradicting(others, history[last].call);
     let tally = Tally::new(&reduction.selection, &roles, last);
-    // The search may have used up its budget, or kept other operations than the fewest.
+    // The search may have run out of budget, or kept more operations than necessary.
     if SUPPORTED_MAX <= contradicting.len()
         && let Some(shortage) = tally.as_ref().and_then(|tally| tally.shortage(history))
     {
@@ -66,21 +68,24 @@ pub(super) fn reduce<M: Model>(
         && origin.is_empty()
         && !contradicting.contains(&checkpoint)
     {
-        // The answer may come from an operation that is forgotten.
+        // The answer may come from an operation that the online checker has forgotten.
         contradicting.insert(0, checkpoint);
     }
-    let with = |first: &[usize], second: &[usize]| {
+    let union = |first: &[usize], second: &[usize]| {
         let mut all = [first, second].concat();
         all.sort_unstable();
         all.sort_by_cached_key(|index| history[*index].call);
         all.dedup();
         all
     };
-    let mut operations = with(&contradicting, &[last]);
-    for support in [&mut origin, &mut reduction.support(&contradicting, &[last], Role::Absent)] {
-        match with(&operations, support) {
-            more if more.len() <= SUPPORTED_MAX => operations = more,
-            _ => support.clear(),
+    let mut operations = union(&contradicting, &[last]);
+    let mut origin_of_others = reduction.support(&contradicting, &[last], Role::Absent);
+    for support in [&mut origin, &mut origin_of_others] {
+        let with_support = union(&operations, support);
+        if with_support.len() <= SUPPORTED_MAX {
+            operations = with_support;
+        } else {
+            support.clear();
         }
     }
     let shortage = tally
@@ -88,14 +93,15 @@ pub(super) fn reduce<M: Model>(
         .and_then(|tally| tally.shortage_of_certain(history));
     let mut counted = Vec::new();
     if let Some(shortage) = &shortage {
-        (operations, counted) = (with(&shortage.latest(), &[last]), contradicting.clone());
+        operations = union(&shortage.latest(), &[last]);
+        counted = contradicting.clone();
     }
     assert_no_order(&reduction.selection, &operations);
     let orders = reduction.failed_orders(&roles, last);
     Explanation { prefix_end, last, operations, counted, orders, contradicting, origin, shortage }
 }
 
-/// Checks by brute force that these operations alone have no order.
+/// Verifies by brute force that these operations cannot be ordered on their own.
 fn assert_no_order<M: Model>(selection: &Selection<M>, operations: &[usize]) {
     let Selection { model, history, start, .. } = *selection;
     let alone: Vec<_> = operations.iter().map(|index| history[*index].clone()).collect();
@@ -107,7 +113,7 @@ fn assert_no_order<M: Model>(selection: &Selection<M>, operations: &[usize]) {
     );
 }
 
-/// A way to show that there is no order, from the cheapest to the most thorough.
+/// The ways to prove that there is no valid order, from the cheapest to the most thorough.
 #[derive(Clone, Copy)]
 enum Proof {
     WithoutSearch,
@@ -118,11 +124,11 @@ enum Proof {
 struct Reduction<'a, M: Model> {
     selection: Selection<'a, M>,
     checker: &'a mut PartChecker<M::State>,
-    /// For each operation of the history what it counts for.
+    /// The current role of each operation in the history.
     roles: Vec<Role>,
-    /// The steps of each search.
+    /// The budget for each search.
     steps: u64,
-    /// The value of [`PartChecker::steps`] from which on no search starts.
+    /// No further search starts once [`PartChecker::steps`] reaches this value.
     steps_end: u64,
 }
 
@@ -133,7 +139,7 @@ impl<M: Model> Reduction<'_, M> {
                 == Found::Order
     }
 
-    /// Orders that fail if the operations have these roles.
+    /// Finds orders that almost work when the operations have these roles.
     fn failed_orders(mut self, roles: &[Role], last: usize) -> Vec<FailedOrder> {
         self.roles.copy_from_slice(roles);
         self.roles[last] = Role::Open;
@@ -145,24 +151,27 @@ impl<M: Model> Reduction<'_, M> {
     }
 
     fn has_no_order(&mut self, proof: Proof) -> bool {
-        let (selection, role) = (&self.selection, |index: u32| self.roles[index as usize]);
+        if self.steps_end <= self.checker.steps {
+            return false;
+        }
+        let selection = &self.selection;
+        let role = |index: u32| self.roles[index as usize];
         let is_checkpoint = |index: &&u32| {
             role(**index) == Role::Recorded
                 && selection.history[**index as usize].is_checkpoint(selection.model)
         };
         match proof {
-            _ if self.steps_end <= self.checker.steps => false,
             Proof::WithoutSearch => self.checker.decide(selection, &role, 0) == Found::NoOrder,
             Proof::SinceFirstCheckpoint => {
-                (selection.indices.iter().find(is_checkpoint)).is_some_and(|checkpoint| {
-                    self.checker.has_no_order_since(selection, &role, *checkpoint, self.steps)
-                })
+                let Some(checkpoint) = selection.indices.iter().find(is_checkpoint) else { return false };
+                self.checker.has_no_order_since(selection, &role, *checkpoint, self.steps)
             }
             Proof::Search => self.checker.decide(selection, &role, self.steps) == Found::NoOrder,
         }
     }
 
-    /// Makes as many of the operations optional as leave no order, and returns the others. They are sorted by call.
+    /// Makes as many operations optional as it can without losing the violation. Returns the others, sorted
+    /// by call.
     fn contradicting(&mut self, mut operations: Vec<usize>, last_call: u64) -> Vec<usize> {
         for proof in [Proof::WithoutSearch, Proof::SinceFirstCheckpoint, Proof::Search] {
             // A contradiction with operations that had ended before is the easiest to understand.
@@ -180,6 +189,7 @@ impl<M: Model> Reduction<'_, M> {
                 continue;
             };
             operations.drain(..start);
+            // As in delta debugging, try to drop ever smaller chunks.
             let mut size = operations.len();
             while 0 < size {
                 let needed = operations.chunks(size).filter(|chunk| !self.make_optional(chunk, proof));
@@ -190,7 +200,7 @@ impl<M: Model> Reduction<'_, M> {
         operations
     }
 
-    /// Makes operations optional if there is still no order then. Returns whether it did.
+    /// Makes operations optional if the violation remains without them. Returns whether it did.
     fn make_optional(&mut self, operations: &[usize], proof: Proof) -> bool {
         self.set(operations, Role::Optional);
         let has_no_order = self.has_no_order(proof);
@@ -200,8 +210,9 @@ impl<M: Model> Reduction<'_, M> {
         has_no_order
     }
 
-    /// The operations that the `certain` ones need to have an order, such as the write of a value that was read. `others` get
-    /// another role meanwhile. Returns nothing if there is no order, or if too many are needed to show them.
+    /// Finds the operations that explain the answers of the `certain` ones, such as the write of a value that
+    /// was read. During the search, `others` have `role_of_others`. The result is empty if there is no valid
+    /// order, or if it would be too long.
     fn support(&mut self, certain: &[usize], others: &[usize], role_of_others: Role) -> Vec<usize> {
         let before = self.roles.clone();
         self.set(others, role_of_others);
@@ -218,8 +229,8 @@ impl<M: Model> Reduction<'_, M> {
         support
     }
 
-    /// The operations of an order that it cannot do without. They are found one by one, by bisection, so that the work ends
-    /// early if there are too many to show.
+    /// Finds the operations in `rest` without which there is no valid order. It finds them one at a time by
+    /// bisection, so that it can stop early if there are too many to show.
     fn necessary_support(&mut self, mut rest: Vec<usize>) -> Vec<usize> {
         let mut necessary = Vec::new();
         while necessary.len() < SUPPORTED_MAX {
@@ -242,6 +253,8 @@ impl<M: Model> Reduction<'_, M> {
     }
 
     fn set(&mut self, indices: &[usize], role: Role) {
-        indices.iter().for_each(|index| self.roles[*index] = role);
+        for index in indices {
+            self.roles[*index] = role;
+        }
     }
 }

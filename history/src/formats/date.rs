@@ -1,10 +1,10 @@
-//! Dates with a time of day, as histories and system files write them.
+//! Parses the timestamps in histories and system files.
 
 use std::time::UNIX_EPOCH;
 
 /// Reads a date with a time as in RFC 3339: `2030-01-02T03:04:05.678+01:00`. Without an offset it counts as UTC.
 pub fn nanoseconds_since_1970(text: &str) -> Option<u64> {
-    // The library knows the calendar, but no offsets. It also loses digits of a fraction on Windows.
+    // `humantime` handles the calendar, but not offsets. It also loses digits of the fraction on Windows.
     let (whole_seconds, rest) = text.split_at_checked("2030-01-02T03:04:05".len())?;
     let date = humantime::parse_rfc3339_weak(&whole_seconds.to_ascii_uppercase()).ok()?;
     let (fraction, zone) = rest.split_at(rest.find(['Z', 'z', '+', '-', ' ']).unwrap_or(rest.len()));
@@ -26,7 +26,7 @@ fn offset(zone: &str) -> Option<i64> {
     Some(if zone.starts_with('-') { -seconds } else { seconds })
 }
 
-/// The digits after a decimal point as billionths, rounded down.
+/// Converts the digits after a decimal point to billionths, rounding down.
 pub fn billionths(fraction: &str) -> Option<u64> {
     let digits = fraction.bytes().chain(std::iter::repeat(b'0')).take(9);
     let is_number = fraction.bytes().all(|digit| digit.is_ascii_digit());

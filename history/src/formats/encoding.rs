@@ -27,7 +27,7 @@ pub enum EncodingError {
 /// Fails if the file isn't valid in its encoding.
 pub fn decode_text(bytes: &[u8]) -> Result<String, EncodingError> {
     let mut text = String::new();
-    Decoder::new().decode(bytes, true, (&mut text, 0))?;
+    Decoder::new().decode(bytes, true, &mut text, 0)?;
     Ok(text)
 }
 
@@ -49,7 +49,8 @@ impl Decoder {
         &mut self,
         bytes: &[u8],
         is_last: bool,
-        (text, earlier_lines): (&mut String, u64),
+        text: &mut String,
+        earlier_lines: u64,
     ) -> Result<(), EncodingError> {
         let room = self.decoder.max_utf8_buffer_length_without_replacement(bytes.len());
         text.reserve(room.expect("the piece fits into memory"));

@@ -15,7 +15,7 @@ pub struct KeyedCommand<C> {
     pub command: C,
 }
 
-// A method that is not passed on makes checking slow, and no verdict shows that.
+// Forgetting to forward a method would only make checking slow, so no test of a verdict would notice it.
 #[deny(clippy::missing_trait_methods)]
 impl<M: Model> Model for Keyed<M> {
     type State = M::State;

@@ -62,7 +62,7 @@ impl Model for Lock {
     }
 }
 
-/// The holder for which a command takes effect, and the one after it.
+/// Returns the holder that a command requires, and the holder after it.
 fn change(command: &LockCommand) -> (Option<Value>, Option<Value>) {
     match command {
         LockCommand::Acquire(owner) => (None, Some(owner.clone())),

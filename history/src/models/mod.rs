@@ -24,7 +24,8 @@ pub use register::{Register, RegisterAnswer, RegisterCommand};
 pub use set::{Set, SetAnswer, SetCommand};
 pub use transactions::{Access, Transaction, TransactionAnswer, Transactions};
 
-/// [`Model::step`](crate::Model::step) for a model that implements [`Model::apply`](crate::Model::apply).
+/// Implements [`Model::step`](crate::Model::step) for a model that has its own
+/// [`Model::apply`](crate::Model::apply).
 fn apply_to_copy<M: crate::Model>(
     model: &M,
     state: &M::State,

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 pub struct Transactions {
     #[doc(hidden)]
     pub initial: Value,
-    /// For each register the number of the group in which it is checked. Empty if all are checked together.
+    /// The group in which each register is checked. This is empty if all registers are checked together.
     groups: BTreeMap<Value, u64>,
 }
 
@@ -60,8 +60,9 @@ impl Transactions {
             let mut members = command.iter().map(|access| groups[access.register()]);
             let Some(first) = members.next() else { continue };
             for member in members {
-                let (first, member) = (root(&mut parents, first), root(&mut parents, member));
-                parents[member as usize] = first;
+                let first_root = root(&mut parents, first);
+                let member_root = root(&mut parents, member);
+                parents[member_root as usize] = first_root;
             }
         }
         for group in groups.values_mut() {
@@ -71,7 +72,7 @@ impl Transactions {
     }
 }
 
-/// The first member of the group of `member`. Shortens the way there.
+/// Finds the representative of `member`'s group, and compresses the path to it.
 fn root(parents: &mut [u64], mut member: u64) -> u64 {
     while parents[member as usize] != member {
         parents[member as usize] = parents[parents[member as usize] as usize];
@@ -164,7 +165,8 @@ impl Model for Transactions {
                     match (field(register, value), written) {
                         (read, None) => effect.reads.push(read),
                         (read, Some(written)) if read == *written => {}
-                        // It missed its own write. That is impossible, as are two values in one register.
+                        // The transaction missed its own write. Requiring two values of one register makes
+                        // the answer impossible.
                         (read, Some(written)) => effect.reads.extend([read, *written]),
                     }
                 }

@@ -47,23 +47,30 @@ pub struct OnlineChecker<M: Model> {
     model: M,
     budget: Budget,
     checker: PartChecker<M::State>,
-    /// The position of each part in `windows`.
+    /// The *slot* of each part, which is its index in `windows`.
     slots: IndexMap<OwnedKey, usize, FxBuildHasher>,
     windows: Vec<Window<M>>,
-    /// Positions in `windows` that are free for another part.
+    /// The slots that are free for another part.
     vacant: Vec<usize>,
-    /// The positions of the windows that are [`Status::Unchecked`].
+    /// The slots whose windows are [`Status::Unchecked`].
     unchecked: Vec<usize>,
     undecided: usize,
     calls: u64,
-    /// The time of the last event, and whether that was an end.
-    now: (u64, bool),
+    /// The time and kind of the last event.
+    now: (u64, EventKind),
     /// The number of operations in all windows.
     operations: usize,
     /// The number of operations that were left when old ones were last forgotten.
     operations_left: usize,
     /// See [`OnlineChecker::keeping`].
     keep: usize,
+}
+
+/// At the same time, calls come before ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum EventKind {
+    Call,
+    End,
 }
 
 /// An operation that was called and has not ended.
@@ -83,6 +90,9 @@ pub struct OnlineViolation<C, A> {
     pub explanation: Box<Explanation>,
 }
 
+/// The default for [`OnlineChecker::keeping`].
+const KEPT_BY_DEFAULT: usize = 10_000;
+
 /// The number of recent operations that a part keeps, however many parts there are.
 const KEPT_PER_PART_MIN: usize = 8;
 
@@ -99,10 +109,10 @@ impl<M: Model> OnlineChecker<M> {
             unchecked: Vec::new(),
             undecided: 0,
             calls: 0,
-            now: (0, false),
+            now: (0, EventKind::Call),
             operations: 0,
             operations_left: 0,
-            keep: 10_000,
+            keep: KEPT_BY_DEFAULT,
         }
     }
 
@@ -118,7 +128,7 @@ impl<M: Model> OnlineChecker<M> {
     /// # Panics
     /// Panics if `time` is earlier than the previous event. For events with the same time, report calls before ends.
     pub fn call(&mut self, process: u64, command: M::Command, time: u64) -> OpenOperation {
-        self.advance((time, false));
+        self.advance(time, EventKind::Call);
         let open = OpenOperation { slot: self.slot(self.model.key(&command)), number: self.calls };
         self.calls += 1;
         let window = &mut self.windows[open.slot];
@@ -151,7 +161,7 @@ impl<M: Model> OnlineChecker<M> {
         time: u64,
         position: Option<u64>,
     ) {
-        self.advance((time, true));
+        self.advance(time, EventKind::End);
         let window = &mut self.windows[operation.slot];
         let status = window.status;
         window.end(&self.model, operation.number, outcome, time, position);
@@ -184,7 +194,9 @@ impl<M: Model> OnlineChecker<M> {
             violated.iter().map(|(slot, indices)| self.windows[*slot].suspect(&self.model, indices));
         let (earliest, explanation) = explain_earliest(suspects, self.budget);
         let history = earliest.selection.history.to_vec();
-        violated.into_iter().for_each(|(slot, _)| self.abandon(slot));
+        for (slot, _) in violated {
+            self.abandon(slot);
+        }
         Err(OnlineViolation { history, explanation: Box::new(explanation) })
     }
 
@@ -201,7 +213,8 @@ impl<M: Model> OnlineChecker<M> {
         match self.slots.get(&self.model.key(read)) {
             Some(slot) => self.windows[*slot].could_have_answered(
                 &self.model,
-                (read, answer),
+                read,
+                answer,
                 &mut self.checker,
                 self.budget,
             ),
@@ -234,15 +247,15 @@ impl<M: Model> OnlineChecker<M> {
         self.slots.len()
     }
 
-    fn advance(&mut self, event: (u64, bool)) {
+    fn advance(&mut self, time: u64, kind: EventKind) {
         assert!(
-            self.now <= event,
+            self.now <= (time, kind),
             "events are in the order of time, and calls come before ends at the same time"
         );
-        self.now = event;
+        self.now = (time, kind);
     }
 
-    /// The position of a part in `windows`. It is added if it is new.
+    /// Returns the slot of a part, and allocates one if the part is new.
     fn slot(&mut self, key: Key) -> usize {
         if let Some(slot) = self.slots.get(&key) {
             return *slot;
@@ -265,7 +278,9 @@ impl<M: Model> OnlineChecker<M> {
             return;
         }
         let keep = (self.keep / self.slots.len()).max(KEPT_PER_PART_MIN.min(self.keep));
-        self.windows.iter_mut().for_each(|window| window.forget(&self.model, keep));
+        for window in &mut self.windows {
+            window.forget(&self.model, keep);
+        }
         self.operations = self.windows.iter().map(Window::len).sum();
         self.operations_left = self.operations;
     }

@@ -16,7 +16,7 @@ const NEWEST: usize = 8;
 /// Several methods take a `step`. Given the state at a place and that place, it returns the next state, or `None` if that is
 /// the same.
 ///
-/// - The first and the last state are present.
+/// The first and the last state are always stored.
 #[derive(Debug)]
 pub struct StateSeries<S> {
     states: VecDeque<Option<S>>,
@@ -112,7 +112,7 @@ impl<S: Clone> StateSeries<S> {
         false
     }
 
-    /// The last place up to this one whose state is present.
+    /// Finds the last stored state at or before `place`.
     fn present_up_to(&self, place: usize) -> usize {
         self.states.range(..=place).rposition(Option::is_some).expect("the first state is present")
     }

@@ -1,8 +1,9 @@
-//! The recent operations of one part, with an order that gives their answers.
+//! The recent operations of one part, with an order that explains their answers.
 //!
-//! Forgetting fixes the order of old operations, although another one might be needed later. So the two verdicts rest on
-//! different searches. An order that continues the fixed one proves that the history is linearizable. A violation is only
-//! reported if there is no order since the checkpoint, whatever happened before it: [`Selection::role_since`].
+//! Forgetting old operations freezes their order, although a later answer might need a different one. So the
+//! two verdicts rest on different searches. An order that continues the frozen one proves that the history is
+//! linearizable. A violation is only reported if the operations since the checkpoint cannot be ordered,
+//! whatever happened before it. See [`Selection::role_since`].
 
 use super::state_series::StateSeries;
 use crate::check::Budget;
@@ -14,26 +15,30 @@ use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
 use std::borrow::Cow;
 
+/// A search first reorders this many operations at the end of the order, and then this many times more in
+/// each further try.
+const REORDER_FACTOR: usize = 4;
+
 /// The recent operations of one part. All numbers are indices in `operations`.
 ///
-/// - `order` respects time and positions, and gives the answers of its operations.
+/// - `order` respects real time and positions, and explains the answers of its operations.
 /// - An operation that is in neither `order` nor `pending` has no effect, or took effect before `start`.
 #[derive(Debug)]
 pub(super) struct Window<M: Model> {
     pub(super) status: Status,
-    /// Sorted by call.
+    /// The operations in memory, sorted by call.
     operations: Vec<Operation<M::Command, M::Answer>>,
-    /// The operations that have not ended, each after the number of its call, in ascending order.
+    /// The operations that have not ended, as pairs of a call number and an index, in ascending order.
     open: Vec<(u64, u32)>,
     /// The moment after the forgotten operations.
     start: Moment,
-    /// The operation that came directly after the forgotten ones; `None` if there are none.
+    /// The operation that came directly after the forgotten ones, or `None` if nothing was forgotten.
     checkpoint: Option<u32>,
     /// Operations that have taken effect, each with the moment after it.
     order: Vec<(u32, Moment)>,
     /// The state at the start, and after each operation of the order.
     states: StateSeries<M::State>,
-    /// Operations that may or must take effect after these.
+    /// The operations that may or must take effect after those in `order`.
     pending: Vec<u32>,
 }
 
@@ -41,7 +46,7 @@ pub(super) struct Window<M: Model> {
 pub(super) enum Status {
     /// The order contains all operations that certainly took effect.
     Ordered,
-    /// A search is needed for that.
+    /// Some of those operations are missing from the order, so a search is needed.
     Unchecked,
     /// The part is no longer checked, and keeps no operations.
     Abandoned,
@@ -50,7 +55,7 @@ pub(super) enum Status {
 /// A place in the order.
 #[derive(Clone, Copy, Debug)]
 struct Moment {
-    /// The latest call of the operations before it.
+    /// The latest call among the operations before this moment.
     last_call: u64,
     /// The highest [position](Operation::position) among the operations before this moment.
     position: Option<u64>,
@@ -92,7 +97,7 @@ impl<M: Model> Window<M> {
         }
     }
 
-    /// Ends an operation, and adds it to the order if that takes no search.
+    /// Ends an operation, and adds it to the order if that is possible without a search.
     pub(super) fn end(
         &mut self,
         model: &M,
@@ -109,39 +114,43 @@ impl<M: Model> Window<M> {
         }
         let is_certain = outcome.is_certain();
         let operation = &mut self.operations[index as usize];
-        (operation.outcome, operation.end, operation.position) =
-            (outcome, time, position.filter(|_| is_certain));
+        operation.outcome = outcome;
+        operation.end = time;
+        operation.position = position.filter(|_| is_certain);
         if let position @ Some(_) = operation.position {
             self.take_back(model, self.order.partition_point(|(_, after)| after.position <= position));
         }
         let Some(pending) = self.pending.iter().rposition(|other| *other == index) else {
-            // Another answer needed it while it was open.
+            // The operation is in the order already, because another answer needed it while it was open.
             let place = self.order.iter().rposition(|(other, _)| *other == index).expect("it is not pending");
             if position.is_some() || self.after(model, place, &self.state(model, place), index).is_none() {
                 self.take_back(model, place);
             }
             return;
         };
-        if !self.matters(model, index)
-            || (is_certain && self.status == Status::Ordered && self.append(model, index))
-        {
+        if !self.matters(model, index) {
             self.pending.remove(pending);
         } else if is_certain {
-            self.status = Status::Unchecked;
+            if self.status == Status::Ordered && self.append(model, index) {
+                self.pending.remove(pending);
+            } else {
+                self.status = Status::Unchecked;
+            }
         }
     }
 
-    /// Searches for an order. It keeps the present one except for the last 4, 16, 64, ... operations.
+    /// Searches for a valid order. It keeps a prefix of the current order, and reorders more and more
+    /// operations after it.
     pub(super) fn decide(&mut self, model: &M, checker: &mut PartChecker<M::State>, budget: Budget) -> Found {
         // The lengths of the prefixes that are still worth keeping, longest first.
-        let changed = std::iter::successors(Some(4), |changed| Some(4 * changed));
+        let changed = std::iter::successors(Some(REORDER_FACTOR), |changed| Some(REORDER_FACTOR * changed));
         let changed = changed.take_while(|changed| *changed < self.order.len());
         let mut prefixes: Vec<usize> = changed.map(|changed| self.order.len() - changed).chain([0]).collect();
         for attempt in 0.. {
             let mut refuted = 0;
             for (number, prefix) in prefixes.iter().enumerate() {
-                match self.reorder(model, *prefix, checker, |operations| budget.attempt(attempt, operations))
-                {
+                let steps = |operations| budget.attempt(attempt, operations);
+                match self.reorder(model, *prefix, checker, steps) {
                     Found::Order => return Found::Order,
                     Found::NoOrder => refuted = number + 1,
                     Found::Undecided => {}
@@ -185,14 +194,17 @@ impl<M: Model> Window<M> {
         if found == Found::Order {
             self.states.truncate(prefix, replay(model, &self.operations, &self.order));
             self.order.truncate(prefix);
-            let mut optional = Vec::new();
+            let mut used_optional = Vec::new();
             for index in checker.order() {
                 assert!(self.append(model, index), "the order that the search found gives all answers");
-                optional.extend(Some(index).filter(|index| self.is_optional(*index)));
+                if self.is_optional(index) {
+                    used_optional.push(index);
+                }
             }
-            optional.sort_unstable();
-            indices.retain(|index| self.is_optional(*index) && optional.binary_search(index).is_err());
-            (self.pending, self.status) = (indices, Status::Ordered);
+            used_optional.sort_unstable();
+            indices.retain(|index| self.is_optional(*index) && used_optional.binary_search(index).is_err());
+            self.pending = indices;
+            self.status = Status::Ordered;
         }
         found
     }
@@ -216,7 +228,11 @@ impl<M: Model> Window<M> {
                 || (self.is_optional(index) && self.matters(model, index))
         };
         let kept: Vec<u32> = (0..self.len() as u32).filter(|index| is_kept(*index)).collect();
-        let renumber = |index: &mut u32| kept.binary_search(index).map(|new| *index = new as u32).is_ok();
+        let renumber = |index: &mut u32| {
+            let Ok(new) = kept.binary_search(index) else { return false };
+            *index = new as u32;
+            true
+        };
         self.order.retain_mut(|(index, _)| renumber(index));
         self.open.retain_mut(|(_, index)| renumber(index));
         self.pending.retain_mut(renumber);
@@ -230,7 +246,8 @@ impl<M: Model> Window<M> {
     pub(super) fn could_have_answered(
         &self,
         model: &M,
-        (read, answer): (&M::Command, &M::Answer),
+        read: &M::Command,
+        answer: &M::Answer,
         checker: &mut PartChecker<M::State>,
         budget: Budget,
     ) -> bool {
@@ -241,10 +258,15 @@ impl<M: Model> Window<M> {
         {
             return true;
         }
-        // A read that was under way all the time can take effect at any moment.
-        let (command, outcome) = (read.clone(), Outcome::Ok(answer.clone()));
-        let mut history =
-            vec![Operation { process: 0, command, outcome, call: 0, end: u64::MAX - 1, position: None }];
+        // A read that was in flight the whole time can take effect at any moment.
+        let mut history = vec![Operation {
+            process: 0,
+            command: read.clone(),
+            outcome: Outcome::Ok(answer.clone()),
+            call: 0,
+            end: u64::MAX - 1,
+            position: None,
+        }];
         history.extend_from_slice(&self.operations);
         let indices: Vec<u32> = (0..history.len() as u32).collect();
         let selection = Selection { model, history: &history, indices: &indices, start: self.states.first() };
@@ -271,15 +293,20 @@ impl<M: Model> Window<M> {
         self.states.at(place, replay(model, &self.operations, &self.order))
     }
 
-    /// The moment and the state after an operation; `None` if it cannot take effect at `place`, which has this `state`.
+    /// Returns the moment and the state after an operation, or `None` if it cannot take effect at `place` in
+    /// this `state`.
     fn after(&self, model: &M, place: usize, state: &M::State, index: u32) -> Option<(Moment, M::State)> {
         let Operation { command, outcome, call, position, .. } = &self.operations[index as usize];
-        let (before, (given, next)) = (self.moment(place), model.step(state, command));
+        let before = self.moment(place);
+        let (given, next) = model.step(state, command);
         let fits =
             *outcome != Outcome::Failed && outcome.answer().is_none_or(|seen| model.fits(seen, &given));
+        if !fits || self.is_too_late(before, index) {
+            return None;
+        }
         let moment =
             Moment { last_call: before.last_call.max(*call), position: before.position.max(*position) };
-        (fits && !self.is_too_late(before, index)).then(|| (moment, next.unwrap_or_else(|| state.clone())))
+        Some((moment, next.unwrap_or_else(|| state.clone())))
     }
 
     /// Whether the time or the position of an operation puts it before this moment.
@@ -299,7 +326,7 @@ impl<M: Model> Window<M> {
         true
     }
 
-    /// Makes the operations from this place of the order on pending again.
+    /// Cuts the order off at `place`, and makes the removed operations pending again.
     fn take_back(&mut self, model: &M, place: usize) {
         if place < self.order.len() {
             self.states.truncate(place, replay(model, &self.operations, &self.order));
@@ -319,7 +346,7 @@ impl<M: Model> Window<M> {
     }
 }
 
-/// The step of a [`StateSeries`] that follows `order`.
+/// Returns the `step` function with which a [`StateSeries`] recomputes the states along `order`.
 fn replay<M: Model>(
     model: &M,
     operations: &[Operation<M::Command, M::Answer>],

@@ -43,7 +43,7 @@ pub enum Outcome<A> {
     Unknown,
 }
 
-/// How many operations before its use an operation is [prefetched](Operation::prefetch).
+/// How many operations ahead to [prefetch](Operation::prefetch).
 pub(crate) const PREFETCH_DISTANCE: usize = 16;
 
 impl<C, A> Operation<C, A> {
@@ -172,7 +172,8 @@ impl<C, A> Recorder<C, A> {
         let index = self.open.remove(process).ok_or(EventError::EndWithoutCall(process))?;
         let end = self.time(time);
         let operation = &mut self.operations[index];
-        (operation.outcome, operation.end) = (outcome, end);
+        operation.outcome = outcome;
+        operation.end = end;
         Ok(operation)
     }
 
@@ -199,23 +200,27 @@ impl<C, A> Recorder<C, A> {
         &mut self.operations
     }
 
-    /// Removes the operations that ended up to this time, which is less than [`u64::MAX`]. Returns their number.
+    /// Removes the operations that ended at or before `until`, which must be less than [`u64::MAX`]. Returns
+    /// how many it removed.
     #[doc(hidden)]
     pub fn remove_ended(&mut self, until: u64) -> usize {
-        let (mut before, mut after) = (0, 0);
+        let mut visited = 0;
+        let mut kept = 0;
         self.operations.retain(|operation| {
-            if operation.end == u64::MAX && self.open.get(operation.process) == Some(before) {
-                self.open.insert(operation.process, after);
+            // An open operation moves to a new index.
+            if operation.end == u64::MAX && self.open.get(operation.process) == Some(visited) {
+                self.open.insert(operation.process, kept);
             }
-            before += 1;
-            after += usize::from(until < operation.end);
-            until < operation.end
+            let is_kept = until < operation.end;
+            visited += 1;
+            kept += usize::from(is_kept);
+            is_kept
         });
-        self.operations.shrink_to(4 * after);
-        before - after
+        self.operations.shrink_to(4 * kept);
+        visited - kept
     }
 
-    /// The time of the next event: its position, if the log does not contain it.
+    /// Returns the time of the next event. If the log has no times, this is the number of earlier events.
     fn time(&mut self, logged: Option<u64>) -> u64 {
         self.events += 1;
         logged.unwrap_or(self.events - 1)

@@ -2,7 +2,8 @@
 
 use rustc_hash::FxHashMap;
 
-/// For each process the index of its open operation. Most processes have small numbers, which need no hashing.
+/// Maps each process to the index of its open operation. Most processes have small numbers, which need no
+/// hashing.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OpenOperations {
     small: Vec<Option<usize>>,
@@ -44,7 +45,8 @@ impl OpenOperations {
 
 #[test]
 fn small_and_large_processes_keep_their_own_operations() {
-    let (mut open, processes) = (OpenOperations::default(), [1, SMALL_MAX, 0, SMALL_MAX + 1, u64::MAX]);
+    let mut open = OpenOperations::default();
+    let processes = [1, SMALL_MAX, 0, SMALL_MAX + 1, u64::MAX];
     for (index, process) in processes.into_iter().enumerate() {
         assert_eq!(open.remove(process), None);
         open.insert(process, index);

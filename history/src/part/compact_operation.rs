@@ -3,18 +3,18 @@
 /// The number of a state in [`Part::states`](crate::part::Part::states).
 pub(crate) type StateNumber = u32;
 
-/// An operation that may change something, or whose answer restricts the order. 40 bytes.
+/// An operation that may change the state, or whose answer restricts the order. It takes 40 bytes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Item {
     pub(crate) call: u64,
-    /// The latest time at which it can take effect; [`u64::MAX`] if there is none.
+    /// The latest time at which the operation can take effect, or [`u64::MAX`] if there is no limit.
     pub(crate) end: u64,
     pub(crate) effect: NumberedEffect,
     /// The index of the operation in the history.
     pub(crate) operation: u32,
     /// Whether the operation certainly took effect. Otherwise it is *optional*.
     pub(crate) is_required: bool,
-    /// Whether the answer in the history counts.
+    /// Whether the order must explain the recorded answer.
     pub(crate) is_answered: bool,
 }
 
@@ -39,7 +39,7 @@ impl NumberedEffect {
         }
     }
 
-    /// The only state to which it changes, if there is one.
+    /// The state that the operation writes, if that is always the same.
     pub(crate) fn result(self) -> Option<StateNumber> {
         match self {
             Self::Write(state) | Self::ConditionalWrite(state) | Self::Replace(_, state) => Some(state),
@@ -47,7 +47,8 @@ impl NumberedEffect {
         }
     }
 
-    /// The only state after it, if there is one.
+    /// The state after the operation, if that is always the same. Unlike [`result`](Self::result), this
+    /// includes reads.
     pub(crate) fn state_after(self) -> Option<StateNumber> {
         match self {
             Self::Read(state)

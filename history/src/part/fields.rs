@@ -11,7 +11,7 @@ use rustc_hash::FxBuildHasher;
 /// The number of one value of one field. The initial value of a field has the number of the field.
 pub(crate) type ValueNumber = u32;
 
-/// The most values in the answers that show all fields. It bounds the memory.
+/// The maximum total number of values in answers that show all fields, which bounds the memory.
 const READS_MAX: usize = 1 << 25;
 
 /// The [`FieldEffect`]s of all items, with numbers for fields and values.
@@ -19,20 +19,36 @@ const READS_MAX: usize = 1 << 25;
 pub(crate) struct Fields {
     /// The number of fields.
     pub(crate) count: usize,
-    /// For each value its field.
+    /// The field of each value.
     field_of: Vec<u32>,
-    /// The values below this number are initial ones, or read by an item.
+    /// The values below this number are initial values, or are read by some item.
     read_values: usize,
-    /// For each item the values that it reads, sorted by field.
+    /// The values that each item reads, sorted by field.
     reads: NumberLists,
-    /// For each item the values that it writes.
+    /// The values that each item writes.
     writes: NumberLists,
-    /// For each item a bit per field that it reads, and per field that it writes. Several fields may share a bit.
-    masks: Vec<[u64; 2]>,
+    /// The fields that each item uses.
+    masks: Vec<FieldMasks>,
+}
+
+/// One bit for each field that an item reads, and for each field that it writes. Several fields may share a
+/// bit.
+#[derive(Clone, Copy, Debug)]
+struct FieldMasks {
+    reads: u64,
+    writes: u64,
+}
+
+/// How one item uses one field.
+#[derive(Clone, Copy)]
+struct FieldUse {
+    item: u32,
+    read: Option<ValueNumber>,
+    written: Option<ValueNumber>,
 }
 
 impl Fields {
-    /// `None` unless the model describes all items.
+    /// Returns `None` unless the model has a [`FieldEffect`] for every item.
     pub(crate) fn of<M: Model>(selection: &Selection<M>, items: &[Item]) -> Option<Self> {
         let operations = items.iter().map(|item| selection.view(item));
         let effects =
@@ -41,9 +57,11 @@ impl Fields {
     }
 
     fn of_effects(effects: &[FieldEffect]) -> Option<Self> {
-        let used = effects.iter().flat_map(|effect| effect.reads.iter().chain(&effect.writes));
+        // The initial values are numbered first, so that each gets the number of its field.
         let mut values: IndexSet<_, FxBuildHasher> = IndexSet::default();
-        used.for_each(|(field, _)| _ = values.insert((*field, None)));
+        for (field, _) in effects.iter().flat_map(|effect| effect.reads.iter().chain(&effect.writes)) {
+            values.insert((*field, None));
+        }
         let count = values.len();
         if READS_MAX < count.saturating_mul(effects.iter().filter(|effect| effect.reads_all).count()) {
             return None;
@@ -60,8 +78,11 @@ impl Fields {
         let sorted = reads.iter().zip(effects).map(|(reads, effect)| {
             let mut reads = reads.to_vec();
             if effect.reads_all {
+                // The fields that the answer doesn't name must have their initial values.
                 let mut is_named = vec![false; count];
-                reads.iter().for_each(|value| is_named[field_of[*value as usize] as usize] = true);
+                for value in &reads {
+                    is_named[field_of[*value as usize] as usize] = true;
+                }
                 reads.extend((0..count as u32).filter(|field| !is_named[*field as usize]));
             }
             reads.sort_by_key(|value| (field_of[*value as usize], *value));
@@ -70,21 +91,28 @@ impl Fields {
         });
         let reads: NumberLists = sorted.collect();
         let mask = |values: &[ValueNumber]| {
-            values.iter().fold(0, |mask, value| mask | 1 << (field_of[*value as usize] % 64))
+            values.iter().fold(0, |mask, value| mask | 1 << (field_of[*value as usize] % u64::BITS))
         };
-        let masks =
-            reads.iter().zip(writes.iter()).map(|(reads, writes)| [mask(reads), mask(writes)]).collect();
+        let masks = reads
+            .iter()
+            .zip(writes.iter())
+            .map(|(reads, writes)| FieldMasks { reads: mask(reads), writes: mask(writes) })
+            .collect();
         Some(Self { count, field_of, read_values, reads, writes, masks })
     }
 
-    /// Lets the first item, a checkpoint, write what it has read: see [`Part::start_at`](crate::part::Part::start_at).
-    /// `None` if it does not name a value for every field.
+    /// Turns the reads of the first item, which is a checkpoint, into writes. See
+    /// [`Part::start_at`](crate::part::Part::start_at). Returns `None` unless the checkpoint has a value for
+    /// every field.
     pub(crate) fn starting_at_checkpoint(mut self) -> Option<Self> {
-        let swapped = |first: &NumberLists, rest: &NumberLists| {
+        let spliced = |first: &NumberLists, rest: &NumberLists| {
             first.iter().take(1).chain(rest.iter().skip(1)).collect()
         };
-        (self.reads, self.writes) = (swapped(&self.writes, &self.reads), swapped(&self.reads, &self.writes));
-        self.masks[0].reverse();
+        let reads = spliced(&self.writes, &self.reads);
+        self.writes = spliced(&self.reads, &self.writes);
+        self.reads = reads;
+        let masks = self.masks[0];
+        self.masks[0] = FieldMasks { reads: masks.writes, writes: masks.reads };
         let fields = self.writes(0).iter().map(|value| self.field_of(*value));
         (self.reads(0).is_empty() && fields.eq(0..self.count)).then_some(self)
     }
@@ -109,30 +137,30 @@ impl Fields {
     /// A quick, conservative test that neither item writes a field that the other uses.
     #[inline]
     pub(crate) fn are_disjoint(&self, left: u32, right: u32) -> bool {
-        let ([reads, writes], [other_reads, other_writes]) =
-            (self.masks[left as usize], self.masks[right as usize]);
-        writes & (other_reads | other_writes) == 0 && reads & other_writes == 0
+        let left = self.masks[left as usize];
+        let right = self.masks[right as usize];
+        left.writes & (right.reads | right.writes) == 0 && left.reads & right.writes == 0
     }
 
-    /// Whether no answer is possible because of this value.
+    /// Whether no item reads this value.
     pub(crate) fn is_unread(&self, value: ValueNumber) -> bool {
         self.read_values <= value as usize
     }
 
-    /// Whether some field has no order when it is taken as a register of its own. Then the part has none. This finds most
-    /// violations without a search.
+    /// Whether some field cannot be ordered even when it is treated as a separate register. If so, neither
+    /// can the part. This finds most violations without a search.
     pub(crate) fn has_field_without_order(&self, items: &[Item], zones: &mut Zones) -> bool {
-        // For each field the items that use it, with the value that they read and the one that they write.
-        let mut uses: Vec<Vec<(u32, [Option<ValueNumber>; 2])>> = vec![Vec::new(); self.count];
+        let mut uses_by_field: Vec<Vec<FieldUse>> = vec![Vec::new(); self.count];
         for (number, item) in (0..).zip(items) {
-            for (side, values) in [self.reads(number), self.writes(number)].into_iter().enumerate() {
+            for (is_read, values) in [(true, self.reads(number)), (false, self.writes(number))] {
                 for value in values {
-                    let uses = &mut uses[self.field_of(*value)];
-                    if uses.last().is_none_or(|(last, _)| *last != number) {
-                        uses.push((number, [None; 2]));
+                    let uses = &mut uses_by_field[self.field_of(*value)];
+                    if uses.last().is_none_or(|last| last.item != number) {
+                        uses.push(FieldUse { item: number, read: None, written: None });
                     }
-                    let (_, values) = uses.last_mut().expect("it was added above");
-                    let reads_two_values = values[side].replace(*value).is_some();
+                    let last = uses.last_mut().expect("it was added above");
+                    let slot = if is_read { &mut last.read } else { &mut last.written };
+                    let reads_two_values = slot.replace(*value).is_some();
                     if reads_two_values && item.is_required {
                         return true;
                     }
@@ -140,21 +168,26 @@ impl Fields {
             }
         }
         let mut states: IndexSet<ValueNumber, FxBuildHasher> = IndexSet::default();
-        (0..).zip(uses).any(|(initial, uses)| {
+        for (initial, uses) in (0..).zip(uses_by_field) {
             states.clear();
             states.insert(initial);
-            let register = uses.into_iter().filter_map(|(number, values)| {
-                let item = items[number as usize];
-                let effect = match values.map(|value| Some(states.insert_full(value?).0 as u32)) {
-                    [Some(from), Some(to)] if from != to => NumberedEffect::Replace(from, to),
-                    [Some(state), _] if item.is_required => NumberedEffect::Read(state),
-                    [None, Some(to)] => NumberedEffect::Write(to),
-                    _ => return None,
+            let mut register = Vec::with_capacity(uses.len());
+            for FieldUse { item, read, written } in uses {
+                let item = items[item as usize];
+                let read = read.map(|value| states.insert_full(value).0 as u32);
+                let written = written.map(|value| states.insert_full(value).0 as u32);
+                let effect = match (read, written) {
+                    (Some(from), Some(to)) if from != to => NumberedEffect::Replace(from, to),
+                    (Some(state), _) if item.is_required => NumberedEffect::Read(state),
+                    (None, Some(to)) => NumberedEffect::Write(to),
+                    _ => continue,
                 };
-                Some(Item { effect, ..item })
-            });
-            let register: Vec<Item> = register.collect();
-            zones.decide(&register, states.len()) == Some(Decision::NoOrder)
-        })
+                register.push(Item { effect, ..item });
+            }
+            if zones.decide(&register, states.len()) == Some(Decision::NoOrder) {
+                return true;
+            }
+        }
+        false
     }
 }

@@ -16,7 +16,10 @@ use rustc_hash::FxHasher;
 use selected_operations::{Role, Selection};
 use std::hash::{Hash, Hasher};
 
-/// The operations of a part. The buffers are used again for the next part.
+/// Between parts, the table of states may keep this much spare capacity.
+const SPARE_STATES: usize = 4_096;
+
+/// The operations of a part. The buffers are reused for the next part.
 ///
 /// - `items` are sorted by their call.
 /// - `states` starts with the state before the operations.
@@ -24,17 +27,16 @@ use std::hash::{Hash, Hasher};
 pub(crate) struct Part<S> {
     pub(crate) items: Vec<Item>,
     pub(crate) states: Vec<S>,
-    /// The numbers of the states, by their hashes.
+    /// Finds the number of a state by its hash.
     numbers: HashTable<StateNumber>,
     /// What the items read and write, if the model describes that. Then the search does not use `states`.
     pub(crate) fields: Option<Fields>,
-    /// For each item the position that its operation had to take, see [`Operation::position`]. Empty if no operation
-    /// has one.
+    /// The [position](Operation::position) of each item. This is empty if no operation has one.
     pub(crate) positions: Vec<Option<u64>>,
     /// Whether the effect of some operation is [`NumberedEffect::Any`] or [`NumberedEffect::ConditionalWrite`].
-    pub(crate) has_any: bool,
+    pub(crate) has_general_effects: bool,
     /// Whether [`Model::may_lead`] describes all operations with the effect [`NumberedEffect::Any`].
-    pub(crate) knows_any: bool,
+    pub(crate) can_use_may_lead: bool,
     /// Whether some answer depends on the state, but does not determine it.
     pub(crate) has_vague_answers: bool,
 }
@@ -47,8 +49,8 @@ impl<S: Clone + Eq + Hash> Part<S> {
             states: Vec::new(),
             numbers: HashTable::new(),
             positions: Vec::new(),
-            has_any: false,
-            knows_any: true,
+            has_general_effects: false,
+            can_use_may_lead: true,
             has_vague_answers: false,
         }
     }
@@ -60,12 +62,15 @@ impl<S: Clone + Eq + Hash> Part<S> {
         self.items.clear();
         self.states.clear();
         self.numbers.clear();
-        // Clearing takes as long as the table is large, and the last search may have made it much too large.
-        self.numbers.shrink_to(4_096 + indices.len(), |_| unreachable!("it is empty"));
-        // In a table with much room, a search rarely meets another state.
-        self.numbers.reserve(4_096.min(2 * indices.len()), |_| unreachable!("it is empty"));
+        // Clearing takes time in proportion to the table's capacity, and the last search may have made it
+        // much too large.
+        self.numbers.shrink_to(SPARE_STATES + indices.len(), |_| unreachable!("it is empty"));
+        // Lookups rarely collide in a sparse table.
+        self.numbers.reserve(SPARE_STATES.min(2 * indices.len()), |_| unreachable!("it is empty"));
         self.positions.clear();
-        (self.has_any, self.knows_any, self.has_vague_answers) = (false, true, false);
+        self.has_general_effects = false;
+        self.can_use_may_lead = true;
+        self.has_vague_answers = false;
         self.number(start.clone());
         for (number, index) in indices.iter().enumerate() {
             prefetch_from(history, indices, number);
@@ -84,8 +89,14 @@ impl<S: Clone + Eq + Hash> Part<S> {
             let end = if outcome.is_certain() { operation.end } else { u64::MAX };
             let is_required = outcome.is_certain() && role != Role::Optional;
             let is_answered = matches!(outcome, Outcome::Ok(_));
-            let (call, operation_index) = (operation.call, *index);
-            self.items.push(Item { call, end, effect, operation: operation_index, is_required, is_answered });
+            self.items.push(Item {
+                call: operation.call,
+                end,
+                effect,
+                operation: *index,
+                is_required,
+                is_answered,
+            });
             if operation.position.is_some() || !self.positions.is_empty() {
                 self.positions.resize(self.items.len() - 1, None);
                 self.positions.push(operation.position.filter(|_| is_required));
@@ -93,14 +104,15 @@ impl<S: Clone + Eq + Hash> Part<S> {
         }
     }
 
-    /// Replaces a [checkpoint](Selection::role_since), and the items that ended before its call, by a write of its state that
-    /// comes before all other items.
+    /// Replaces a [checkpoint](Selection::role_since), and the items that ended before its call, with a write
+    /// of the checkpoint's state. That write comes before all other items.
     pub(crate) fn start_at(&mut self, checkpoint: u32) {
         let number = self.items.iter().position(|item| item.operation == checkpoint);
         let first = self.items.remove(number.expect("a checkpoint is required"));
         self.items.retain(|item| first.call <= item.end);
         for item in &mut self.items {
-            (item.call, item.end) = (item.call.max(1), item.end.max(1));
+            item.call = item.call.max(1);
+            item.end = item.end.max(1);
         }
         let effect =
             NumberedEffect::Write(first.effect.state_after().expect("a checkpoint determines the state"));
@@ -108,7 +120,8 @@ impl<S: Clone + Eq + Hash> Part<S> {
         self.positions.clear();
     }
 
-    /// The effect of an operation; `None` if it does not matter whether it took effect.
+    /// Numbers the states in an operation's effect. Returns `None` if it does not matter whether the
+    /// operation took effect.
     #[inline(always)]
     fn numbered<A: Eq>(&mut self, effect: Effect<S>, outcome: &Outcome<A>) -> Option<NumberedEffect> {
         let answer = match outcome {
@@ -136,31 +149,34 @@ impl<S: Clone + Eq + Hash> Part<S> {
             }
             Effect::Write(state) => NumberedEffect::Write(self.number(state)),
             Effect::ConditionalWrite(state) => {
-                (self.has_any, self.has_vague_answers) = (true, true);
+                self.has_general_effects = true;
+                self.has_vague_answers = true;
                 NumberedEffect::ConditionalWrite(self.number(state))
             }
-            // It took effect, but in another state it changed nothing.
+            // The operation ran, but without its answer we can't tell whether it replaced the state.
             Effect::Replace(..) if *outcome == Outcome::Done => {
-                (self.has_any, self.knows_any) = (true, false);
+                self.has_general_effects = true;
+                self.can_use_may_lead = false;
                 NumberedEffect::Any
             }
             Effect::Replace(from, to) => NumberedEffect::Replace(self.number(from), self.number(to)),
             Effect::Update => {
-                self.has_any = true;
+                self.has_general_effects = true;
                 NumberedEffect::Any
             }
             Effect::Any => {
-                self.has_any = true;
+                self.has_general_effects = true;
                 self.has_vague_answers |= answer.is_some();
                 NumberedEffect::Any
             }
         })
     }
 
-    /// The number of a state, which is added if it is new.
+    /// Returns the number of a state, and adds the state if it is new.
     #[inline(always)]
     pub(crate) fn number(&mut self, state: S) -> StateNumber {
-        let (states, hash) = (&mut self.states, hash_of(&state));
+        let hash = hash_of(&state);
+        let states = &mut self.states;
         let next = states.len() as StateNumber;
         let known = |number: &StateNumber| &states[*number as usize];
         if let Some(number) = self.numbers.find(hash, |number| *known(number) == state) {
@@ -181,8 +197,8 @@ impl<S: Clone + Eq + Hash> Part<S> {
 /// Prefetches operations that follow `indices[number]`. They are spread over the whole history, so most are not in the cache.
 #[inline(always)]
 fn prefetch_from<C, A>(history: &[Operation<C, A>], indices: &[u32], number: usize) {
-    // Each is on another page of memory, and even a prefetch waits until the processor has found its page. It looks for
-    // several pages at once only if no other work lies between the requests.
+    // Each operation is on a different page of memory, and even a prefetch waits for the page table lookup.
+    // The processor overlaps these lookups only if there is no other work between them.
     const PAGES_AT_ONCE: usize = 256;
     if number.is_multiple_of(PAGES_AT_ONCE) {
         for index in indices[number..].iter().take(PAGES_AT_ONCE + PREFETCH_DISTANCE) {

@@ -4,15 +4,18 @@
 #[derive(Debug, Default)]
 pub(crate) struct NumberLists {
     numbers: Vec<u32>,
-    /// For each list the position after its last number.
+    /// The end of each list in `numbers`.
     ends: Vec<u32>,
 }
 
 impl NumberLists {
-    /// This many lists, from pairs of a list and a number. The numbers keep their order.
+    /// Builds `count` lists from pairs of a list and a number. The numbers keep their order.
     pub(crate) fn grouped(count: usize, pairs: impl Iterator<Item = (u32, u32)> + Clone) -> Self {
-        let (mut ends, mut total) = (vec![0_u32; count], 0);
+        // This is a counting sort. `ends` first holds the length of each list, then its start, and finally
+        // its end.
+        let mut ends = vec![0_u32; count];
         pairs.clone().for_each(|(list, _)| ends[list as usize] += 1);
+        let mut total = 0;
         for end in &mut ends {
             total += std::mem::replace(end, total);
         }

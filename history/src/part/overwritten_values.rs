@@ -1,43 +1,70 @@
-//! Finds an answer whose value was certainly overwritten before, also if values are written more than once.
+//! Finds a read of a value that was certainly overwritten earlier. This works even if values are written more
+//! than once.
 //!
 //! This is the most common violation. A search finds it only after it has tried every order of the earlier operations.
 
 use super::compact_operation::{Item, StateNumber};
 
-/// Whether an item needs a state although another one was seen before its call, and no item can have led back since.
-/// No item may have the effect [`Any`](crate::part::compact_operation::NumberedEffect::Any).
+/// An item that leads to a state.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Source {
+    state: StateNumber,
+    call: u64,
+    /// The latest end among this source and the earlier sources of the same state.
+    latest_end: u64,
+}
+
+/// Whether some item needs a state even though a different state was seen before its call, and nothing can
+/// have restored the needed one since. No item may have the effect
+/// [`Any`](crate::part::compact_operation::NumberedEffect::Any).
 pub(crate) fn is_overwritten_value_read(items: &[Item]) -> bool {
-    // The items that lead to a state, by state and call, each with the latest end of those up to it.
-    let sources = items.iter().filter_map(|item| Some((item.effect.result()?, item.call, item.end)));
-    let mut sources: Vec<(StateNumber, u64, u64)> = sources.collect();
-    sources.sort_unstable();
-    for same_state in sources.chunk_by_mut(|left, right| left.0 == right.0) {
-        let mut latest = 0;
-        for (_, _, end) in same_state {
-            latest = latest.max(*end);
-            *end = latest;
-        }
-    }
+    let sources = sorted_sources(items);
     let required = || items.iter().filter(|item| item.is_required);
     let seen = required().filter_map(|item| Some((item.end, item.call, item.effect.state_after()?)));
     let mut seen: Vec<(u64, u64, StateNumber)> = seen.collect();
     seen.sort_unstable();
     let mut seen = seen.into_iter().peekable();
-    // The latest call of an item that has ended, with its state, and the latest one with another state.
-    let (mut latest, mut latest_other) = ((0, 0), None);
-    required().any(|item| {
+    // Among the items that have ended, we track the latest call with its state, and the latest call with any
+    // other state.
+    let mut latest_call = 0;
+    let mut latest_state = 0;
+    let mut latest_other_call = None;
+    for item in required() {
         while let Some((_, call, state)) = seen.next_if(|(end, ..)| *end < item.call) {
-            if state != latest.1 {
-                latest_other = latest_other.max(Some(call.min(latest.0)));
+            if state != latest_state {
+                latest_other_call = latest_other_call.max(Some(call.min(latest_call)));
             }
-            latest = latest.max((call, state));
+            if (latest_call, latest_state) < (call, state) {
+                latest_call = call;
+                latest_state = state;
+            }
         }
-        let Some(need) = item.effect.need() else { return false };
-        let Some(overwritten) = (if latest.1 == need { latest_other } else { Some(latest.0) }) else {
-            return false;
-        };
-        let in_time =
-            &sources[..sources.partition_point(|(state, call, _)| (*state, *call) <= (need, item.end))];
-        in_time.last().is_none_or(|(state, _, end)| *state != need || *end < overwritten)
-    })
+        let Some(need) = item.effect.need() else { continue };
+        let overwritten_at = if latest_state == need { latest_other_call } else { Some(latest_call) };
+        let Some(overwritten_at) = overwritten_at else { continue };
+        let in_time = sources.partition_point(|source| (source.state, source.call) <= (need, item.end));
+        let may_be_restored = sources[..in_time]
+            .last()
+            .is_some_and(|source| source.state == need && overwritten_at <= source.latest_end);
+        if !may_be_restored {
+            return true;
+        }
+    }
+    false
+}
+
+/// Lists the items that lead to a state, sorted by that state and then by call.
+fn sorted_sources(items: &[Item]) -> Vec<Source> {
+    let source =
+        |item: &Item| Some(Source { state: item.effect.result()?, call: item.call, latest_end: item.end });
+    let mut sources: Vec<Source> = items.iter().filter_map(source).collect();
+    sources.sort_unstable();
+    for same_state in sources.chunk_by_mut(|left, right| left.state == right.state) {
+        let mut latest_end = 0;
+        for source in same_state {
+            latest_end = latest_end.max(source.latest_end);
+            source.latest_end = latest_end;
+        }
+    }
+    sources
 }

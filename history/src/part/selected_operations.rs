@@ -1,4 +1,4 @@
-//! Which operations of a history a search orders, and what each of them counts for.
+//! Selects the operations of a history that a search must order, and says how to treat each of them.
 
 use super::compact_operation::Item;
 use crate::model::{Model, OperationView};
@@ -15,7 +15,7 @@ pub struct Selection<'a, M: Model> {
 }
 
 impl<'a, M: Model> Selection<'a, M> {
-    /// What an operation counts for if those that ended before the call of a checkpoint are left out.
+    /// The role of an operation when those that ended before the call of a checkpoint are ignored.
     ///
     /// The state after a checkpoint is the same in every order. So whatever happened before it, the operations that were
     /// called after its end need an order from this state. Those that are concurrent with it may take part or not.
@@ -26,7 +26,7 @@ impl<'a, M: Model> Selection<'a, M> {
         if checkpoint.is_some_and(is_concurrent) { Role::Optional } else { Role::Recorded }
     }
 
-    /// The operation of an item, with only what counts of it.
+    /// Returns the operation behind an item, without its answer if the search must ignore that.
     pub(crate) fn view(&self, item: &Item) -> OperationView<'a, M::Command, M::Answer> {
         let Operation { command, outcome, .. } = &self.history[item.operation as usize];
         let answer = outcome.answer().filter(|_| item.is_answered);
@@ -34,15 +34,15 @@ impl<'a, M: Model> Selection<'a, M> {
     }
 }
 
-/// What an operation counts for.
+/// How a search treats an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// For what the history says.
+    /// The operation happened as the history says.
     Recorded,
     /// Like `Recorded`, but the operation may also be left out.
     Optional,
-    /// For one whose outcome is unknown.
+    /// The operation's outcome is treated as unknown.
     Open,
-    /// For nothing.
+    /// The operation is ignored.
     Absent,
 }

@@ -24,12 +24,12 @@ const NONE: u32 = u32::MAX;
 /// The initial state, which no operation wrote.
 const INITIAL: StateNumber = 0;
 
-/// The buffers, which are used again for the next part.
+/// The algorithm's buffers, which are reused for the next part.
 #[derive(Debug, Default)]
 pub(crate) struct Zones {
     /// The items in the order that was found.
     order: Vec<u32>,
-    /// One per state.
+    /// The cluster of each state.
     clusters: Vec<Cluster>,
     blocks: Vec<Block>,
 }
@@ -59,9 +59,11 @@ struct Block {
 }
 
 impl Zones {
-    /// Whether items that use this number of states have an order. `None` if that takes a search.
+    /// Decides whether the items can be ordered, given how many `states` they use. Returns `None` if that
+    /// takes a search.
     ///
-    /// Answers that do not determine the state are left out. If there is no order without them, there is none with them.
+    /// Answers that do not determine the state are ignored. If there is no order without them, there is none
+    /// with them.
     pub(crate) fn decide(&mut self, items: &[Item], states: usize) -> Option<Decision> {
         let Some(is_complete) = self.find_clusters(items, states) else {
             return is_overwritten_value_read(items).then_some(Decision::NoOrder);
@@ -77,7 +79,8 @@ impl Zones {
     /// Finds the operations of each state. Returns whether these are all operations, or `None` if two of them lead to
     /// the same state.
     fn find_clusters(&mut self, items: &[Item], states: usize) -> Option<bool> {
-        let (mut is_complete, mut is_written_twice) = (true, false);
+        let mut is_complete = true;
+        let mut is_written_twice = false;
         let empty = Cluster {
             first_end: u64::MAX,
             last_call: 0,
@@ -95,8 +98,9 @@ impl Zones {
                 is_complete = false;
                 continue;
             };
-            // Without branches: the processor cannot predict whether the next item is a read.
-            let (cluster, is_read) = (&mut self.clusters[state as usize], item.effect.is_read());
+            // This avoids branches, because the processor cannot predict whether the next item is a read.
+            let cluster = &mut self.clusters[state as usize];
+            let is_read = item.effect.is_read();
             is_written_twice |= !is_read & ((state == INITIAL) | (cluster.writer != NONE));
             cluster.writer = select_unpredictable(is_read, cluster.writer, number);
             cluster.reads += u32::from(is_read);
@@ -115,7 +119,8 @@ impl Zones {
             if !self.clusters[state as usize].is_certain {
                 continue;
             }
-            // If the system was in a state, then also in the one from which it came there.
+            // If the system was certainly in a state, it was also in the state that the compare-and-set
+            // replaced.
             let mut to = state;
             while to != INITIAL {
                 let Some(writer) = items.get(self.clusters[to as usize].writer as usize) else {
@@ -137,7 +142,8 @@ impl Zones {
         true
     }
 
-    /// Lists the blocks. Returns false if compare-and-sets form a circle, which the system cannot have entered.
+    /// Lists the blocks. Returns false if compare-and-sets form a cycle, which the system cannot have
+    /// entered.
     fn find_blocks(&mut self, items: &[Item]) -> bool {
         self.blocks.clear();
         let mut in_blocks = 0;
@@ -153,7 +159,8 @@ impl Zones {
             if !cluster.is_certain || !is_first {
                 continue;
             }
-            let (mut first_end, mut last_call) = (u64::MAX, 0);
+            let mut first_end = u64::MAX;
+            let mut last_call = 0;
             let mut state = first;
             while let Some(cluster) = self.clusters.get(state as usize) {
                 first_end = first_end.min(cluster.first_end);
@@ -183,8 +190,8 @@ impl Zones {
                 state = cluster.next;
             }
         }
-        // The items are sorted by call, and so are the reads of each state. Other items land behind the order, which saves
-        // a branch.
+        // The items are sorted by call, and so are the reads of each state. All other items are written to a
+        // scratch slot after the order, which saves a branch.
         for (number, item) in (0..).zip(items) {
             let is_read = matches!(item.effect, NumberedEffect::Read(_));
             let next_read =
@@ -202,14 +209,16 @@ impl Zones {
     }
 }
 
-/// Sorts blocks, which are in the order of their first calls. With few concurrent operations that is nearly the right order,
-/// and moving the few others is fastest.
+/// Sorts blocks that are in the order of their first calls. With few concurrent operations, that is nearly
+/// the right order, so an insertion sort is fastest. If it needs too many moves, the standard sort takes
+/// over.
 fn sort_by_rank(blocks: &mut [Block]) {
     let mut moves = 0;
     for mut place in 1..blocks.len() {
         while 0 < place && blocks[place].rank < blocks[place - 1].rank {
             blocks.swap(place - 1, place);
-            (place, moves) = (place - 1, moves + 1);
+            place -= 1;
+            moves += 1;
         }
         if blocks.len() < moves {
             return blocks.sort_unstable_by_key(|block| block.rank);

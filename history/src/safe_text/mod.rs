@@ -25,16 +25,18 @@ pub fn safe_text(lines: &str) -> Cow<'_, str> {
 
 /// Like [`safe_text`], but with a custom way to escape characters.
 pub fn with_escapes(lines: &str, escape: fn(char) -> String) -> Cow<'_, str> {
-    let (mut safe, mut copied, mut begins_line) = (String::new(), 0, true);
+    let mut safe = String::new();
+    let mut copied = 0;
+    let mut begins_line = true;
     for (at, character) in lines.char_indices() {
-        let is_obeyed = match character {
+        let needs_escape = match character {
             '\n' | '\t' => false,
             ':' => begins_line && lines[at..].starts_with("::"),
             '[' => COMMAND_STARTS.iter().any(|start| lines[..at].ends_with(start)),
             _ => is_unprintable(character),
         };
         begins_line = character == '\n' || begins_line && character.is_whitespace();
-        if is_obeyed {
+        if needs_escape {
             safe.extend([&lines[copied..at], &escape(character)]);
             copied = at + character.len_utf8();
         }

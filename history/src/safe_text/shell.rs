@@ -107,7 +107,8 @@ fn posix_word(text: &str) -> String {
     {
         return quoted.into_owned();
     }
-    // Not every shell has `$'…'`. The output of a command loses the line breaks at its end.
+    // We use `printf` because not every shell has `$'…'`. Command substitution drops trailing line breaks, so
+    // they are added after it.
     let (start, line_breaks) = text.split_at(text.trim_end_matches('\n').len());
     let mut format = String::new();
     for byte in start.bytes() {

@@ -10,8 +10,8 @@ use std::cell::LazyCell;
 use std::cmp::Reverse;
 
 impl Search {
-    /// Removes the optional writes from the candidates from `start` on, unless an item that can come next depends on the value.
-    /// Only another write could follow them, so any order is just as valid without them.
+    /// Removes each optional write from `candidates[start..]`, unless an item that can come next depends on
+    /// its value. Only another write could follow such a write, so any order is just as valid without it.
     pub(super) fn drop_useless_writes<S>(&mut self, part: &Part<S>, start: usize) {
         let concurrent = self.concurrent.iter().map(|item| part.items[*item as usize].effect);
         // With many values, most of the concurrent items are optional writes themselves.
@@ -27,7 +27,8 @@ impl Search {
         self.candidates.extract_if(start.., is_useless).for_each(drop);
     }
 
-    /// Removes the candidates from `start` on that need not be tried, and sorts the others: the last one is tried first.
+    /// Prunes `candidates[start..]`, and sorts the remaining ones so that the most promising is last, where
+    /// it is tried first.
     pub(super) fn choose<M: Model>(
         &mut self,
         selection: &Selection<M>,
@@ -40,13 +41,13 @@ impl Search {
         }
         let items = &part.items;
         let mut candidates = self.candidates.split_off(start);
-        if part.has_any && part.positions.is_empty() {
+        if part.has_general_effects && part.positions.is_empty() {
             let independent = self.independent(selection, part);
             candidates.retain(|candidate| independent.binary_search(candidate).is_err());
         }
         let is_unread = |candidate: &u32| match items[*candidate as usize] {
             Item { effect: NumberedEffect::Write(to), call, .. } => {
-                call <= self.first_limit && self.look_ahead.is_unread(to)
+                call <= self.first_optional_end && self.look_ahead.is_unread(to)
             }
             _ => false,
         };
@@ -56,20 +57,20 @@ impl Search {
                 _ => true,
             });
         }
-        // The state that the operation needs which must come next.
+        // This is the state that the urgent operation needs.
         let need = self.urgent.and_then(|item| items[item as usize].effect.need());
         sort_best_last(&mut candidates, items, need);
         for (position, candidate) in candidates.iter().enumerate() {
             // Comparing all pairs of thousands of candidates takes far more than the budget. Keeping one is always safe.
             let is_over_budget = steps_max < self.steps;
-            // See `first_limit`.
-            let latest_call = self.first_limit.max(items[*candidate as usize].call);
-            let is_like = |other: &u32| {
+            // See `first_optional_end`.
+            let latest_call = self.first_optional_end.max(items[*candidate as usize].call);
+            let is_interchangeable = |other: &u32| {
                 self.steps += 1;
                 items[*other as usize].call <= latest_call
                     && are_interchangeable(selection.history, part, *candidate, *other)
             };
-            if is_over_budget || !candidates[position + 1..].iter().any(is_like) {
+            if is_over_budget || !candidates[position + 1..].iter().any(is_interchangeable) {
                 self.candidates.push(*candidate);
             }
         }
@@ -78,7 +79,7 @@ impl Search {
     /// The concurrent items that can wait until the urgent one has taken effect, in ascending order.
     ///
     /// An item cannot wait if it ends no later than the urgent one, or does not commute with one that cannot wait. In any
-    /// order, the others can be moved behind the urgent item without a change of an answer.
+    /// order, the others can be moved after the urgent item without changing any answer.
     fn independent<M: Model>(&mut self, selection: &Selection<M>, part: &Part<M::State>) -> &[u32] {
         let items = &part.items;
         let Some(urgent) = self.urgent else { return &[] };
@@ -104,7 +105,8 @@ fn sort_best_last(candidates: &mut [u32], items: &[Item], need: Option<StateNumb
         // A replacement is possible now and perhaps never again. A write is possible at any time.
         let is_replacement = matches!(item.effect, NumberedEffect::Replace(..));
         let is_for_later = !item.is_required && !is_needed;
-        // Of interchangeable items, only the best is tried. That must be a required one if there is any.
+        // Among interchangeable items, only the best is tried, so a required item must rank above an optional
+        // one.
         Reverse((is_for_later, !is_replacement, !is_needed, !item.is_required, item.end, *candidate))
     });
 }
@@ -116,8 +118,10 @@ fn are_interchangeable<C: Eq, A: Eq, S>(
     left: u32,
     right: u32,
 ) -> bool {
-    let (left, right) = (left as usize, right as usize);
-    let (left_item, right_item) = (&part.items[left], &part.items[right]);
+    let left = left as usize;
+    let right = right as usize;
+    let left_item = &part.items[left];
+    let right_item = &part.items[right];
     // An optional operation whose time is limited cannot always take the place of a required one.
     let optional_end = if left_item.is_required { right_item.end } else { left_item.end };
     if left_item.effect != right_item.effect

@@ -1,11 +1,12 @@
-//! Finds early that an answer has become impossible.
+//! Detects early that a later answer has become impossible.
 //!
-//! An answer *needs* a state if it is possible in that state only. The state has a *source* for each operation that has
-//! not taken effect and can lead to it. If a state is needed and has no source left, the system must be on its way to
-//! it, and must not leave that way.
+//! An answer *needs* a state if it is possible only in that state. A *source* of a state is an operation that
+//! has not taken effect yet and can lead to it. If a state is needed and has no source left, the system must
+//! be able to reach it from the current state, and the search must not make a move that prevents this.
 //!
-//! With [`Effect::Update`](crate::Effect::Update) in the history, the way can have several steps: a text is on its way to
-//! every text that starts with it. [`Model::may_lead`] describes that.
+//! With [`Effect::Update`](crate::Effect::Update) in the history, reaching a state can take several steps.
+//! For example, appends can lead from a text to every text that starts with it. [`Model::may_lead`] describes
+//! that.
 
 use crate::model::Model;
 use crate::part::Part;
@@ -14,34 +15,34 @@ use crate::part::compact_operation::{Item, NumberedEffect, StateNumber};
 /// Counts needs and sources during a search.
 #[derive(Debug, Default)]
 pub(crate) struct LookAhead {
-    /// For each state the number of required operations that need it and have not taken effect.
+    /// For each state, the number of required operations that need it and have not taken effect.
     needs: Vec<u32>,
-    /// For each state the number of its sources.
+    /// The number of sources of each state.
     sources: Vec<u32>,
     /// The optional operations that replace one state by another one, sorted by the state that they need.
     optional: Vec<Replacement>,
-    /// Whether no operation can tell that the system was in this state.
+    /// For each state, whether no operation can tell that the system was in it.
     is_unread: Vec<bool>,
-    /// The required items that need a state, with this state.
+    /// The required items that need a state, each with that state.
     needed: Vec<(u32, StateNumber)>,
-    way: Way,
-    /// With [`Way::Long`]: the states for which an operation that leads to a state is a source. Those of state `s` are
+    reachability: Reachability,
+    /// With [`Reachability::Indirect`], an operation that leads to state `s` is a source of all the states in
     /// `targets[target_starts[s]..target_starts[s + 1]]`.
     targets: Vec<StateNumber>,
     target_starts: Vec<u32>,
 }
 
 /// How many operations with an unknown outcome [`LookAhead::may_lose`] follows one after another.
-const DEPTH: u32 = 16;
+const DEPTH_MAX: u32 = 16;
 
-/// With [`Way::Long`], how many needs before and after an operation are compared with the state to which it leads. Without
-/// a limit, the time would grow with the square of the length of the history.
+/// With [`Reachability::Indirect`], how many needs before and after an operation are compared with the state
+/// to which it leads. Without a limit, the time would grow with the square of the length of the history.
 const NEARBY_NEEDS: usize = 64;
 
 /// How many items [`LookAhead::may_return_in_time`] looks at.
 const NEARBY_ITEMS: usize = 256;
 
-/// The most pairs of a source and a need. It bounds the memory.
+/// The maximum number of pairs of a source and a need, which bounds the memory.
 const PAIRS_MAX: usize = 1 << 24;
 
 /// An operation with the effect [`NumberedEffect::Replace`].
@@ -58,15 +59,15 @@ impl Replacement {
     }
 }
 
-/// How the system can come to a state.
+/// How the system can reach a state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Way {
-    /// With one operation that leads to it.
+enum Reachability {
+    /// A single operation leads to the state.
     #[default]
     Direct,
-    /// Also with others after it, as [`Model::may_lead`] allows.
-    Long,
-    /// Not known.
+    /// Updates may follow that operation, as far as [`Model::may_lead`] allows.
+    Indirect,
+    /// Nothing is known, so the look-ahead rules out no move.
     Unknown,
 }
 
@@ -74,17 +75,17 @@ impl LookAhead {
     /// Prepares for a search in `part`, in which nothing has taken effect.
     pub(crate) fn start<M: Model>(&mut self, model: &M, part: &Part<M::State>) {
         let states = part.states.len();
-        self.way = match (part.has_any, part.knows_any) {
-            (false, _) => Way::Direct,
-            (true, true) => Way::Long,
-            (true, false) => Way::Unknown,
+        self.reachability = match (part.has_general_effects, part.can_use_may_lead) {
+            (false, _) => Reachability::Direct,
+            (true, true) => Reachability::Indirect,
+            (true, false) => Reachability::Unknown,
         };
         for list in [&mut self.needs, &mut self.sources] {
             list.clear();
             list.resize(states, 0);
         }
         self.is_unread.clear();
-        self.is_unread.resize(states, !part.has_vague_answers && self.way != Way::Unknown);
+        self.is_unread.resize(states, !part.has_vague_answers && self.reachability != Reachability::Unknown);
         self.needed.clear();
         for (number, item) in (0..).zip(&part.items) {
             let Some(need) = item.effect.need() else { continue };
@@ -103,7 +104,7 @@ impl LookAhead {
             }
         }
         Replacement::sort(&mut self.optional);
-        if self.way == Way::Long {
+        if self.reachability == Reachability::Indirect {
             self.find_targets(model, part);
         }
         for item in &part.items {
@@ -113,14 +114,14 @@ impl LookAhead {
         }
     }
 
-    /// Finds for each result the needs that it can be the source of: those of operations that can take effect after it, and
-    /// before the state is certainly replaced again.
+    /// For each state that an operation leads to, finds the needs that it can be a source of. These belong to
+    /// operations that can take effect after that operation, and before the state is certainly replaced
+    /// again.
     fn find_targets<M: Model>(&mut self, model: &M, part: &Part<M::State>) {
         let mut pairs: Vec<(StateNumber, StateNumber)> = Vec::new();
         let mut earlier: Vec<&Item> = Vec::new();
         for (number, item) in part.items.iter().enumerate() {
-            let (need, result) = (item.effect.need(), item.effect.result());
-            if let Some(result) = result {
+            if let Some(result) = item.effect.result() {
                 earlier.retain(|other| item.call <= other.end);
                 let mut replaced_at = u64::MAX;
                 let later = part.items[number + 1..].iter().take_while(|other| {
@@ -130,15 +131,17 @@ impl LookAhead {
                     other.call <= replaced_at
                 });
                 let needs = earlier.iter().copied().chain(later).filter_map(|other| other.effect.need());
-                let targets = needs.filter(|need| self.is_on_way(model, part, result, *need));
+                let targets = needs.filter(|need| self.can_reach(model, part, result, *need));
                 pairs.extend(targets.map(|need| (result, need)));
             }
             if PAIRS_MAX < pairs.len() {
-                self.way = Way::Unknown;
+                self.reachability = Reachability::Unknown;
                 self.is_unread.fill(false);
                 return;
             }
-            earlier.extend(need.map(|_| item));
+            if item.effect.need().is_some() {
+                earlier.push(item);
+            }
         }
         pairs.sort_unstable();
         pairs.dedup();
@@ -166,25 +169,25 @@ impl LookAhead {
     ) -> bool {
         self.needed
             .iter()
-            .all(|(_, need)| self.sources[*need as usize] > 0 || self.is_on_way(model, part, initial, *need))
+            .all(|(_, need)| self.sources[*need as usize] > 0 || self.can_reach(model, part, initial, *need))
     }
 
-    /// An operation has taken effect, or is taken back: `change` counts down or up.
+    /// Updates the counts for an item. `change` counts down when the item takes effect, and up when it is
+    /// undone.
     pub(crate) fn count(&mut self, item: &Item, change: impl Fn(u32) -> u32) {
-        let (need, result) = (item.effect.need(), item.effect.result());
-        if let Some(need) = need
+        if let Some(need) = item.effect.need()
             && item.is_required
         {
             self.needs[need as usize] = change(self.needs[need as usize]);
         }
-        if let Some(result) = result {
+        if let Some(result) = item.effect.result() {
             self.count_sources(result, change);
         }
     }
 
     fn count_sources(&mut self, result: StateNumber, change: impl Fn(u32) -> u32) {
         let result = result as usize;
-        if self.way != Way::Long {
+        if self.reachability != Reachability::Indirect {
             self.sources[result] = change(self.sources[result]);
             return;
         }
@@ -195,49 +198,53 @@ impl LookAhead {
     }
 
     /// Whether all answers remain possible when an item, which is already counted, leads from one state to another.
-    /// `is_left` tells whether an item has not taken effect.
+    /// `is_remaining` tells whether an item has yet to take effect.
     pub(crate) fn may_move<M: Model>(
         &self,
         model: &M,
         part: &Part<M::State>,
         item: u32,
-        (from, to): (StateNumber, StateNumber),
-        is_left: impl Fn(u32) -> bool,
+        from: StateNumber,
+        to: StateNumber,
+        is_remaining: impl Fn(u32) -> bool,
     ) -> bool {
         let is_lost = |state: StateNumber| {
             self.needs[state as usize] > 0
                 && self.sources[state as usize] == 0
-                && !self.is_on_way(model, part, to, state)
+                && !self.can_reach(model, part, to, state)
         };
-        match self.way {
-            Way::Direct => {
-                from == to || self.sources[from as usize] > 0 || self.may_lose(from, to, &is_left, DEPTH)
+        match self.reachability {
+            Reachability::Direct => {
+                from == to
+                    || self.sources[from as usize] > 0
+                    || self.may_lose(from, to, &is_remaining, DEPTH_MAX)
             }
-            Way::Long => {
+            Reachability::Indirect => {
                 let first =
                     self.needed.partition_point(|(other, _)| *other < item).saturating_sub(NEARBY_NEEDS);
                 !self.needed[first..].iter().take(2 * NEARBY_NEEDS).any(|(_, need)| is_lost(*need))
             }
-            Way::Unknown => true,
+            Reachability::Unknown => true,
         }
     }
 
-    /// Whether a state that the system leaves has a source that is called before any operation that needs the state ends. `left`
-    /// are the items that have not taken effect, sorted by call. Counts its work in `steps`.
+    /// Whether a state that the system leaves has a source that is called before any operation that needs the
+    /// state ends. `remaining` yields the items that have not taken effect, sorted by call. Counts its work
+    /// in `steps`.
     ///
     /// If values repeat, a state always has more sources later in the history. Without this check, the search would try every
     /// order of the concurrent writes before it noticed that they come too late.
     pub(crate) fn may_return_in_time<'a>(
         &self,
         state: StateNumber,
-        left: impl Iterator<Item = &'a Item>,
+        remaining: impl Iterator<Item = &'a Item>,
         steps: &mut u64,
     ) -> bool {
-        if self.way != Way::Direct || self.needs[state as usize] == 0 {
+        if self.reachability != Reachability::Direct || self.needs[state as usize] == 0 {
             return true;
         }
         let mut deadline = u64::MAX;
-        for item in left.take(NEARBY_ITEMS) {
+        for item in remaining.take(NEARBY_ITEMS) {
             *steps += 1;
             if deadline < item.call {
                 return false;
@@ -252,13 +259,13 @@ impl LookAhead {
         true
     }
 
-    /// Whether all answers remain possible after the system was in a state to which nothing can lead back. It is in `now`.
-    /// Looks at most this many operations ahead.
+    /// Whether all answers remain possible if nothing can lead back to `state`, given that the system is in
+    /// the state `now`. This looks at most `depth` operations ahead.
     fn may_lose(
         &self,
         state: StateNumber,
         now: StateNumber,
-        is_left: &impl Fn(u32) -> bool,
+        is_remaining: &impl Fn(u32) -> bool,
         depth: u32,
     ) -> bool {
         let start = self.optional.partition_point(|replacement| replacement.from < state);
@@ -266,14 +273,14 @@ impl LookAhead {
             self.optional[start..].iter().take_while(|replacement| replacement.from == state);
         self.needs[state as usize] == 0
             && replacements.all(|Replacement { to, item, .. }| {
-                // The state to which it would lead is lost too, if there is no other way to it.
-                let is_only_source = *to != now && self.sources[*to as usize] == 1 && is_left(*item);
-                !is_only_source || depth == 0 || self.may_lose(*to, now, is_left, depth - 1)
+                // The state that the replacement leads to is lost too, unless it has another source.
+                let is_only_source = *to != now && self.sources[*to as usize] == 1 && is_remaining(*item);
+                !is_only_source || depth == 0 || self.may_lose(*to, now, is_remaining, depth - 1)
             })
     }
 
     /// Whether a state can still be reached from another one without a source.
-    fn is_on_way<M: Model>(
+    fn can_reach<M: Model>(
         &self,
         model: &M,
         part: &Part<M::State>,
@@ -281,10 +288,12 @@ impl LookAhead {
         to: StateNumber,
     ) -> bool {
         from == to
-            || match self.way {
-                Way::Direct => false,
-                Way::Long => model.may_lead(&part.states[from as usize], &part.states[to as usize]),
-                Way::Unknown => true,
+            || match self.reachability {
+                Reachability::Direct => false,
+                Reachability::Indirect => {
+                    model.may_lead(&part.states[from as usize], &part.states[to as usize])
+                }
+                Reachability::Unknown => true,
             }
     }
 }

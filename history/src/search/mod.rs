@@ -44,58 +44,61 @@ pub enum Found {
     Undecided,
 }
 
-/// What a search may try.
+/// The limits at which a search gives up.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limits {
     /// See [`Budget::steps`](crate::Budget::steps).
     pub(crate) steps: u64,
-    /// The most optional items that take effect directly after each other; `None` for any number.
+    /// The maximum number of optional items that may take effect in a row, or `None` for no limit.
     pub(crate) optional_in_a_row: Option<usize>,
 }
 
-/// Marks an item in [`Search::order`] that was left out, because its time was over or no answer needed it.
+/// Marks an item in [`Search::order`] that was skipped, because it was too late for it or no answer needed
+/// it.
 const LEFT_OUT: u32 = 1 << 31;
 
-/// The steps that a call of [`Model::step`] counts for.
+/// The cost of one call of [`Model::step`], in steps.
 const MODEL_STEPS: u64 = 8;
 
-/// The buffers of a search, which are used again for the next one.
+/// The state of a search. Its buffers are reused for the next one.
 #[derive(Debug, Default)]
 pub(crate) struct Search {
     /// The items that have taken effect, in this order, and those that were [left out](LEFT_OUT).
     order: Vec<u32>,
-    /// The items that have not taken effect, as a list sorted by call: neighbours of each item, and of the two ends at
-    /// the position after the last item.
+    /// The items that have not taken effect, as a circular doubly linked list sorted by call. The extra link
+    /// after the last item is the list's head.
     links: Vec<Link>,
-    /// For each item the equal one that joins the list once it has taken effect. Empty if there are none.
+    /// For each item, the identical one that joins the list once it has taken effect. This is empty if there
+    /// are none.
     spares: Vec<Option<NonZeroU32>>,
     look_ahead: LookAhead,
     /// The state, if the part has fields.
     field_values: FieldValues,
-    /// For each item the number of items with a smaller position. Empty if there are no positions.
+    /// For each item, the number of items with a smaller position. This is empty if there are no positions.
     predecessors: Vec<u32>,
     /// The number of items with a position that have taken effect.
     positioned: u32,
-    /// The steps of the last search.
+    /// The number of steps that the last search took.
     pub(crate) steps: u64,
-    /// The items that time allows to be next, also those whose answer does not fit now.
+    /// The items that real time allows to be next, including those whose answer does not fit now.
     concurrent: Vec<u32>,
-    /// Of the required items that can be next and have not taken effect, the one that ended first.
+    /// The required item that ends first, among those that can be next.
     urgent: Option<u32>,
     /// The earliest end of the optional items that can be next. An item that was called later is not moved before them.
-    first_limit: u64,
+    first_optional_end: u64,
     /// The number of required items that have not taken effect.
     required: usize,
     state: StateNumber,
     /// The latest call of the items that have taken effect.
     last_call: u64,
-    /// The highest value of `last_call` in the last search. If that found no order, the reason is often close to this time.
+    /// The highest `last_call` that the last search reached. If it found no order, the reason is often close
+    /// to this time.
     pub(crate) furthest_call: u64,
     /// Identifies the set of required items that have taken effect.
     fingerprint: u128,
     /// The optional items that have taken effect.
     used: UsedItems,
-    /// The combinations of this set and the state from which all operations were tried.
+    /// The combinations of state and items from which everything has been tried.
     visited: Visited,
     /// The candidates of all frames, one after another.
     candidates: Vec<u32>,
@@ -108,7 +111,7 @@ struct Link {
     next: u32,
 }
 
-/// What is needed to go back to an earlier point of the search.
+/// A snapshot to which the search can backtrack.
 #[derive(Clone, Copy, Debug)]
 struct Moment {
     /// The length of `order`.
@@ -117,12 +120,12 @@ struct Moment {
     last_call: u64,
 }
 
-/// A combination of state and operations, and what remains to be tried from it.
+/// One level of the search's stack: a combination of state and items, and what remains to be tried from it.
 #[derive(Debug)]
 struct Frame {
-    /// Before the operation that led here.
+    /// The moment before the operation that led here.
     before: Moment,
-    /// Where its candidates start.
+    /// Where the frame's candidates start in [`Search::candidates`].
     candidates: usize,
 }
 
@@ -160,6 +163,7 @@ impl Search {
                 self.candidates.truncate(candidates);
             }
             self.frames.push(Frame { before, candidates });
+            // Backtrack until some candidate can take effect.
             loop {
                 let Some(frame) = self.frames.last() else { return if_exhausted };
                 if self.candidates.len() == frame.candidates {
@@ -188,7 +192,7 @@ impl Search {
         self.order.iter().copied().filter(|item| item & LEFT_OUT == 0)
     }
 
-    /// Whether more than `max` optional items would have taken effect directly after each other with this one.
+    /// Whether `candidate` would make more than `max` optional items in a row.
     fn exceeds_optional<S>(&self, part: &Part<S>, candidate: u32, max: usize) -> bool {
         let last = self.order().chain([candidate]).rev();
         last.take_while(|item| !part.items[*item as usize].is_required).nth(max).is_some()
@@ -213,9 +217,13 @@ impl Search {
             let smaller = |position: u64| sorted.partition_point(|other| *other < position) as u32;
             self.predecessors.extend(part.positions.iter().map(|position| position.map_or(0, smaller)));
         }
-        (self.positioned, self.steps, self.furthest_call) = (0, 0, 0);
+        self.positioned = 0;
+        self.steps = 0;
+        self.furthest_call = 0;
         self.required = part.items.iter().filter(|item| item.is_required).count();
-        (self.state, self.last_call, self.fingerprint) = (0, 0, 0);
+        self.state = 0;
+        self.last_call = 0;
+        self.fingerprint = 0;
         self.used.start(part.items.len());
         self.visited.clear();
         self.candidates.clear();
@@ -241,10 +249,12 @@ impl Search {
     /// Lets the reads take effect that fit the current state, and lists the other operations that can be next. An
     /// operation can be next if no other one ended before its call.
     fn scan<M: Model>(&mut self, selection: &Selection<M>, part: &Part<M::State>) {
-        let (start, end) = (self.candidates.len(), part.items.len() as u32);
+        let start = self.candidates.len();
+        let end = part.items.len() as u32;
         loop {
             let mut first_end = u64::MAX;
-            (self.urgent, self.first_limit) = (None, u64::MAX);
+            self.urgent = None;
+            self.first_optional_end = u64::MAX;
             self.concurrent.clear();
             let mut reads = 0;
             let mut next = self.links[end as usize].next;
@@ -258,7 +268,7 @@ impl Search {
                     continue;
                 }
                 if !item.is_required {
-                    self.first_limit = self.first_limit.min(item.end);
+                    self.first_optional_end = self.first_optional_end.min(item.end);
                 }
                 if !self.may_be_next(current) {
                     first_end = first_end.min(item.end);
@@ -274,14 +284,13 @@ impl Search {
                         false
                     }
                 };
-                let is_eager = fits && item.call <= self.first_limit;
-                if fits && !is_eager {
-                    self.candidates.push(current);
-                }
-                if is_eager {
+                if fits && item.call <= self.first_optional_end {
                     self.remove(part, current);
                     reads += 1;
                     continue;
+                }
+                if fits {
+                    self.candidates.push(current);
                 }
                 self.concurrent.push(current);
                 if item.is_required && item.end < first_end {
@@ -337,21 +346,22 @@ impl Search {
         }
         let from = std::mem::replace(&mut self.state, to);
         if self.point() == point {
-            // An optional item that changes nothing is of no use here.
+            // An optional item that changes nothing is useless here.
             return false;
         }
         if let Some(fields) = &part.fields {
             return self.field_values.keeps_needed_values(fields, candidate, &part.items);
         }
         let links = &self.links;
-        let is_left = |item: u32| links[links[item as usize].previous as usize].next == item;
+        let is_remaining = |item: u32| links[links[item as usize].previous as usize].next == item;
         let after = |item: &usize| Some(links[*item].next as usize);
-        let left = successors(after(&part.items.len()), after).map_while(|item| part.items.get(item));
-        self.look_ahead.may_move(selection.model, part, candidate, (from, to), is_left)
-            && (from == to || self.look_ahead.may_return_in_time(from, left, &mut self.steps))
+        let remaining = successors(after(&part.items.len()), after).map_while(|item| part.items.get(item));
+        self.look_ahead.may_move(selection.model, part, candidate, from, to, is_remaining)
+            && (from == to || self.look_ahead.may_return_in_time(from, remaining, &mut self.steps))
     }
 
-    /// The state after an item: `None` if its answer does not fit, and `Some(None)` if [`Search::state`] stays the same.
+    /// Computes the state after an item. Returns `None` if its answer does not fit, and `Some(None)` if
+    /// [`Search::state`] stays the same.
     fn step<M: Model>(
         &mut self,
         selection: &Selection<M>,
@@ -375,18 +385,20 @@ impl Search {
         self.last_call = self.last_call.max(part.items[item as usize].call);
     }
 
-    /// Removes an optional item that can take effect no more, or need not.
+    /// Removes an optional item that can no longer take effect, or that no answer needs.
     fn leave_out<S>(&mut self, part: &Part<S>, item: u32) {
         self.unlink(item);
         self.count_left_out(part, item, true);
         self.order.push(item | LEFT_OUT);
     }
 
+    /// Like [`count`](Self::count), for an item that is left out.
     fn count_left_out<S>(&mut self, part: &Part<S>, number: u32, is_done: bool) {
         let item = &part.items[number as usize];
         self.look_ahead.count(item, |count| if is_done { count - 1 } else { count + 1 });
         if part.fields.is_some() {
-            // What can follow is the same as if the item had been used, so the combinations must not differ.
+            // The same operations can follow as if the item had been used, so both must count as the same
+            // combination.
             self.mark(item, number, is_done);
         }
     }
@@ -414,18 +426,18 @@ impl Search {
                 self.count_left_out(part, item, false);
             }
         }
-        (self.state, self.last_call) = (before.state, before.last_call);
+        self.state = before.state;
+        self.last_call = before.last_call;
     }
 
+    /// Updates all counts and fingerprints when an item takes effect, or when it is undone.
     fn count<S>(&mut self, part: &Part<S>, number: u32, is_done: bool) {
         let item = &part.items[number as usize];
         self.mark(item, number, is_done);
         let change = |count: u32| if is_done { count - 1 } else { count + 1 };
-        self.required = match (item.is_required, is_done) {
-            (false, _) => self.required,
-            (true, true) => self.required - 1,
-            (true, false) => self.required + 1,
-        };
+        if item.is_required {
+            self.required = if is_done { self.required - 1 } else { self.required + 1 };
+        }
         self.look_ahead.count(item, change);
         match &part.fields {
             Some(fields) if is_done => self.field_values.apply(fields, number),
@@ -452,7 +464,7 @@ impl Search {
     }
 }
 
-/// What a number stands for. Equal numbers of different kinds must not cancel each other in a fingerprint.
+/// The kinds of numbers in a fingerprint. Equal numbers of different kinds must not cancel each other.
 #[derive(Clone, Copy)]
 enum Numbered {
     Item,
@@ -460,7 +472,7 @@ enum Numbered {
     FieldValue,
 }
 
-/// Scatters a number over 128 bits: two rounds of SplitMix64 with different constants.
+/// Hashes a number to 128 bits, using SplitMix64 twice with different seeds.
 fn scatter(kind: Numbered, number: u32) -> u128 {
     let number = u64::from(number) << 2 | kind as u64;
     let mix = |seed: u64| {

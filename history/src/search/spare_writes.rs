@@ -1,7 +1,8 @@
-//! Keeps all but the first of equal writes with an unknown outcome out of the list of a search.
+//! Hides all but the first of several identical writes with an unknown outcome from the search.
 //!
-//! Such a write stays possible until the end. If values repeat, thousands of them pile up, and each step would look at all. An
-//! order can use equal ones in the order of their calls, so the next one is needed only when the first has taken effect.
+//! Such a write stays possible until the end. If values repeat, thousands of them pile up, and every step
+//! would examine them all. An order can always use identical writes in the order of their calls, so the next
+//! one, the *spare*, is needed only once the first has taken effect.
 
 use super::{Link, Search};
 use crate::part::Part;
@@ -10,18 +11,20 @@ use rustc_hash::FxHashMap;
 use std::num::NonZeroU32;
 
 impl Search {
-    /// Removes the spare writes from the list, in which nothing has taken effect.
+    /// Removes the spare writes from the list. This must be called before anything takes effect.
     pub(super) fn set_spares_aside<S>(&mut self, part: &Part<S>) {
         self.spares.clear();
-        if part.has_any || !part.positions.is_empty() {
+        if part.has_general_effects || !part.positions.is_empty() {
             return;
         }
         let mut last_equal = FxHashMap::default();
         for (number, item) in
             (0..).zip(&part.items).filter(|(_, item)| !item.is_required && item.end == u64::MAX)
         {
+            if !self.is_linked(number) {
+                continue;
+            }
             let change = match item.effect {
-                _ if !self.is_linked(number) => continue,
                 NumberedEffect::Write(to) => (None, to),
                 NumberedEffect::Replace(from, to) => (Some(from), to),
                 _ => continue,
@@ -39,13 +42,15 @@ impl Search {
         self.spares.get(item as usize)?.map(NonZeroU32::get)
     }
 
-    /// Puts a spare write at its place in the list. An old one is near the start of the list, and one that was called after
-    /// the items that took effect is near an item of the list, so both ways are tried at once.
+    /// Inserts a spare write at its place in the list. An old spare belongs near the start of the list, and a
+    /// recent one is close to a later item that is still linked, so we search from both places at once.
     pub(super) fn link_spare(&mut self, spare: u32) {
         let end = self.links.len() as u32 - 1;
-        let (mut in_list, mut later) = (self.links[end as usize].next, spare + 1);
+        let mut in_list = self.links[end as usize].next;
+        let mut later = spare + 1;
         while in_list < spare && later < end && !self.is_linked(later) {
-            (in_list, later) = (self.links[in_list as usize].next, later + 1);
+            in_list = self.links[in_list as usize].next;
+            later += 1;
             self.steps += 1;
         }
         let next = if spare < in_list { in_list } else { later };

@@ -3,7 +3,7 @@
 //! A long history has thousands of them, so a copy of the set for each visited combination would be too large. The search gives
 //! items back in the reverse order in which it took them, so all its sets form a tree, and each is the path to one node.
 
-/// A set of items that [`UsedItems::save`] has returned: the number of its last node.
+/// A set of items that [`UsedItems::save`] returned, identified by the number of its last node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct UsedSet(u32);
 
@@ -17,7 +17,7 @@ pub(super) struct UsedItems {
     saved: usize,
     /// The nodes of the current set, in the order in which their items were used.
     path: Vec<UsedSet>,
-    /// For each item its node in `path`, or [`EMPTY`] if it is unused.
+    /// Each item's node in `path`, or [`EMPTY`] if the item is unused.
     node_of: Vec<UsedSet>,
 }
 

@@ -1,16 +1,19 @@
-//! Combinations from which a search has tried everything.
+//! Remembers the combinations from which a search has tried everything.
 
 use super::used_items::{UsedItems, UsedSet};
 use rustc_hash::FxHashMap;
 
+/// Between searches, the table may keep this much capacity.
+const CAPACITY_KEPT: usize = 4_096;
+
 /// A set of combinations, each of a *point* (the state, and the required operations that have taken effect) and the
 /// optional operations that were used for it.
 ///
-/// A combination is included if one with the same point and a part of its optional operations was inserted: everything
-/// that can follow it could also follow that one.
+/// A combination is included if one with the same point and a subset of its optional operations was inserted,
+/// because everything that can follow the new one could also follow the old one.
 #[derive(Debug, Default)]
 pub(crate) struct Visited {
-    /// For each point the last of its entries.
+    /// The most recent entry of each point.
     last: FxHashMap<u128, u32>,
     entries: Vec<Entry>,
 }
@@ -18,15 +21,15 @@ pub(crate) struct Visited {
 #[derive(Debug)]
 struct Entry {
     used: UsedSet,
-    /// The entry of the same point before this one, or [`u32::MAX`].
+    /// The previous entry with the same point, or [`u32::MAX`].
     previous: u32,
 }
 
 impl Visited {
     pub(crate) fn clear(&mut self) {
         self.last.clear();
-        // Clearing takes as long as the table is large, and most searches are small.
-        self.last.shrink_to(4_096);
+        // Clearing takes time in proportion to the table's capacity, and most searches are small.
+        self.last.shrink_to(CAPACITY_KEPT);
         self.entries.clear();
     }
 

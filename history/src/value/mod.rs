@@ -21,7 +21,8 @@ pub enum Value {
     Text(Text),
 }
 
-/// The first character of a text that stands for a list. Unicode reserves it for such uses within a program.
+/// The first character of a text that encodes a list. Unicode reserves this character for a program's
+/// internal use.
 const LIST_MARK: char = '\u{fdd0}';
 
 impl Value {
@@ -37,7 +38,7 @@ impl Value {
         matches!(self, Self::Text(text) if text.starts_with(LIST_MARK))
     }
 
-    /// The text to which an append adds: nothing for nil, and the digits of a number.
+    /// The text that an append extends. It is empty for nil, and consists of the digits for a number.
     #[doc(hidden)]
     pub fn text(&self) -> Cow<'_, str> {
         match self {
@@ -51,7 +52,7 @@ impl Value {
     #[inline]
     pub fn as_name(&self) -> Name<'_> {
         match self {
-            // Not a text, which is never a single byte above 127.
+            // This cannot collide with a text, because the byte is not valid UTF-8.
             Self::Nil => Name::Bytes(&[0xff]),
             Self::Integer(number) => Name::Number(*number as u64),
             Self::Text(text) => Name::Bytes(text.as_bytes()),

@@ -1,6 +1,7 @@
-//! Reads whole numbers quickly: they are most of the bytes of a recorded history.
+//! Reads whole numbers quickly, because they make up most of a recorded history.
 
-/// Reads a whole number. A number with a zero before it, such as `007`, is a text: it differs from `7`.
+/// Reads a whole number. Digits with a leading zero, such as `007`, are not a number, because they must
+/// differ from `7`.
 #[inline(always)]
 pub fn integer(word: &str) -> Option<i64> {
     match leading_number(word.as_bytes()) {
@@ -11,15 +12,18 @@ pub fn integer(word: &str) -> Option<i64> {
     }
 }
 
-/// The most digits that always fit into a number.
+/// Any number with this many digits fits in an `i64`.
 const DIGITS_MAX: usize = 18;
 
-/// The number without a sign at the start of these bytes, and its length. It has at most `DIGITS_MAX` digits.
+/// Reads the unsigned number at the start of `bytes`, up to `DIGITS_MAX` digits. Returns the number and its
+/// length.
 #[inline(always)]
 pub fn leading_number(bytes: &[u8]) -> Option<(i64, usize)> {
-    let (mut number, mut length) = (0_i64, 0);
+    let mut number = 0_i64;
+    let mut length = 0;
     if let Some(first) = bytes.first_chunk().and_then(eight_digits) {
-        (number, length) = (first, 8);
+        number = first;
+        length = 8;
     }
     for digit in bytes[length..bytes.len().min(DIGITS_MAX)].iter().take_while(|byte| byte.is_ascii_digit()) {
         number = number.wrapping_mul(10).wrapping_add(i64::from(digit - b'0'));
@@ -28,7 +32,7 @@ pub fn leading_number(bytes: &[u8]) -> Option<(i64, usize)> {
     (length == 1 || (1 < length && bytes[0] != b'0')).then_some((number, length))
 }
 
-/// The number of eight digits, which are read at once (Lemire 2021, "Number parsing at a gigabyte per second").
+/// Parses eight digits at once (Lemire 2021, "Number parsing at a gigabyte per second").
 #[inline(always)]
 fn eight_digits(bytes: &[u8; 8]) -> Option<i64> {
     let each = |byte: u8| u64::from_le_bytes([byte; 8]);

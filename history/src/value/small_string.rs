@@ -8,8 +8,9 @@ use std::sync::Arc;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Text(Storage);
 
-/// The libraries for short strings have a tag of one byte. Enums around it are then copied in unaligned pieces, for which
-/// the processor stalls. With a tag of a whole word, long histories are read and checked much faster.
+/// The libraries for short strings use a one-byte tag. Enums that contain such a string are then copied in
+/// unaligned pieces, which stalls the processor. With a tag of a whole word, long histories are read and
+/// checked much faster.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u64)]
 enum Storage {
@@ -18,7 +19,7 @@ enum Storage {
     Long(Arc<str>),
 }
 
-/// The most bytes of a short text.
+/// The maximum length of a short text, in bytes.
 const SHORT_MAX: usize = 15;
 
 impl Text {

@@ -17,10 +17,11 @@ pub struct Anomaly {
     /// The value that is missing from the wrong answer or duplicated in it, if the anomaly concerns a single value.
     /// This is nil for a missed delete.
     pub value: Option<Value>,
-    /// For an anomaly that a search has found: see [`Explanation::has_no_origin`](crate::Explanation::has_no_origin).
+    /// This is [`Explanation::has_no_origin`](crate::Explanation::has_no_origin) if a search found the
+    /// anomaly, and false otherwise.
     pub has_no_origin: bool,
     text: Sentence,
-    /// For a cycle, why each of the first operations comes before the next.
+    /// For a cycle, the reason why each of the first operations comes before the next.
     pub(super) reasons: Vec<Sentence>,
 }
 
@@ -32,7 +33,7 @@ impl Anomaly {
             .with_operations(named)
     }
 
-    /// Puts these operations before the ones that it has.
+    /// Puts these operations at the front of the anomaly's operations.
     pub(super) fn with_operations(self, first: Vec<usize>) -> Self {
         let operations: IndexSet<usize, FxBuildHasher> = first.into_iter().chain(self.operations).collect();
         Self { operations: operations.into_iter().collect(), ..self }

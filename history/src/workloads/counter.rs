@@ -1,9 +1,11 @@
-//! The anomalies of one counter that need no search: a sum below or above all that its read can have seen.
+//! Finds the anomalies of one counter that need no search: a sum that is lower or higher than its read could
+//! have seen.
 //!
-//! Once something is subtracted, a sum that is too low may as well have a subtraction twice. Then only the search judges.
+//! Once a client subtracts, a sum that is too low could also mean that a subtraction was applied twice. From
+//! then on, only the search checks the counter.
 
 use super::anomaly::Anomaly;
-use super::keys::{Object, Searched, searched};
+use super::keys::{KeyChecker, ModelOperation, model_operation};
 use super::operation::{Answer, Command};
 use super::promises::Workload;
 use super::record::{Ending, Record, last_before, remove_operation};
@@ -30,58 +32,59 @@ pub(super) const ROW: WorkloadRow = WorkloadRow {
     needs_settle: |promises| promises.stale_counter_reads,
 };
 
-/// With more possible sums than this, any sum is taken for possible.
+/// If there are more possible sums than this, we assume that any sum is possible.
 const SUMS_MAX: usize = 4_096;
 
 #[derive(Debug, Default)]
 pub(super) struct Counter {
     /// The sum of the acknowledged additions.
     acknowledged: i128,
-    /// The sum of the sizes of the additions that are open, or whose outcome is unknown.
+    /// The sum of the absolute amounts of the additions that are open, or whose outcome is unknown.
     uncertain: i128,
-    /// In the order of their ends.
+    /// The acknowledged additions, sorted by end.
     acknowledged_additions: Vec<usize>,
     /// The additions that are open, or whose outcome is unknown.
     uncertain_additions: Vec<usize>,
     /// Whether an addition was negative, or the sum may have wrapped around.
     can_shrink: bool,
-    /// In the order of time.
+    /// The lower bounds of the sum, sorted by time.
     floors: Vec<Floor>,
-    /// In the order of their ends.
+    /// The reads that returned a sum, sorted by end.
     reads: Vec<Read>,
     doubt: Option<Doubt>,
     /// Whether a read was too high, or too low after a settle. If that rule is off, the search must not find it again.
     is_wrong: bool,
 }
 
-/// From a time on, the counter has at least this sum.
+/// A lower bound: from `time` on, the counter is at least `sum`.
 #[derive(Clone, Copy, Debug, Default)]
 struct Floor {
     time: u64,
     sum: i128,
-    /// The read whose sum is a part of it. The rest is from additions that began after that read.
+    /// The read that the bound builds on. The rest of the bound comes from additions that began after that
+    /// read.
     base: Option<usize>,
-    /// The last of its additions.
+    /// The last addition that the bound includes.
     addition: Option<usize>,
 }
 
 #[derive(Debug)]
 struct Read {
     operation: usize,
-    /// The sum of the additions that began before its end, and are not refused.
+    /// The sum of the additions that began before the read ended, except for refused ones.
     ceiling: i128,
 }
 
-/// Reads were below their floors, and no later one has included what they missed.
+/// Reads that were below their floors, as long as no later read includes what they missed.
 #[derive(Clone, Copy, Debug)]
 struct Doubt {
     first_read: usize,
     last_read: usize,
-    /// A read after these whose sum is high enough only because of other additions.
-    lifted_read: Option<usize>,
+    /// A later read whose sum is high enough only because of other additions.
+    masking_read: Option<usize>,
 }
 
-impl Object for Counter {
+impl KeyChecker for Counter {
     type Model = models::Counter;
 
     const ORDER: Rule = Rule::CounterOrder;
@@ -108,8 +111,8 @@ impl Object for Counter {
             }
             (Some(amount), _) if record.is_refused(operation) => self.refuse(record, operation, amount),
             (None, Some(sum)) => {
-                let is_test = sum != 0 || !self.acknowledged_additions.is_empty();
-                return Ending { is_behind: self.end_read(record, operation, sum), is_test };
+                let is_exercised = sum != 0 || !self.acknowledged_additions.is_empty();
+                return Ending { is_behind: self.end_read(record, operation, sum), is_exercised };
             }
             _ => {}
         }
@@ -121,9 +124,9 @@ impl Object for Counter {
     }
 
     fn decide_doubt(&self, record: &Record) -> Option<Anomaly> {
-        let Doubt { last_read: read, lifted_read, .. } = self.doubt?;
+        let Doubt { last_read: read, masking_read, .. } = self.doubt?;
         record.report(Rule::CounterLost, || {
-            let later = match lifted_read {
+            let later = match masking_read {
                 Some(later) => sentence!(
                     "{} later returned {}, but that sum cannot include all the acknowledged additions",
                     record.name(later),
@@ -144,23 +147,34 @@ impl Object for Counter {
         record: &Record,
         operations: &[usize],
         are_reads_stale: bool,
-    ) -> Vec<Searched<Self::Model>> {
-        // After a lost addition, the sums are no earlier states either.
+    ) -> Vec<ModelOperation<Self::Model>> {
+        // After a lost addition, the sums match no earlier state either, so the search would only repeat the
+        // anomaly.
         if self.is_wrong || self.has_doubt() {
             return Vec::new();
         }
-        let (mut history, mut reads) = (Vec::new(), Vec::new());
-        // After each call of an addition: the highest possible sum.
-        let mut ceilings: Vec<(u64, i128)> = vec![(0, 0)];
+        let mut history = Vec::new();
+        let mut reads = Vec::new();
+        // The call time of each addition, with the highest sum that is possible from then on.
+        let mut ceiling = 0;
+        let mut ceilings: Vec<(u64, i128)> = vec![(0, ceiling)];
         for &operation in operations.iter().filter(|operation| !record.is_refused(**operation)) {
             match (record.command(operation), record.answer(operation)) {
                 (Command::Add { amount, .. }, _) => {
-                    ceilings
-                        .push((record.call(operation), ceilings[ceilings.len() - 1].1 + i128::from(*amount)));
-                    history.push(searched(record, operation, CounterCommand::Add(*amount), Some(None)));
+                    ceiling += i128::from(*amount);
+                    ceilings.push((record.call(operation), ceiling));
+                    history.push(model_operation(
+                        record,
+                        operation,
+                        CounterCommand::Add(*amount),
+                        Some(None),
+                    ));
                 }
                 (_, Some(Answer::Sum(sum))) => {
-                    reads.push((*sum, searched(record, operation, CounterCommand::Read, Some(Some(*sum)))));
+                    reads.push((
+                        *sum,
+                        model_operation(record, operation, CounterCommand::Read, Some(Some(*sum))),
+                    ));
                 }
                 _ => {}
             }
@@ -170,10 +184,11 @@ impl Object for Counter {
         for (sum, mut read) in reads {
             if are_reads_stale {
                 let settled = record.settled_before(read.process as usize);
-                // Of the stale reads of one sum, the first one says all.
+                // Among stale reads of the same sum, only the first one constrains the order.
                 if !sums.insert(sum) && settled == 0 {
                     continue;
                 }
+                // A stale read may show any state since its sum first became possible.
                 let reached = ceilings.get(ceilings.partition_point(|(_, ceiling)| *ceiling < sum.into()));
                 let reached = reached.filter(|_| !self.can_shrink).map_or(0, |(time, _)| *time);
                 read.call = reached.clamp(settled, read.call);
@@ -190,7 +205,8 @@ impl Counter {
         self.acknowledged += amount;
         remove_operation(&mut self.uncertain_additions, addition);
         self.acknowledged_additions.push(addition);
-        let (last, time) = (self.floor(u64::MAX), record.end(addition));
+        let last = self.floor(u64::MAX);
+        let time = record.end(addition);
         let is_after_base = last.base.is_none_or(|base| record.end(base) < record.call(addition));
         let raised = if is_after_base { last.sum + amount } else { last.sum };
         if raised <= self.acknowledged {
@@ -200,14 +216,15 @@ impl Counter {
         }
     }
 
-    /// The reads during the addition cannot have seen it after all.
+    /// Lowers the ceilings of the reads that overlapped a refused addition, because they cannot have seen it
+    /// after all.
     fn refuse(&mut self, record: &Record, addition: usize, amount: i128) {
         self.uncertain -= amount.abs();
         remove_operation(&mut self.uncertain_additions, addition);
         let first = self.reads.partition_point(|read| record.end(read.operation) < record.call(addition));
         for place in first..self.reads.len() {
             self.reads[place].ceiling -= amount;
-            self.judge_excess(record, place);
+            self.check_ceiling(record, place);
         }
     }
 
@@ -219,11 +236,11 @@ impl Counter {
             return is_quiet && self.uncertain < (sum - self.acknowledged).abs();
         }
         self.reads.push(Read { operation: read, ceiling: self.acknowledged + self.uncertain });
-        self.judge_excess(record, self.reads.len() - 1);
+        self.check_ceiling(record, self.reads.len() - 1);
         if !self.is_wrong && self.floor(u64::MAX).sum < sum {
             self.floors.push(Floor { time: record.end(read), sum, base: Some(read), addition: None });
         }
-        // If nothing was added, a negative sum has missed nothing. The search finds it.
+        // If nothing was added, a negative sum has not missed anything, so we leave it to the search.
         let is_below = |counter: &Self, time: u64| sum.max(0) < counter.floor(time).sum;
         if is_below(self, record.settled_before(read)) {
             self.is_wrong = true;
@@ -235,14 +252,16 @@ impl Counter {
             });
         }
         let is_behind = is_below(self, record.call(read));
+        if Self::allows_stale_reads(record) {
+            return is_behind;
+        }
         match self.doubt {
-            _ if Self::allows_stale_reads(record) => {}
             doubt if is_behind => {
                 let first_read = doubt.map_or(read, |doubt| doubt.first_read);
-                self.doubt = Some(Doubt { first_read, last_read: read, lifted_read: None });
+                self.doubt = Some(Doubt { first_read, last_read: read, masking_read: None });
             }
-            Some(doubt) if !self.can_be_whole(record, read, sum) => {
-                self.doubt = Some(Doubt { lifted_read: Some(read), ..doubt });
+            Some(doubt) if !self.can_include_all_acknowledged(record, read, sum) => {
+                self.doubt = Some(Doubt { masking_read: Some(read), ..doubt });
             }
             Some(Doubt { first_read, .. }) if record.end(first_read) < record.call(read) => {
                 record.report(Rule::CounterStale, || {
@@ -260,8 +279,9 @@ impl Counter {
         is_behind
     }
 
-    /// Whether `sum` can consist of every addition that was acknowledged before its read began, and any of the others.
-    fn can_be_whole(&self, record: &Record, read: usize, sum: i128) -> bool {
+    /// Whether `sum` can consist of every addition that was acknowledged before the read began, plus any
+    /// subset of the others.
+    fn can_include_all_acknowledged(&self, record: &Record, read: usize, sum: i128) -> bool {
         let size = |addition: &usize| amount(record, *addition).unwrap_or(0);
         let acknowledged = self.acknowledged_additions.iter().rev();
         let during = acknowledged.take_while(|addition| record.call(read) < record.end(**addition));
@@ -277,12 +297,15 @@ impl Counter {
         sums.contains(&rest)
     }
 
-    /// A sentence about the only addition that is exactly what a read lacks, and about another one that it may have raced with.
+    /// If exactly one addition matches what a read lacks, names it, along with another addition that it may
+    /// have raced with.
     fn suspect(&self, record: &Record, read: usize, since: u64) -> Sentence {
         let missing = self.floor(since).sum - sum(record, read).unwrap_or(0);
-        let earlier = || self.acknowledged_additions.iter().copied().filter(|it| record.end(*it) < since);
-        let [suspect] = Vec::from_iter(earlier().filter(|it| amount(record, *it) == Some(missing)))[..]
-        else {
+        let earlier =
+            || self.acknowledged_additions.iter().copied().filter(|addition| record.end(*addition) < since);
+        let matching: Vec<usize> =
+            earlier().filter(|addition| amount(record, *addition) == Some(missing)).collect();
+        let [suspect] = matching[..] else {
             return Sentence::default();
         };
         let is_concurrent = |other: &usize| {
@@ -297,7 +320,8 @@ impl Counter {
         text
     }
 
-    fn judge_excess(&mut self, record: &Record, place: usize) {
+    /// Reports the read at this place in `reads` if its sum is above its ceiling.
+    fn check_ceiling(&mut self, record: &Record, place: usize) {
         let Read { operation: read, ceiling } = self.reads[place];
         let Some(sum) = sum(record, read).filter(|sum| ceiling < *sum) else { return };
         self.is_wrong = true;
@@ -324,6 +348,7 @@ impl Counter {
         });
     }
 
+    /// The lower bound that was known before `time`.
     fn floor(&self, time: u64) -> Floor {
         last_before(&self.floors, time, |floor| floor.time).copied().unwrap_or_default()
     }
@@ -331,7 +356,8 @@ impl Counter {
     fn miss_text(&self, record: &Record, read: usize, since: u64) -> Sentence {
         let Floor { sum: least, base, addition, .. } = self.floor(since);
         let returned = |read| sentence!("{} returned {}", record.name(read), sum(record, read).unwrap_or(0));
-        let (miss, last) = (returned(read), addition.map(|last| record.name(last)));
+        let miss = returned(read);
+        let last = addition.map(|last| record.name(last));
         match (base.map(returned), last) {
             (Some(base), Some(last)) => sentence!(
                 "{}, although the sum was at least {} before this read began: {}, and then more additions were acknowledged, ending with {}",

@@ -1,7 +1,8 @@
-//! Registers or counters by their keys, and the search for an order of the operations on each.
+//! Keeps a checker for each register or counter, and searches for a valid order of the operations on each
+//! key.
 //!
-//! An [`Object`] finds the anomalies that have a name of their own. The search of [`check`] finds all others. These are
-//! reported last, because later reads may show their cause.
+//! A [`KeyChecker`] finds the anomalies that have a specific name, and the search in [`check`] finds all
+//! others. The search's anomalies are reported last, because later reads may reveal a more specific cause.
 
 use super::anomaly::Anomaly;
 use super::record::{Ending, Record, has_grown};
@@ -10,14 +11,14 @@ use crate::{Budget, Model, Operation, Outcome, Value, Verdict, check};
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
-/// An operation for the search. Its `process` is its number in the [`Record`].
-pub(super) type Searched<M> = Operation<<M as Model>::Command, <M as Model>::Answer>;
+/// An operation in the form that the search needs. Its `process` field holds its number in the [`Record`].
+pub(super) type ModelOperation<M> = Operation<<M as Model>::Command, <M as Model>::Answer>;
 
 /// The checker of one register or counter.
-pub(super) trait Object: Default {
+pub(super) trait KeyChecker: Default {
     type Model: Model + Default;
 
-    /// The rule for operations without an order.
+    /// The rule that is broken when the operations cannot be ordered.
     const ORDER: Rule;
 
     fn allows_stale_reads(record: &Record) -> bool;
@@ -26,10 +27,11 @@ pub(super) trait Object: Default {
 
     fn end(&mut self, record: &Record, operation: usize) -> Ending;
 
-    /// Whether a read has missed an update, and was not allowed to.
+    /// Whether a read missed an update that it had to see, and we don't know yet whether that update is lost.
     fn has_doubt(&self) -> bool;
 
-    /// Reports the doubt, unless it is a matter of [`Self::ORDER`]. Then it returns it.
+    /// Reports the doubt at the end of the history. If it can only be reported under [`Self::ORDER`], returns
+    /// it instead.
     fn decide_doubt(&self, record: &Record) -> Option<Anomaly>;
 
     /// Selects the `operations` that can affect an order. If reads may be stale, their calls are moved back.
@@ -38,14 +40,15 @@ pub(super) trait Object: Default {
         record: &Record,
         operations: &[usize],
         are_reads_stale: bool,
-    ) -> Vec<Searched<Self::Model>>;
+    ) -> Vec<ModelOperation<Self::Model>>;
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Keys<O> {
-    keys: IndexMap<Value, Key<O>, FxBuildHasher>,
-    /// The places in `keys` of those that have grown enough for a search.
+pub(super) struct Keys<C> {
+    keys: IndexMap<Value, Key<C>, FxBuildHasher>,
+    /// The indices in `keys` of the keys that have grown enough for another search.
     due: Vec<usize>,
+    /// The number of keys that have a doubt.
     doubts: usize,
     /// Whether a key [is refuted](Key::is_refuted).
     has_refuted: bool,
@@ -53,42 +56,44 @@ pub(super) struct Keys<O> {
 }
 
 #[derive(Debug, Default)]
-struct Key<O> {
-    object: O,
+struct Key<C> {
+    checker: C,
     operations: Vec<usize>,
     ended: usize,
     /// The value of `ended` at the last search that was decided.
     searched: usize,
     /// Whether the key is in [`Keys::due`], or its search has to wait for the end and the full budget.
     is_waiting: bool,
-    /// Why its operations have no order.
-    disorder: Option<Box<Anomaly>>,
-    /// Whether not even stale reads would explain that.
+    /// The anomaly that explains why the key's operations cannot be ordered.
+    order_anomaly: Option<Box<Anomaly>>,
+    /// Whether the operations cannot be ordered even if reads may be stale.
     is_refuted: bool,
 }
 
-/// The budget of a search did not suffice.
+/// The search ran out of budget.
 struct Undecided;
 
-impl<O: Object> Keys<O> {
+impl<C: KeyChecker> Keys<C> {
     pub(super) fn call(&mut self, record: &Record, operation: usize) {
         let key = self.keys.entry(record.command(operation).key().clone()).or_default();
         key.operations.push(operation);
-        key.object.call(record, operation);
+        key.checker.call(record, operation);
     }
 
     pub(super) fn end(&mut self, record: &Record, operation: usize) -> Ending {
         let (place, _, key) = self.keys.get_full_mut(record.command(operation).key()).expect("it was called");
-        self.doubts -= usize::from(key.object.has_doubt());
-        let ending = key.object.end(record, operation);
-        self.doubts += usize::from(key.object.has_doubt());
+        self.doubts -= usize::from(key.checker.has_doubt());
+        let ending = key.checker.end(record, operation);
+        self.doubts += usize::from(key.checker.has_doubt());
         key.ended += 1;
-        if has_grown(key.searched, key.ended) && !std::mem::replace(&mut key.is_waiting, true) {
+        if has_grown(key.searched, key.ended) && !key.is_waiting {
+            key.is_waiting = true;
             self.due.push(place);
         }
         ending
     }
 
+    /// Runs a short search on each key that is due.
     pub(super) fn check(&mut self, record: &Record) {
         for place in self.due.drain(..) {
             let key = &mut self.keys[place];
@@ -98,6 +103,7 @@ impl<O: Object> Keys<O> {
         }
     }
 
+    /// Runs a search with the full budget on each key that has changed since its last search.
     pub(super) fn search_all(&mut self, record: &Record) {
         for key in self.keys.values_mut().filter(|key| key.searched < key.ended) {
             self.is_undecided |= key.search(record, record.budget).is_err();
@@ -106,14 +112,14 @@ impl<O: Object> Keys<O> {
 
     pub(super) fn decide_doubts(&mut self, record: &Record) {
         for key in self.keys.values_mut() {
-            if let Some(hidden) = key.object.decide_doubt(record).filter(|_| !key.is_refuted) {
-                key.disorder = Some(Box::new(hidden));
+            if let Some(hidden) = key.checker.decide_doubt(record).filter(|_| !key.is_refuted) {
+                key.order_anomaly = Some(Box::new(hidden));
             }
         }
     }
 
-    pub(super) fn report_disorder(&self, record: &Record) {
-        let all = self.keys.values().filter_map(|key| key.disorder.as_deref());
+    pub(super) fn report_order_anomaly(&self, record: &Record) {
+        let all = self.keys.values().filter_map(|key| key.order_anomaly.as_deref());
         record.report_anomaly(all.min_by_key(|anomaly| anomaly.operations[0]).cloned());
     }
 
@@ -126,32 +132,34 @@ impl<O: Object> Keys<O> {
     }
 }
 
-impl<O: Object> Key<O> {
+impl<C: KeyChecker> Key<C> {
     fn search(&mut self, record: &Record, budget: Budget) -> Result<(), Undecided> {
-        if self.is_refuted || !record.is_wanted(O::ORDER) {
+        if self.is_refuted || !record.is_wanted(C::ORDER) {
             return Ok(());
         }
-        let is_strict = !O::allows_stale_reads(record) && !self.object.has_doubt() && self.disorder.is_none();
+        let is_strict =
+            !C::allows_stale_reads(record) && !self.checker.has_doubt() && self.order_anomaly.is_none();
         if is_strict {
-            self.disorder = self.lack_of_order(record, false, budget)?.map(Box::new);
+            self.order_anomaly = self.find_order_anomaly(record, false, budget)?.map(Box::new);
         }
-        if (!is_strict || self.disorder.is_some())
-            && let Some(anomaly) = self.lack_of_order(record, true, budget)?
+        if (!is_strict || self.order_anomaly.is_some())
+            && let Some(anomaly) = self.find_order_anomaly(record, true, budget)?
         {
-            (self.disorder, self.is_refuted) = (Some(Box::new(anomaly)), true);
+            self.order_anomaly = Some(Box::new(anomaly));
+            self.is_refuted = true;
         }
         self.searched = self.ended;
         Ok(())
     }
 
-    fn lack_of_order(
+    fn find_order_anomaly(
         &self,
         record: &Record,
         are_reads_stale: bool,
         budget: Budget,
     ) -> Result<Option<Anomaly>, Undecided> {
-        let (model, mut history) =
-            (O::Model::default(), self.object.history(record, &self.operations, are_reads_stale));
+        let model = C::Model::default();
+        let mut history = self.checker.history(record, &self.operations, are_reads_stale);
         history.sort_by_cached_key(|operation| operation.call);
         let violation = match check(&model, &history, budget).expect("no operation ends before its call") {
             Verdict::Linearizable(_) => return Ok(None),
@@ -160,7 +168,7 @@ impl<O: Object> Key<O> {
         };
         let explanation = violation.explain(&model, &history);
         let name = |index: usize| record.name_with_answer(history[index].process as usize);
-        let mut anomaly = Anomaly::new(O::ORDER, explanation.sentence(&history).with_names(name));
+        let mut anomaly = Anomaly::new(C::ORDER, explanation.sentence(&history).with_names(name));
         anomaly.has_no_origin = explanation.has_no_origin();
         let involved = [&explanation.last].into_iter().chain(&explanation.operations);
         let involved = involved.map(|index| history[*index].process as usize).collect();
@@ -168,16 +176,17 @@ impl<O: Object> Key<O> {
     }
 }
 
-/// An operation of the record with the command and the answer of a model.
-pub(super) fn searched<C, A>(
+/// Converts an operation of the record to one with the given command and answer of a model.
+pub(super) fn model_operation<C, A>(
     record: &Record,
     operation: usize,
     command: C,
     answer: Option<A>,
 ) -> Operation<C, A> {
-    let (outcome, end) = match record.is_acknowledged(operation) {
-        true => (answer.map_or(Outcome::Done, Outcome::Ok), record.end(operation)),
-        false => (Outcome::Unknown, u64::MAX),
+    let (outcome, end) = if record.is_acknowledged(operation) {
+        (answer.map_or(Outcome::Done, Outcome::Ok), record.end(operation))
+    } else {
+        (Outcome::Unknown, u64::MAX)
     };
     Operation {
         process: operation as u64,

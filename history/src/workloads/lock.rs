@@ -1,8 +1,9 @@
-//! The anomalies of locks with leases.
+//! Finds the anomalies of locks with leases.
 //!
-//! A server begins a lease at some moment of the operation that asks for it. So the lease certainly *runs* for its length from the call
-//! of that operation. If the answer states how long it is valid, the lease runs for that time instead. Without a clock, no lease is
-//! known to run, and only the order of the operations is judged.
+//! A server starts a lease at some moment during the operation that requests it. So the lease is certainly
+//! valid for its full length, counted from the call of that operation. If the answer states how long the
+//! lease is valid, that time applies instead. Without a clock, no lease is known to be valid, and only the
+//! order of the operations is checked.
 
 use super::operation::{Answer, Command};
 use super::promises::Workload;
@@ -43,13 +44,13 @@ pub(super) struct Locks {
     pub(super) clock: Clock,
     locks: FxHashMap<Value, Lock>,
     /// The lease that each open acquire or renewal asks for.
-    asked: FxHashMap<usize, Lease>,
+    requested: FxHashMap<usize, Lease>,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Clock {
     pub(super) now: Option<Duration>,
-    /// A lease may end so much too early or too late.
+    /// A lease may end this much too early or too late.
     pub(super) error: Duration,
     /// The rules that were broken by less than `error`.
     pub(super) excused: Vec<Rule>,
@@ -57,23 +58,30 @@ pub(super) struct Clock {
 
 #[derive(Debug, Default)]
 struct Lock {
-    /// The last grant of each process, until that releases it or learns of its end.
+    /// The last grant to each process, until that process releases the lock or learns that it has lost it.
     grants: BTreeMap<u64, Grant>,
-    /// Each acquire whose token was the highest so far, in the order of their ends.
-    tokens: Vec<(usize, u64)>,
+    /// The acquires whose token was the highest so far, sorted by end.
+    tokens: Vec<GrantedToken>,
     /// The number of open acquires and renewals.
     open: usize,
-    /// The last of them that may have succeeded, and the time by which all their leases are over.
+    /// The last acquire or renewal that may have succeeded.
     last_claim: Option<usize>,
+    /// The time by which all leases have certainly expired.
     free_at: Duration,
     was_granted: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct GrantedToken {
+    acquire: usize,
+    token: u64,
 }
 
 #[derive(Debug)]
 struct Grant {
     acquire: usize,
     lease: Lease,
-    /// The first acquire that is known to have got the lock after it.
+    /// The first acquire that is known to have received the lock after this one.
     successor: Option<usize>,
     /// The first use by a later holder.
     later_use: Option<usize>,
@@ -87,7 +95,7 @@ struct Lease {
     stated: Option<Statement>,
 }
 
-/// What an answer has said about its lease.
+/// The validity that an answer stated for its lease.
 #[derive(Clone, Copy, Debug)]
 struct Statement {
     at: Duration,
@@ -96,7 +104,8 @@ struct Statement {
 
 impl Locks {
     pub(super) fn call(&mut self, record: &Record, operation: usize) {
-        let (command, process) = (record.command(operation), record.process(operation));
+        let command = record.command(operation);
+        let process = record.process(operation);
         let lock = self.locks.entry(command.key().clone()).or_default();
         let length = match (command, lock.grants.get_mut(&process)) {
             (Command::Acquire { lease, .. }, _) => *lease,
@@ -116,11 +125,13 @@ impl Locks {
             _ => return,
         };
         lock.open += 1;
-        self.asked.insert(operation, Lease { operation, called_at: self.clock.now, length, stated: None });
+        self.requested
+            .insert(operation, Lease { operation, called_at: self.clock.now, length, stated: None });
     }
 
     pub(super) fn end(&mut self, record: &Record, operation: usize) -> Ending {
-        let (command, clock) = (record.command(operation), &mut self.clock);
+        let command = record.command(operation);
+        let clock = &mut self.clock;
         let lock = self.locks.get_mut(command.key()).expect("it was called");
         let (is_accepted, token, valid_ms) = match record.answer(operation) {
             Some(Answer::Accepted(is_accepted)) => (Some(*is_accepted), None, None),
@@ -128,7 +139,7 @@ impl Locks {
             Some(Answer::Lease { token, valid_ms }) => (Some(true), *token, Some(*valid_ms)),
             _ => (None, None, None),
         };
-        let Some(mut lease) = self.asked.remove(&operation) else {
+        let Some(mut lease) = self.requested.remove(&operation) else {
             if let (Command::Use { .. }, Some(true)) = (command, is_accepted) {
                 lock.end_use(record, operation);
             }
@@ -148,12 +159,12 @@ impl Locks {
         }
         let Some(is_accepted) = is_accepted else { return Ending::default() };
         let is_acquire = matches!(command, Command::Acquire { .. });
-        let ending = Ending { is_behind: is_acquire && !is_accepted, is_test: lock.was_granted };
+        let ending = Ending { is_behind: is_acquire && !is_accepted, is_exercised: lock.was_granted };
         match (is_acquire, is_accepted) {
             (true, true) => lock.grant(record, clock, lease, token),
-            (true, false) => lock.judge_denial(record, clock, lease),
+            (true, false) => lock.check_denied_acquire(record, clock, lease),
             (false, true) => lock.renew(record, clock, lease),
-            (false, false) => lock.judge_loss(record, clock, operation),
+            (false, false) => lock.check_denied_renewal(record, clock, operation),
         }
         ending
     }
@@ -161,11 +172,13 @@ impl Locks {
 
 impl Lock {
     fn grant(&mut self, record: &Record, clock: &mut Clock, lease: Lease, token: Option<u64>) {
-        let (acquire, process) = (lease.operation, record.process(lease.operation));
-        // An answer may arrive after its lease, and after later grants. While its lease runs, it is the newest one.
-        let runs = clock.error < clock.rest_of(lease) && !record.is_off(Rule::LockTwoHolders);
-        // A client that states too long a time has not got the lock any later for that.
-        let is_newest = runs && clock.error < clock.rest_of(Lease { stated: None, ..lease });
+        let acquire = lease.operation;
+        let process = record.process(acquire);
+        // An answer may arrive after its lease has expired, and after later grants. But while its lease is
+        // valid, it is the newest.
+        let is_valid = clock.error < clock.time_left(lease) && !record.is_off(Rule::LockTwoHolders);
+        // Stating too long a validity does not mean that the client received the lock any later.
+        let is_newest = is_valid && clock.error < clock.time_left(Lease { stated: None, ..lease });
         let granted_after = if is_newest { record.end(acquire) } else { record.call(acquire) };
         let own = self.grants.remove(&process).map(|grant| grant.acquire);
         for other in self.grants.values_mut() {
@@ -173,7 +186,7 @@ impl Lock {
             if is_earlier {
                 other.successor.get_or_insert(acquire);
             }
-            if (is_earlier || runs) && clock.proves(Rule::LockTwoHolders, clock.rest_of(other.lease)) {
+            if (is_earlier || is_valid) && clock.proves(Rule::LockTwoHolders, clock.time_left(other.lease)) {
                 record.report(Rule::LockTwoHolders, || {
                     let held = clock.lease_text(record, other.lease);
                     let name = if lease.stated.is_some() { Record::name_with_answer } else { Record::name };
@@ -183,13 +196,14 @@ impl Lock {
         }
         if let Some(token) = token {
             // A process that asks again for a lock that it holds may get the same token.
-            if let Some(&(other, highest)) = last_before(&self.tokens, granted_after, |it| record.end(it.0))
-                && (token < highest || token == highest && own != Some(other))
+            if let Some(&highest) =
+                last_before(&self.tokens, granted_after, |granted| record.end(granted.acquire))
+                && (token < highest.token || (token == highest.token && own != Some(highest.acquire)))
             {
-                report_token(record, (acquire, token), (other, highest));
+                report_token(record, GrantedToken { acquire, token }, highest);
             }
-            if self.tokens.last().is_none_or(|(_, highest)| *highest <= token) {
-                self.tokens.push((acquire, token));
+            if self.tokens.last().is_none_or(|highest| highest.token <= token) {
+                self.tokens.push(GrantedToken { acquire, token });
             }
         }
         self.grants.insert(process, Grant { acquire, lease, successor: None, later_use: None });
@@ -201,7 +215,7 @@ impl Lock {
         let Some(grant) = self.grants.get_mut(&record.process(renewal)) else { return };
         if let Some(successor) = grant.successor
             && (record.end(successor) < record.call(renewal)
-                || clock.proves(Rule::LockTwoHolders, clock.rest_of(lease)))
+                || clock.proves(Rule::LockTwoHolders, clock.time_left(lease)))
         {
             record.report(Rule::LockTwoHolders, || {
                 sentence!(
@@ -215,7 +229,7 @@ impl Lock {
         grant.lease = lease;
     }
 
-    /// An acquire or a renewal has succeeded, and says that no time is left.
+    /// Reports an acquire or a renewal that succeeded with no time left.
     fn report_expired(&self, record: &Record, clock: &Clock, operation: usize) {
         record.report(Rule::LockExpired, || {
             let expired = sentence!(
@@ -223,7 +237,7 @@ impl Lock {
                 record.name_with_answer(operation)
             );
             let mut others = self.grants.iter().filter(|(process, _)| **process != record.process(operation));
-            match others.find(|(_, grant)| clock.error < clock.rest_of(grant.lease)) {
+            match others.find(|(_, grant)| clock.error < clock.time_left(grant.lease)) {
                 Some((_, holder)) => {
                     sentence!("{}. Meanwhile {}", expired, clock.lease_text(record, holder.lease))
                 }
@@ -232,10 +246,10 @@ impl Lock {
         });
     }
 
-    /// A renewal was denied.
-    fn judge_loss(&mut self, record: &Record, clock: &mut Clock, renewal: usize) {
+    /// Checks a denied renewal, which is wrong if the lease was still valid.
+    fn check_denied_renewal(&mut self, record: &Record, clock: &mut Clock, renewal: usize) {
         if let Some(Grant { lease, .. }) = self.grants.remove(&record.process(renewal))
-            && clock.proves(Rule::LockLost, clock.rest_of(lease))
+            && clock.proves(Rule::LockLost, clock.time_left(lease))
         {
             record.report(Rule::LockLost, || {
                 sentence!("{} was denied, although {}", record.name(renewal), clock.lease_text(record, lease))
@@ -243,8 +257,9 @@ impl Lock {
         }
     }
 
-    /// An acquire was denied.
-    fn judge_denial(&self, record: &Record, clock: &mut Clock, Lease { operation, called_at, .. }: Lease) {
+    /// Checks a denied acquire, which is wrong if the system has settled and all leases have expired.
+    fn check_denied_acquire(&self, record: &Record, clock: &mut Clock, lease: Lease) {
+        let Lease { operation, called_at, .. } = lease;
         let last_claim = self.last_claim.map_or(0, |claim| record.end(claim));
         if 0 < self.open || record.settled_before(operation) <= last_claim {
             return;
@@ -264,7 +279,8 @@ impl Lock {
         }
     }
 
-    /// The resource has accepted a use.
+    /// Checks a use that the resource accepted, which is wrong if a later holder had already used the
+    /// resource.
     fn end_use(&mut self, record: &Record, operation: usize) {
         let Some(&Grant { acquire, later_use, .. }) = self.grants.get(&record.process(operation)) else {
             return;
@@ -290,8 +306,8 @@ impl Lock {
 }
 
 impl Clock {
-    /// For how long a lease still runs, if all clocks are right.
-    fn rest_of(&self, lease: Lease) -> Duration {
+    /// How long a lease remains valid, if all clocks are right.
+    fn time_left(&self, lease: Lease) -> Duration {
         let rest = match lease.stated {
             Some(stated) => self.now.map(|now| stated.ends_at.saturating_sub(now)),
             None => self.age_of(lease).map(|age| lease.length.saturating_sub(age)),
@@ -303,7 +319,8 @@ impl Clock {
         self.now?.checked_sub(lease.called_at?)
     }
 
-    /// Whether a rule is broken by a lease that has ended so much too early or too late. Notes if only the error excuses that.
+    /// Whether a lease that ended `difference` too early or too late breaks the rule. If only the clock error
+    /// excuses it, the rule is added to `excused`.
     fn proves(&mut self, rule: Rule, difference: Duration) -> bool {
         if !difference.is_zero() && difference <= self.error && !self.excused.contains(&rule) {
             self.excused.push(rule);
@@ -311,7 +328,7 @@ impl Clock {
         self.error < difference
     }
 
-    /// A clause about a lease that runs.
+    /// Describes a lease that is still valid, as a clause.
     fn lease_text(&self, record: &Record, lease: Lease) -> Sentence {
         if let Some((stated, now)) = lease.stated.zip(self.now) {
             return sentence!(
@@ -329,15 +346,15 @@ impl Clock {
     }
 }
 
-fn report_token(record: &Record, (acquire, token): (usize, u64), (earlier, highest): (usize, u64)) {
+fn report_token(record: &Record, granted: GrantedToken, highest: GrantedToken) {
     record.report(Rule::LockTokenOrder, || {
         sentence!(
             "{} got the token {}, although {} had already received {}{}",
-            record.name(acquire),
-            token,
-            record.name(earlier),
-            highest,
-            if highest == 1 { ". If 1 only means success, let the client answer `true`" } else { "" }
+            record.name(granted.acquire),
+            granted.token,
+            record.name(highest.acquire),
+            highest.token,
+            if highest.token == 1 { ". If 1 only means success, let the client answer `true`" } else { "" }
         )
     });
 }

@@ -1,7 +1,7 @@
-//! The anomalies of a log and its subscriptions.
+//! Finds the anomalies of a log and its subscriptions.
 //!
-//! Positions need not be dense, so a subscription that passes over some is wrong only if an entry is known there. That
-//! may become known later, from an acknowledgement or from another subscription.
+//! Positions need not be consecutive, so a subscription that skips some is wrong only if an entry is known to
+//! be there. We may learn of that entry later, from an acknowledgement or from another subscription.
 
 use super::anomaly::Anomaly;
 use super::operation::{Answer, Command, shown};
@@ -39,44 +39,49 @@ pub(super) const ROW: WorkloadRow = WorkloadRow {
 
 #[derive(Debug, Default)]
 pub(super) struct Log {
-    /// What acknowledgements and deliveries have shown.
+    /// The entries that acknowledgements and deliveries have shown, by position.
     entries: BTreeMap<u64, Entry>,
     origins: FxHashMap<Value, Origin>,
     subscribers: FxHashMap<u64, Subscriber>,
-    /// Each position that was the highest known one, with the operation that showed it.
+    /// Each position that was once the highest known one, with the operation that showed it.
     highest: Vec<(u64, usize)>,
     /// Like `highest`, for acknowledged positions.
     highest_acknowledged: Vec<(u64, usize)>,
     /// The highest position below which the log was said to be trimmed, with the operation that said so.
     trimmed: Option<(u64, usize)>,
-    /// A position contradicts real time. That also happens after the end of the log was lost, which later reads show.
-    disorder: Option<Anomaly>,
+    /// A position that contradicts real time. It is reported last, because losing the end of the log has the
+    /// same effect, and later reads would show that loss.
+    order_anomaly: Option<Anomaly>,
 }
 
 #[derive(Debug)]
 struct Entry {
     value: Value,
-    /// The operation that showed it first.
+    /// The operation that first showed the entry.
     witness: usize,
     acknowledged: Option<usize>,
     last_delivery: Option<usize>,
-    /// The widest gaps that end here: one within a subscription, and one at the start of a subscription.
-    gaps: [Option<Gap>; 2],
+    /// The widest gap between two deliveries that ends at this entry.
+    inner_gap: Option<Gap>,
+    /// The widest gap at the start of a subscription that ends at this entry.
+    start_gap: Option<Gap>,
 }
 
-/// A subscription got no entry from a position on, up to the entry that has the gap.
+/// A subscription received no entries from the position `from` up to the entry that stores this gap.
 #[derive(Clone, Copy, Debug)]
 struct Gap {
     from: u64,
     delivery: usize,
+    /// Whether `delivery` brought the subscription's first entry.
+    is_at_start: bool,
 }
 
-/// The appends of one value. Those of nil are the tombstones.
+/// The appends of one value. Tombstones count as appends of nil.
 #[derive(Debug, Default)]
 struct Origin {
     /// The appends that added an entry or may have, in call order.
     appends: Vec<usize>,
-    /// The last one that made none.
+    /// The last append that added no entry.
     refused: Option<usize>,
     positions: Vec<u64>,
 }
@@ -92,12 +97,12 @@ struct Subscriber {
 struct Subscription {
     subscribe: usize,
     from: u64,
-    /// The highest position that it has got, with the operation that delivered it.
+    /// The highest position that the subscription has received, with the operation that delivered it.
     last: Option<(u64, usize)>,
 }
 
 impl Subscription {
-    /// The lowest position that it still has to get; `None` if there can be none.
+    /// The lowest position that the subscription has yet to receive, or `None` if no higher position exists.
     fn next(&self) -> Option<u64> {
         self.last.map_or(Some(self.from), |(position, _)| position.checked_add(1))
     }
@@ -130,28 +135,28 @@ impl Log {
             let origin = self.origins.get_mut(value).expect("it was called");
             remove_operation(&mut origin.appends, operation);
             origin.refused = Some(operation);
-            self.judge_copies(record, value);
+            self.check_copies(record, value);
         }
         Ending::default()
     }
 
     pub(super) fn has_doubt(&self) -> bool {
-        self.disorder.is_some()
+        self.order_anomaly.is_some()
     }
 
-    pub(super) fn report_disorder(&self, record: &Record) {
-        record.report_anomaly(self.disorder.clone());
+    pub(super) fn report_order_anomaly(&self, record: &Record) {
+        record.report_anomaly(self.order_anomaly.clone());
     }
 
     fn end_delivery(&mut self, record: &Record, operation: usize) -> Ending {
         let process = record.process(operation);
         if record.is_refused(operation) {
-            // It has had no effect, so a receive leaves its subscription as it was.
+            // A refused receive has no effect, so it leaves the subscription as it was.
             return Ending::default();
         }
         let subscriber = self.subscribers.get_mut(&process).filter(|current| current.operation == operation);
-        let (is_current, mut subscription) =
-            (subscriber.is_some(), subscriber.and_then(|subscriber| subscriber.subscription.take()));
+        let is_current = subscriber.is_some();
+        let mut subscription = subscriber.and_then(|subscriber| subscriber.subscription.take());
         let Some(Answer::Entries { from, entries, trimmed, has_ended }) = record.answer(operation) else {
             return Ending::default();
         };
@@ -167,10 +172,10 @@ impl Log {
         }
         if let Some(lowest) = *trimmed {
             self.trimmed = self.trimmed.max(Some((lowest, operation)));
-            self.judge_trim(record);
-        } else if let Some(subscription) = subscription.filter(|_| !has_ended) {
+            self.check_trim(record);
+        } else if !has_ended && let Some(subscription) = subscription {
             if entries.is_empty() && !is_subscribe {
-                self.judge_silence(record, operation, subscription);
+                self.check_empty_receive(record, operation, subscription);
             }
             if is_current {
                 self.subscribers.insert(process, Subscriber { operation, subscription: Some(subscription) });
@@ -180,10 +185,10 @@ impl Log {
         let last = highest_before(record, &self.highest_acknowledged, record.call(operation));
         let is_behind =
             next.zip(last).is_some_and(|(next, (last, _))| next.max(trimmed.unwrap_or(0)) <= last);
-        Ending { is_behind, is_test: !entries.is_empty() }
+        Ending { is_behind, is_exercised: !entries.is_empty() }
     }
 
-    /// An acknowledgement or a delivery shows an entry.
+    /// Records an entry that `witness`, an acknowledgement or a delivery, has shown.
     fn learn(&mut self, record: &Record, witness: usize, position: u64, value: &Value) {
         let is_append = appended(record, witness).is_some();
         match self.entries.get(&position) {
@@ -196,35 +201,44 @@ impl Log {
         let entry = self.entries.get_mut(&position).expect("it was added");
         if is_append {
             entry.acknowledged = Some(witness);
-            raise(&mut self.highest_acknowledged, position, witness);
-            self.judge_order(record, witness, position, witness);
-            self.judge_append_after_trim(record, witness, position, value);
+            update_highest(&mut self.highest_acknowledged, position, witness);
+            self.check_order(record, witness, position, witness);
+            self.check_append_after_trim(record, witness, position, value);
         } else {
             entry.last_delivery = Some(witness);
         }
     }
 
     fn add_entry(&mut self, record: &Record, witness: usize, position: u64, value: &Value) {
-        let entry =
-            Entry { value: value.clone(), witness, acknowledged: None, last_delivery: None, gaps: [None; 2] };
+        let entry = Entry {
+            value: value.clone(),
+            witness,
+            acknowledged: None,
+            last_delivery: None,
+            inner_gap: None,
+            start_gap: None,
+        };
         self.entries.insert(position, entry);
         let origin = self.origins.entry(value.clone()).or_default();
         origin.positions.push(position);
-        if let Some(&append) = origin.appends.first().filter(|_| appended(record, witness).is_none()) {
-            self.judge_order(record, append, position, witness);
+        if appended(record, witness).is_none()
+            && let Some(&append) = origin.appends.first()
+        {
+            self.check_order(record, append, position, witness);
         }
-        raise(&mut self.highest, position, witness);
-        self.judge_copies(record, value);
-        self.judge_trim(record);
-        let Some((&after, entry)) = self.entries.range(position..).nth(1) else { return };
-        for (gap, is_start) in entry.gaps.into_iter().zip([false, true]) {
-            if let Some(gap) = gap.filter(|gap| gap.from <= position) {
-                self.report_gap(record, gap, is_start, position, after);
+        update_highest(&mut self.highest, position, witness);
+        self.check_copies(record, value);
+        self.check_trim(record);
+        // The new entry may lie in a gap that a subscription has already skipped.
+        let Some((&after, next_entry)) = self.entries.range(position..).nth(1) else { return };
+        for gap in [next_entry.inner_gap, next_entry.start_gap].into_iter().flatten() {
+            if gap.from <= position {
+                self.report_gap(record, gap, position, after);
             }
         }
     }
 
-    /// A subscription gets the entry at a position.
+    /// Checks the delivery of the entry at `position` to a subscription, and moves the subscription past it.
     fn advance(&mut self, record: &Record, delivery: usize, subscription: &mut Subscription, position: u64) {
         let got = || sentence!("{} got position {}", record.name(delivery), position);
         if let Some((last, other)) = subscription.last.filter(|(last, _)| position <= *last) {
@@ -256,28 +270,25 @@ impl Log {
                 }
             });
         };
-        let (gap, is_start) = (Gap { from, delivery }, subscription.last.is_none());
+        let gap = Gap { from, delivery, is_at_start: subscription.last.is_none() };
         subscription.last = Some((position, delivery));
         if let Some((&missing, _)) = self.entries.range(from..position).next() {
-            self.report_gap(record, gap, is_start, missing, position);
+            self.report_gap(record, gap, missing, position);
         }
-        let widest = &mut self.entries.get_mut(&position).expect("it was learnt").gaps[usize::from(is_start)];
+        let entry = self.entries.get_mut(&position).expect("it was learnt");
+        let widest = if gap.is_at_start { &mut entry.start_gap } else { &mut entry.inner_gap };
         if from < widest.map_or(position, |widest| widest.from) {
             *widest = Some(gap);
         }
     }
 
-    fn report_gap(
-        &self,
-        record: &Record,
-        Gap { from, delivery }: Gap,
-        is_start: bool,
-        missing: u64,
-        after: u64,
-    ) {
-        let (name, entry) = (|| record.name(delivery), || self.entry_text(record, missing));
+    /// Reports that the entry at `missing` lies in a gap, which ends at the position `after`.
+    fn report_gap(&self, record: &Record, gap: Gap, missing: u64, after: u64) {
+        let Gap { from, delivery, is_at_start } = gap;
+        let name = || record.name(delivery);
+        let entry = || self.entry_text(record, missing);
         let value = &self.entries[&missing].value;
-        if is_start {
+        if is_at_start {
             record.report_about(Rule::LogLateStart, value, || {
                 sentence!(
                     "{} got position {} as the first entry of a subscription from position {}, but {}",
@@ -300,17 +311,14 @@ impl Log {
         }
     }
 
-    /// An operation shows another entry at a position than the known one.
+    /// Reports that an operation showed a different entry from the one that is known at this position.
     fn report_conflict(&self, record: &Record, witness: usize, position: u64, value: &Value) {
-        let (entry, origin) = (&self.entries[&position], self.origins.get(value));
-        let Some((origin, &append)) = origin.and_then(|origin| Some((origin, origin.appends.last()?))) else {
-            return report_phantom(
-                record,
-                witness,
-                position,
-                value,
-                origin.and_then(|origin| origin.refused),
-            );
+        let entry = &self.entries[&position];
+        let Some(origin) = self.origins.get(value) else {
+            return report_phantom(record, witness, position, value, None);
+        };
+        let Some(&append) = origin.appends.last() else {
+            return report_phantom(record, witness, position, value, origin.refused);
         };
         let is_replaced = entry.acknowledged.is_some_and(|acknowledged| {
             let is_only_here = origin.positions.len() < origin.appends.len();
@@ -336,7 +344,7 @@ impl Log {
     }
 
     /// Compares the number of entries with a value to the number of its appends.
-    fn judge_copies(&self, record: &Record, value: &Value) {
+    fn check_copies(&self, record: &Record, value: &Value) {
         let Origin { appends, refused, positions } = &self.origins[value];
         let shows = |position: &u64| witness_text(record, self.entries[position].witness, *position, value);
         match (&appends[..], &positions[..]) {
@@ -366,15 +374,16 @@ impl Log {
         }
     }
 
-    /// `witness` shows that the entry at a position is from this append, or from a later one.
-    fn judge_order(&mut self, record: &Record, append: usize, position: u64, witness: usize) {
-        let known = highest_before(record, &self.highest, record.call(append));
-        let Some((higher, other)) =
-            known.filter(|(higher, _)| position <= *higher && self.disorder.is_none())
-        else {
+    /// Checks that an append's position is above all positions that were known before it began. `witness`
+    /// shows that the entry at `position` comes from this append, or from a later one.
+    fn check_order(&mut self, record: &Record, append: usize, position: u64, witness: usize) {
+        let Some((higher, other)) = highest_before(record, &self.highest, record.call(append)) else {
             return;
         };
-        self.disorder = record.anomaly(Rule::LogOrder, || {
+        if higher < position || self.order_anomaly.is_some() {
+            return;
+        }
+        self.order_anomaly = record.anomaly(Rule::LogOrder, || {
             let text =
                 |witness, position| witness_text(record, witness, position, &self.entries[&position].value);
             let began = record.name(append);
@@ -383,7 +392,7 @@ impl Log {
     }
 
     /// A log that trims drops its oldest entries. It cannot have dropped one that is appended later.
-    fn judge_append_after_trim(&self, record: &Record, append: usize, position: u64, value: &Value) {
+    fn check_append_after_trim(&self, record: &Record, append: usize, position: u64, value: &Value) {
         let is_earlier = |(lowest, delivery): &(u64, usize)| {
             position < *lowest && record.end(*delivery) < record.call(append)
         };
@@ -400,7 +409,8 @@ impl Log {
         }
     }
 
-    fn judge_trim(&self, record: &Record) {
+    /// Reports a trimmed entry as lost, unless the log is allowed to trim.
+    fn check_trim(&self, record: &Record) {
         if let (Some((lowest, delivery)), Some((&first, _))) = (self.trimmed, self.entries.first_key_value())
             && first < lowest
             && !record.promises.log_trims
@@ -416,18 +426,23 @@ impl Log {
         }
     }
 
-    /// A receive has got no entry.
-    fn judge_silence(&self, record: &Record, receive: usize, subscription: Subscription) {
+    /// Checks a receive that returned no entry, which is wrong if an entry was acknowledged before the system
+    /// settled.
+    fn check_empty_receive(&self, record: &Record, receive: usize, subscription: Subscription) {
         let settled = record.settled_before(receive);
-        let range = subscription.next().zip(highest_before(record, &self.highest_acknowledged, settled));
-        let Some((next, (last, _))) = range.filter(|(next, (last, _))| next <= last) else { return };
+        let Some(next) = subscription.next() else { return };
+        let Some((last, _)) = highest_before(record, &self.highest_acknowledged, settled) else { return };
+        if last < next {
+            return;
+        }
         let is_due = |entry: &Entry| entry.acknowledged.is_some_and(|append| record.end(append) < settled);
         let Some((&position, entry)) = self.entries.range(next..=last).find(|(_, entry)| is_due(entry))
         else {
             return;
         };
         let silence = || {
-            let (name, known) = (record.name(receive), self.entry_text(record, position));
+            let name = record.name(receive);
+            let known = self.entry_text(record, position);
             sentence!(
                 "{} got nothing from position {} on, although {}, and the system had time to settle",
                 name,
@@ -448,14 +463,14 @@ impl Log {
         }
     }
 
-    /// How an entry is known, as a clause.
+    /// Says how we know of an entry, as a clause.
     fn entry_text(&self, record: &Record, position: u64) -> Sentence {
         let entry = &self.entries[&position];
         witness_text(record, entry.acknowledged.unwrap_or(entry.witness), position, &entry.value)
     }
 }
 
-/// The value of the entry that an operation makes; `None` if it belongs to a subscription.
+/// The value that an operation appends, or `None` for a subscribe or a receive.
 fn appended(record: &Record, operation: usize) -> Option<&Value> {
     match record.command(operation) {
         Command::Append { value } => Some(value),
@@ -464,7 +479,7 @@ fn appended(record: &Record, operation: usize) -> Option<&Value> {
     }
 }
 
-fn raise(highest: &mut Vec<(u64, usize)>, position: u64, witness: usize) {
+fn update_highest(highest: &mut Vec<(u64, usize)>, position: u64, witness: usize) {
     if highest.last().is_none_or(|(last, _)| *last < position) {
         highest.push((position, witness));
     }

@@ -71,7 +71,7 @@ pub struct Checker {
     log: Log,
     queue: Queue,
     locks: Locks,
-    /// For each operation: see [`Checker::is_behind`].
+    /// Whether each operation [is behind](Checker::is_behind).
     behind: Vec<bool>,
     tested: Vec<Workload>,
 }
@@ -145,7 +145,7 @@ impl Checker {
         }
         let record = &self.record;
         let Some(workload) = record.command(operation).workload() else { return };
-        let Ending { is_behind, is_test } = match workload {
+        let Ending { is_behind, is_exercised } = match workload {
             Workload::Register => self.registers.end(record, operation),
             Workload::Counter => self.counters.end(record, operation),
             Workload::Transactions => self.transactions.end(record, operation),
@@ -154,7 +154,7 @@ impl Checker {
             Workload::Lock => self.locks.end(record, operation),
         };
         self.behind[operation] = is_behind;
-        if is_test && !self.was_tested(workload) {
+        if is_exercised && !self.was_tested(workload) {
             self.tested.push(workload);
         }
         self.record.forget_long_answer(operation);
@@ -196,13 +196,14 @@ impl Checker {
         self.registers.search_all(record);
         self.counters.search_all(record);
         self.transactions.search_all(record);
-        // An anomaly that says what is wrong comes before one that only says that there is no order.
+        // An anomaly with a specific cause takes priority over one that only says that there is no valid
+        // order.
         self.registers.decide_doubts(record);
         self.counters.decide_doubts(record);
         self.transactions.decide_doubts(record);
-        self.registers.report_disorder(record);
-        self.counters.report_disorder(record);
-        self.log.report_disorder(record);
+        self.registers.report_order_anomaly(record);
+        self.counters.report_order_anomaly(record);
+        self.log.report_order_anomaly(record);
         record.verdict()
     }
 
@@ -226,8 +227,8 @@ impl Checker {
         self.tested.contains(&workload)
     }
 
-    /// Whether [`finish`](Self::finish) may have missed an anomaly: a search has exceeded its budget, or a read has shown
-    /// an element that several transactions appended to its list.
+    /// Whether [`finish`](Self::finish) may have missed an anomaly, because a search ran out of budget or a
+    /// read showed an element that several transactions appended to its list.
     pub fn is_undecided(&self, workload: Workload) -> bool {
         match workload {
             Workload::Register => self.registers.is_undecided(),

@@ -7,11 +7,15 @@ use crate::safe_text::shortened;
 use std::fmt;
 use std::time::Duration;
 
-/// The most characters of a key or a value in a sentence.
+/// The maximum number of characters of a key or a value in a sentence.
 const VALUE_MAX: usize = 32;
 
-/// The most items of a list in a sentence.
+/// The maximum number of list items in a sentence, including the ellipsis.
 const ITEMS_MAX: usize = 8;
+
+/// A shortened list shows this many items before the ellipsis, and `LAST_ITEMS` after it.
+const FIRST_ITEMS: usize = 2;
+const LAST_ITEMS: usize = ITEMS_MAX - FIRST_ITEMS - 1;
 
 /// What a client asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,7 +42,7 @@ pub enum Command {
     Cas {
         /// The register.
         key: Value,
-        /// The value that it must have; nil for none.
+        /// The value that the register must have, or nil if it must have none.
         from: Value,
         /// The new value.
         to: Value,
@@ -87,7 +91,7 @@ pub enum Command {
     Acquire {
         /// The lock.
         key: Value,
-        /// The time after which it is free again, unless it is renewed.
+        /// The time after which the lock is free again, unless the lease is renewed.
         lease: Duration,
     },
     /// Restart the lease, if the process has held the lock since its last grant. The answer is [`Answer::Accepted`] or
@@ -168,7 +172,7 @@ impl Command {
         })
     }
 
-    /// The register, counter or lock; nil for other commands.
+    /// The register, counter or lock that the command uses. This is nil for other commands.
     #[doc(hidden)]
     pub fn key(&self) -> &Value {
         match self {
@@ -188,23 +192,27 @@ impl Command {
 }
 
 impl fmt::Display for Command {
-    /// Such as `write b 7`. Long values are shortened.
+    /// Writes text such as `write b 7`. Long values are shortened.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let on = |name: &str, key: &Value| match key {
+        let with_key = |name: &str, key: &Value| match key {
             Value::Nil => name.to_owned(),
             key => format!("{name} {}", shown(key)),
         };
         match self {
-            Self::Read { key } => f.write_str(&on("read", key)),
-            Self::Write { key, value } => write!(f, "{} {}", on("write", key), shown(value)),
-            Self::Delete { key } => f.write_str(&on("delete", key)),
-            Self::Cas { key, from, to } => write!(f, "{} {} {}", on("cas", key), shown(from), shown(to)),
-            Self::Add { key, amount } => write!(f, "{} {amount}", on("add", key)),
-            Self::ReadCounter { key } => f.write_str(&on("read_counter", key)),
+            Self::Read { key } => f.write_str(&with_key("read", key)),
+            Self::Write { key, value } => write!(f, "{} {}", with_key("write", key), shown(value)),
+            Self::Delete { key } => f.write_str(&with_key("delete", key)),
+            Self::Cas { key, from, to } => {
+                write!(f, "{} {} {}", with_key("cas", key), shown(from), shown(to))
+            }
+            Self::Add { key, amount } => write!(f, "{} {amount}", with_key("add", key)),
+            Self::ReadCounter { key } => f.write_str(&with_key("read_counter", key)),
             Self::Transaction(accesses) if accesses.is_empty() => f.write_str("transaction"),
             Self::Transaction(accesses) => f.write_str(&joined(accesses, ", ", |access| match access {
-                ListAccess::Read(list) => on("read", list),
-                ListAccess::Append(list, element) => format!("{} {}", on("append", list), shown(element)),
+                ListAccess::Read(list) => with_key("read", list),
+                ListAccess::Append(list, element) => {
+                    format!("{} {}", with_key("append", list), shown(element))
+                }
             })),
             Self::Append { value } => write!(f, "append {}", shown(value)),
             Self::Tombstone => f.write_str("tombstone"),
@@ -215,10 +223,10 @@ impl fmt::Display for Command {
             Self::Confirm { value: None } => f.write_str("confirm"),
             Self::Confirm { value: Some(value) } => write!(f, "confirm {}", shown(value)),
             Self::Settle => f.write_str("settle"),
-            Self::Acquire { key, .. } => f.write_str(&on("acquire", key)),
-            Self::Renew { key, .. } => f.write_str(&on("renew", key)),
-            Self::Release { key } => f.write_str(&on("release", key)),
-            Self::Use { key } => f.write_str(&on("use", key)),
+            Self::Acquire { key, .. } => f.write_str(&with_key("acquire", key)),
+            Self::Renew { key, .. } => f.write_str(&with_key("renew", key)),
+            Self::Release { key } => f.write_str(&with_key("release", key)),
+            Self::Use { key } => f.write_str(&with_key("use", key)),
         }
     }
 }
@@ -241,17 +249,22 @@ impl fmt::Display for Answer {
             Self::Position(Some(position)) => write!(f, "position {position}"),
             Self::Position(None) => f.write_str("no entry"),
             Self::Entries { from, entries, trimmed, has_ended } => {
-                from.iter().try_for_each(|from| write!(f, "from {from}: "))?;
+                if let Some(from) = from {
+                    write!(f, "from {from}: ")?;
+                }
                 let entry = |(position, value): &(u64, Value)| format!("{} at {position}", shown(value));
                 write!(f, "[{}]", joined(entries, ", ", entry))?;
-                trimmed.iter().try_for_each(|lowest| write!(f, ", trimmed below {lowest}"))?;
+                if let Some(lowest) = trimmed {
+                    write!(f, ", trimmed below {lowest}")?;
+                }
                 f.write_str(if *has_ended { ", ended" } else { "" })
             }
         }
     }
 }
 
-/// A key or a value in a sentence. A text has quotes and escapes, unless it is a word that looks like nothing else.
+/// Formats a key or a value for a sentence. A text is quoted, unless it is one word that can't be mistaken
+/// for a number or nil.
 pub(super) fn shown(value: &Value) -> String {
     let Value::Text(text) = value else { return value.to_string() };
     let is_word = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
@@ -264,16 +277,16 @@ pub(super) fn shown(value: &Value) -> String {
     }
 }
 
-/// The elements of a list in a sentence.
+/// Formats the elements of a list for a sentence.
 pub(super) fn shown_list(elements: &[Value]) -> String {
     format!("[{}]", joined(elements, " ", shown))
 }
 
-/// The items, without the middle ones if they are many.
+/// Joins the items, and omits the middle ones if there are too many.
 fn joined<T>(items: &[T], separator: &str, show: impl Fn(&T) -> String) -> String {
     let texts = |items: &[T]| items.iter().map(&show).collect::<Vec<_>>().join(separator);
     if items.len() <= ITEMS_MAX {
         return texts(items);
     }
-    [texts(&items[..2]), "…".to_owned(), texts(&items[items.len() + 3 - ITEMS_MAX..])].join(separator)
+    [texts(&items[..FIRST_ITEMS]), "…".to_owned(), texts(&items[items.len() - LAST_ITEMS..])].join(separator)
 }

@@ -1,13 +1,16 @@
-//! The anomalies of a queue. The order of its messages is not judged.
+//! Finds the anomalies of a queue. The order of its messages is not checked.
 //!
-//! An acknowledged message is *due* until it is taken. If the queue redelivers, it is due until it may be confirmed.
+//! An acknowledged message is *due* until it is taken. If the queue redelivers, it is due until it may have
+//! been confirmed.
 //!
-//! The checker counts the copies of each message. A take that needs more copies than were put has got a phantom or a repetition.
-//! A loss shows when a take finds the queue empty after a settle, while copies are still due.
+//! The checker counts the copies of each message. A take that needs more copies than were put has received a
+//! phantom or a duplicate. A loss shows when a take finds the queue empty after a settle, while copies are
+//! still due.
 //!
-//! A take without an answer may have *swallowed* one copy, which then is not lost. Once such a take has expired, it explains only
-//! a message that was put before that time. [`Queue::count_swallowed`] pairs the takes with the due copies, the latest take with
-//! the newest message, which explains as many as possible. A copy that is left over is lost.
+//! A take without an answer may have *swallowed* one copy, which then does not count as lost. Once such a
+//! take has expired, it can only explain a message that was put before that time. [`Queue::count_missing`]
+//! pairs the latest take with the newest message, and so on, which explains as many copies as possible. Any
+//! copy that is left over is lost.
 
 use super::operation::{Answer, Command, shown};
 use super::promises::Workload;
@@ -45,12 +48,12 @@ pub(super) const ROW: WorkloadRow = WorkloadRow {
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     messages: IndexMap<Value, Message, FxBuildHasher>,
-    /// The places in `messages` of those that are due.
+    /// The indices in `messages` of the messages that are due.
     due: BTreeSet<usize>,
     /// The number of their copies that are due.
     due_copies: usize,
     open_takes: usize,
-    /// The takes that have ended without an answer, and may have got a message.
+    /// The takes that ended without an answer, and may have received a message.
     unknown_takes: Vec<usize>,
     /// The unknown takes that can no longer receive a message, each with the time at which it expired. The times are in
     /// ascending order.
@@ -59,27 +62,29 @@ pub(super) struct Queue {
     held: FxHashMap<u64, Held>,
     /// The last take of each message by each process, for a confirm that names its value.
     receipts: FxHashMap<(u64, usize), Held>,
-    /// What each open confirm is about.
+    /// The message that each open confirm refers to.
     confirms: FxHashMap<usize, Held>,
 }
 
-/// All that happened to one value. Each put of it adds a copy.
+/// Everything that happened to one value. Each put of that value adds a copy.
 #[derive(Debug, Default)]
 struct Message {
     /// The puts that took effect or may have.
     puts: Vec<usize>,
     refused: Option<usize>,
-    /// In the order of their ends, as are `takes`.
+    /// The acknowledged puts, sorted by end.
     acknowledged: Vec<usize>,
+    /// The takes that returned this value, sorted by end.
     takes: Vec<usize>,
     /// The number of confirms that are not refused.
     confirms: usize,
-    /// After the end of the first of these operations one copy was removed, after that of the second one two, and so on.
+    /// The operations that each certainly removed another copy, sorted by end.
     removals: Vec<usize>,
-    /// The first take that needs the most copies, with the number of those that were removed before it.
+    /// The first take that needs the most copies, with the number of copies that were removed before it.
     latest_copy: Option<(usize, usize)>,
 }
 
+/// A message that a process has taken.
 #[derive(Clone, Copy, Debug)]
 struct Held {
     message: usize,
@@ -89,6 +94,13 @@ struct Held {
     is_fresh: bool,
 }
 
+/// The copies that should be in the queue.
+struct Missing {
+    copies: usize,
+    /// The number of these copies that unanswered takes could have removed.
+    swallowed: usize,
+}
+
 impl Queue {
     pub(super) fn call(&mut self, record: &Record, operation: usize) {
         if let Command::Put { value } = record.command(operation) {
@@ -96,10 +108,13 @@ impl Queue {
             return;
         }
         let process = record.process(operation);
-        let last = self.held.get_mut(&process);
-        let mut held = last.map(|held| Held { is_fresh: std::mem::take(&mut held.is_fresh), ..*held });
+        let mut held = None;
+        if let Some(last) = self.held.get_mut(&process) {
+            held = Some(*last);
+            last.is_fresh = false;
+        }
         if let Command::Confirm { value: Some(value) } = record.command(operation) {
-            // A process without a receipt may have got one from another.
+            // A process without a receipt may have been given one by another process.
             held = self.messages.get_index_of(value).map(|message| {
                 self.receipts.remove(&(process, message)).unwrap_or(Held {
                     message,
@@ -110,7 +125,9 @@ impl Queue {
         }
         if *record.command(operation) == Command::Take {
             self.open_takes += 1;
-        } else if let Some(held) = held.filter(|_| !record.promises.takes_remove) {
+        } else if !record.promises.takes_remove
+            && let Some(held) = held
+        {
             self.confirms.insert(operation, held);
             self.change(record, held.message, |message| message.confirms += 1);
         }
@@ -127,31 +144,34 @@ impl Queue {
 
     fn end_put(&mut self, record: &Record, put: usize, value: &Value) {
         let place = self.messages.get_index_of(value).expect("it was called");
-        // No take can show nil, which means that there is no message.
+        // A take returns nil when there is no message, so it can never show that nil was put.
         if record.is_acknowledged(put) && *value != Value::Nil {
             self.change(record, place, |message| message.acknowledged.push(put));
         } else if record.is_refused(put) {
             let message = &mut self.messages[place];
             remove_operation(&mut message.puts, put);
             message.refused = Some(put);
-            message.judge_copies(record, value);
+            message.check_copies(record, value);
         }
     }
 
     fn end_take(&mut self, record: &Record, take: usize) -> Ending {
         self.open_takes -= 1;
-        let mut is_test = false;
+        let mut is_exercised = false;
         match record.outcome(take) {
-            Outcome::Ok(Answer::Value(Value::Nil)) => self.judge_emptiness(record, take),
+            Outcome::Ok(Answer::Value(Value::Nil)) => self.check_empty_take(record, take),
             Outcome::Ok(Answer::Value(value)) => {
                 self.deliver(record, take, value);
-                is_test = true;
+                is_exercised = true;
             }
             Outcome::Failed => {}
             _ => self.unknown_takes.push(take),
         }
-        // While takes get messages, the missing ones may still come.
-        Ending { is_behind: 0 < self.due_copies && (is_test || !self.may_have_swallowed(record)), is_test }
+        // As long as takes return messages, the missing ones may still arrive.
+        Ending {
+            is_behind: 0 < self.due_copies && (is_exercised || !self.may_have_swallowed(record)),
+            is_exercised,
+        }
     }
 
     pub(super) fn expire(&mut self, record: &Record, take: usize) {
@@ -161,32 +181,38 @@ impl Queue {
     }
 
     pub(super) fn may_have_swallowed(&self, record: &Record) -> bool {
-        let (takes, expired) = (self.unknown_takes.len(), self.expired.len());
+        let takes = self.unknown_takes.len();
+        let expired = self.expired.len();
         !redelivers(record)
             && (1..=takes).contains(&self.due_copies)
-            && (expired == 0 || self.count_swallowed(record, u64::MAX, takes - expired).1 == self.due_copies)
+            && (expired == 0
+                || self.count_missing(record, u64::MAX, takes - expired).swallowed == self.due_copies)
     }
 
-    /// Counts the copies that were acknowledged before the time `settled` and are due, and the most of them that takes can have
-    /// swallowed. So many takes can have got any message, and an expired one only a message that was put before.
-    fn count_swallowed(&self, record: &Record, settled: u64, unlimited: usize) -> (usize, usize) {
+    /// Counts the due copies that were acknowledged before the time `settled`, and how many of them takes can
+    /// have swallowed. `unlimited` takes can have swallowed any message, and each expired take only a message
+    /// that was put before it expired.
+    fn count_missing(&self, record: &Record, settled: u64, unlimited: usize) -> Missing {
         let expired = self.expired.values().rev().copied().filter(|_| !redelivers(record));
         let mut limits = std::iter::repeat_n(u64::MAX, unlimited).chain(expired).peekable();
-        let (mut copies, mut swallowed) = (0, 0);
-        // Messages have their places in the order of their first puts, so the latest limit goes to the newest message.
+        let mut missing = Missing { copies: 0, swallowed: 0 };
+        // Messages are stored in the order of their first puts, so the latest limit goes to the newest
+        // message.
         for message in self.due.iter().rev().map(|place| &self.messages[*place]) {
             for _ in 0..message.due(record, settled) {
-                copies += 1;
-                swallowed +=
-                    usize::from(limits.next_if(|limit| record.call(message.puts[0]) <= *limit).is_some());
+                missing.copies += 1;
+                if limits.next_if(|limit| record.call(message.puts[0]) <= *limit).is_some() {
+                    missing.swallowed += 1;
+                }
             }
         }
-        (copies, swallowed)
+        missing
     }
 
     fn deliver(&mut self, record: &Record, take: usize, value: &Value) {
         let entry = self.messages.entry(value.clone());
-        let (place, message) = (entry.index(), entry.or_default());
+        let place = entry.index();
+        let message = entry.or_default();
         let mut removed = message.removals.len();
         if record.promises.takes_remove {
             message.removals.push(take);
@@ -196,7 +222,7 @@ impl Queue {
         if message.latest_copy.is_none_or(|(_, most)| most < removed) {
             message.latest_copy = Some((take, removed));
         }
-        message.judge_copies(record, value);
+        message.check_copies(record, value);
         self.change(record, place, |message| message.takes.push(take));
         let held = Held { message: place, removed, is_fresh: true };
         self.held.insert(record.process(take), held);
@@ -230,20 +256,25 @@ impl Queue {
         }
     }
 
-    /// A take has found no message.
-    fn judge_emptiness(&self, record: &Record, take: usize) {
+    /// Checks a take that found no message, which is wrong if more copies are due than unanswered takes can
+    /// explain.
+    fn check_empty_take(&self, record: &Record, take: usize) {
         let settled = record.settled_before(take);
-        let over = match redelivers(record) {
-            true => ended_before(record, &self.unknown_takes, settled),
-            false => self.expired.len(),
+        let finished = if redelivers(record) {
+            ended_before(record, &self.unknown_takes, settled)
+        } else {
+            self.expired.len()
         };
-        let unlimited = self.open_takes + self.unknown_takes.len() - over;
+        let unlimited = self.open_takes + self.unknown_takes.len() - finished;
         if settled == 0 || self.due_copies <= unlimited || !record.is_wanted(Rule::QueueLost) {
             return;
         }
-        let (copies, swallowed) = self.count_swallowed(record, settled, unlimited);
+        let Missing { copies, swallowed } = self.count_missing(record, settled, unlimited);
+        if swallowed == copies {
+            return;
+        }
         let mut due = self.due.iter().rev().map(|place| &self.messages[*place]);
-        let Some(message) = due.find(|message| swallowed < copies && 0 < message.due(record, settled)) else {
+        let Some(message) = due.find(|message| 0 < message.due(record, settled)) else {
             return;
         };
         record.report(Rule::QueueLost, || {
@@ -253,7 +284,7 @@ impl Queue {
                 Some(take) => sentence!("{} got it, but did not confirm it", record.name(*take)),
                 None => sentence!("no take got it"),
             };
-            let harm = match (copies, swallowed) {
+            let consequence = match (copies, swallowed) {
                 (1, _) if unconfirmed.is_some() => "The message was not delivered again".to_owned(),
                 (1, _) => "The message is lost".to_owned(),
                 (_, 0) => format!("{copies} messages are lost"),
@@ -264,7 +295,7 @@ impl Queue {
                 record.name(take),
                 record.name(*put),
                 fate,
-                harm
+                consequence
             )
         });
     }
@@ -273,20 +304,21 @@ impl Queue {
 impl Message {
     /// The number of copies that were acknowledged before the time `settled`, and must be in the queue.
     fn due(&self, record: &Record, settled: u64) -> usize {
-        let gone = match redelivers(record) {
-            // A copy that was taken since then has not had its time to come again.
-            true => self.confirms + self.takes.len() - ended_before(record, &self.takes, settled),
-            false => self.takes.len(),
+        let gone = if redelivers(record) {
+            // A copy that was taken after the settle has not had time to be redelivered.
+            self.confirms + self.takes.len() - ended_before(record, &self.takes, settled)
+        } else {
+            self.takes.len()
         };
         ended_before(record, &self.acknowledged, settled).saturating_sub(gone)
     }
 
     /// Compares the number of copies that the takes need to the number of puts.
-    fn judge_copies(&self, record: &Record, value: &Value) {
-        let Some((take, removed)) = self.latest_copy.filter(|(_, removed)| self.puts.len() <= *removed)
-        else {
+    fn check_copies(&self, record: &Record, value: &Value) {
+        let Some((take, removed)) = self.latest_copy else { return };
+        if removed < self.puts.len() {
             return;
-        };
+        }
         let got = || sentence!("{} got {}", record.name(take), shown(value));
         if self.puts.is_empty() {
             record.report(Rule::QueuePhantom, || match self.refused {
@@ -324,7 +356,7 @@ fn redelivers(record: &Record) -> bool {
     record.promises.redelivers && !record.promises.takes_remove
 }
 
-/// Of operations in the order of their ends, the number that ended before a time.
+/// Counts the operations that ended before `time`. They must be sorted by end.
 fn ended_before(record: &Record, operations: &[usize], time: u64) -> usize {
     operations.partition_point(|operation| record.end(*operation) < time)
 }

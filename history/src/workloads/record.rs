@@ -9,9 +9,10 @@ use crate::{Budget, Operation, Outcome, Value};
 use std::sync::OnceLock;
 
 /// The default budget of a search.
-const STEPS: u64 = 20_000_000;
+const DEFAULT_STEPS: u64 = 20_000_000;
 
-/// The history so far. The time of an event is its number, from 1 on, so 0 is before all events.
+/// The history so far. Events are numbered from 1, and an event's number serves as its time, so 0 is before
+/// all events.
 #[derive(Debug)]
 pub(super) struct Record {
     pub(super) promises: Promises,
@@ -24,20 +25,20 @@ pub(super) struct Record {
     found: OnceLock<Anomaly>,
 }
 
-/// What the answer of an operation says, apart from anomalies.
+/// What a workload's checker learned from the end of an operation, apart from anomalies.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Ending {
     /// See [`Checker::is_behind`](super::Checker::is_behind).
     pub(super) is_behind: bool,
     /// See [`Checker::was_tested`](super::Checker::was_tested).
-    pub(super) is_test: bool,
+    pub(super) is_exercised: bool,
 }
 
 impl Record {
     pub(super) fn new(promises: Promises, off: &[Rule]) -> Self {
         Self {
             promises,
-            budget: Budget { steps: STEPS },
+            budget: Budget { steps: DEFAULT_STEPS },
             off: off.to_vec(),
             operations: Vec::new(),
             now: 0,
@@ -48,9 +49,18 @@ impl Record {
 
     pub(super) fn add_call(&mut self, process: u64, command: Command) -> usize {
         self.now += 1;
-        self.settles.extend((command == Command::Settle).then_some(self.now));
-        let (call, outcome) = (self.now, Outcome::Unknown);
-        self.operations.push(Operation { process, command, outcome, call, end: u64::MAX, position: None });
+        if command == Command::Settle {
+            self.settles.push(self.now);
+        }
+        let outcome = Outcome::Unknown;
+        self.operations.push(Operation {
+            process,
+            command,
+            outcome,
+            call: self.now,
+            end: u64::MAX,
+            position: None,
+        });
         self.operations.len() - 1
     }
 
@@ -60,11 +70,13 @@ impl Record {
             return false;
         };
         self.now += 1;
-        (open.outcome, open.end) = (outcome, self.now);
+        open.outcome = outcome;
+        open.end = self.now;
         true
     }
 
-    /// Frees lists and entries. Their checkers keep each element once, however often it is read.
+    /// Frees an answer that holds lists or log entries. Their checkers keep each element only once, however
+    /// often it is read.
     pub(super) fn forget_long_answer(&mut self, operation: usize) {
         if let Some(Answer::Lists(_) | Answer::Entries { .. }) = self.answer(operation) {
             self.operations[operation].outcome = Outcome::Done;
@@ -100,7 +112,7 @@ impl Record {
         self.operations[operation].call
     }
 
-    /// [`u64::MAX`] while the operation is open.
+    /// The time at which an operation ended, or [`u64::MAX`] while it is open.
     pub(super) fn end(&self, operation: usize) -> u64 {
         self.operations[operation].end
     }
@@ -122,7 +134,7 @@ impl Record {
         last_before(&self.settles, self.call(operation), |time| *time).copied().unwrap_or(0)
     }
 
-    /// An operation in the text of an anomaly.
+    /// Names an operation in the text of an anomaly.
     pub(super) fn name(&self, operation: usize) -> Sentence {
         sentence!("`{}` ({})", self.command(operation), Sentence::operation(operation))
     }
@@ -156,7 +168,7 @@ impl Record {
         self.found.get().is_some()
     }
 
-    /// An anomaly that is not yet reported; `None` if it is not wanted.
+    /// Builds an anomaly without reporting it. Returns `None` if it [would not be reported](Self::is_wanted).
     pub(super) fn anomaly(&self, rule: Rule, text: impl FnOnce() -> Sentence) -> Option<Anomaly> {
         self.is_wanted(rule).then(|| Anomaly::new(rule, text()))
     }
@@ -192,7 +204,7 @@ impl Record {
     }
 }
 
-/// Of items in the order of time, the last one before a time.
+/// Finds the last item before `time`. The items must be sorted by time.
 pub(super) fn last_before<T>(items: &[T], time: u64, time_of: impl Fn(&T) -> u64) -> Option<&T> {
     items[..items.partition_point(|item| time_of(item) < time)].last()
 }
@@ -204,7 +216,8 @@ pub(super) fn remove_operation(operations: &mut Vec<usize>, operation: usize) {
     }
 }
 
-/// Whether enough is new since the last search. All searches together then take five times as long as the last one.
+/// Whether the history has grown by a quarter since the last search. At that rate, all searches together take
+/// five times as long as the last one.
 pub(super) fn has_grown(searched: usize, now: usize) -> bool {
     searched + searched / 4 < now
 }

@@ -1,17 +1,18 @@
-//! The anomalies of one register that need no search.
+//! Finds the anomalies of one register that need no search.
 //!
-//! A read *misses* an update if that took effect before the read began, and began after each update that can have written
-//! the value of the read had taken effect.
+//! A read *misses* an update if the update took effect before the read began, and the update began after
+//! every update that could have written the returned value had taken effect.
 //!
-//! Each value has an [`Origin`]: the updates that write it, and the time by which they were over. Each update that is known to
-//! have taken effect is an [`Effect`]. So one comparison tells a miss: the origin of the value that was read is over before the
-//! latest effect has begun. A value without an update is a phantom.
+//! Each value has an [`Origin`]: the updates that write it, and the time by which they were all over. Each
+//! update that is known to have taken effect is an [`Effect`]. So one comparison detects a miss: the origin
+//! of the returned value was over before the latest effect began. A value that no update wrote is a phantom.
 //!
-//! A miss does not show yet whether the read was stale or the update is lost, so it becomes a [`Doubt`]. If a later operation
-//! sees the update, the read was stale. If a later update hides it, only the order is known to be wrong. Otherwise the update is lost.
+//! A miss does not yet show whether the read was stale or the update is lost, so it becomes a [`Doubt`]. If a
+//! later operation sees the update, the read was stale. If a later update hides it, we only know that the
+//! order is wrong. Otherwise the update is lost.
 
 use super::anomaly::Anomaly;
-use super::keys::{Object, Searched, searched};
+use super::keys::{KeyChecker, ModelOperation, model_operation};
 use super::operation::{Answer, Command, shown};
 use super::promises::Workload;
 use super::record::{Ending, Record, last_before, remove_operation};
@@ -44,14 +45,16 @@ pub(super) const ROW: WorkloadRow = WorkloadRow {
 #[derive(Debug, Default)]
 pub(super) struct Register {
     origins: FxHashMap<Value, Box<Origin>>,
-    /// In the order of time, and also of the calls of their updates.
+    /// The known effects, sorted both by when they became known and by the call of their update.
     effects: Vec<Effect>,
     /// The sum of [`Origin::pending`].
     pending: usize,
-    /// The last two updates that stopped being pending, the later one first, with the time of that.
+    /// The last two updates that stopped being pending, each with the time at which it stopped. The later one
+    /// comes first.
     last_done: [Option<(usize, u64)>; 2],
     doubt: Option<Box<Doubt>>,
-    /// Whether a read after a settle has missed an update, or differed from another. If that rule is off, the search must not find it again.
+    /// Whether a read after a settle has missed an update, or disagreed with another read. If that rule is
+    /// off, the search must not find the same anomaly again.
     has_lost: bool,
     /// The last read after a settle whose value was written before that settle.
     settled_read: Option<usize>,
@@ -64,7 +67,7 @@ struct Origin {
     updates: Vec<usize>,
     /// The number of these that may still take effect.
     pending: usize,
-    /// The others took effect before this time, or never.
+    /// The updates that are no longer pending took effect before this time, or never.
     done: u64,
     /// The update that a read has shown before it was acknowledged.
     shown: Option<Effect>,
@@ -74,11 +77,11 @@ struct Origin {
     last_read: Option<usize>,
 }
 
-/// An update is known to have taken effect.
+/// An update that is known to have taken effect.
 #[derive(Clone, Copy, Debug)]
 struct Effect {
     update: usize,
-    /// The operation whose end showed that: the update itself, or a read.
+    /// The operation whose end proved the effect: the update itself, or a read.
     witness: usize,
 }
 
@@ -88,17 +91,17 @@ impl Effect {
     }
 }
 
-/// Reads have missed an update.
+/// Reads that missed an update, while it is still unclear whether they were stale or the update is lost.
 #[derive(Debug)]
 struct Doubt {
     missed: Effect,
     first_read: usize,
     last_read: usize,
-    /// Whether a read after these has shown a later update.
+    /// Whether a subsequent read has shown a later update, which hides the missed one.
     is_hidden: bool,
 }
 
-impl Object for Register {
+impl KeyChecker for Register {
     type Model = models::Register;
 
     const ORDER: Rule = Rule::RegisterOrder;
@@ -117,22 +120,22 @@ impl Object for Register {
     }
 
     fn end(&mut self, record: &Record, operation: usize) -> Ending {
-        let is_test = self.effect_before(record, record.call(operation)).is_some();
+        let is_exercised = self.effect_before(record, record.call(operation)).is_some();
         let ending = match (record.command(operation), record.answer(operation)) {
             (Command::Read { .. }, Some(Answer::Value(value))) => {
                 let is_behind = self.end_read(record, operation, value);
-                Ending { is_behind, is_test: is_test || *value != Value::Nil }
+                Ending { is_behind, is_exercised: is_exercised || *value != Value::Nil }
             }
             (Command::Cas { from, .. }, Some(Answer::Swapped(true))) => {
                 self.compare_with_doubt(record, operation, from);
-                Ending { is_behind: false, is_test }
+                Ending { is_behind: false, is_exercised }
             }
             _ => Ending::default(),
         };
         self.end_update(record, operation);
-        if has_differed(record, operation) {
-            self.judge_miss(record, operation);
-            return Ending { is_behind: false, is_test };
+        if is_failed_cas(record, operation) {
+            self.check_for_miss(record, operation);
+            return Ending { is_behind: false, is_exercised };
         }
         ending
     }
@@ -144,7 +147,7 @@ impl Object for Register {
     fn decide_doubt(&self, record: &Record) -> Option<Anomaly> {
         let Doubt { missed, first_read, last_read, is_hidden } = **self.doubt.as_ref()?;
         let shown_by = self.origins[written(record, missed.update)?].last_read;
-        // A later read was judged when it ended.
+        // Only a concurrent read matters here, because a later read was checked when it ended.
         let overlaps = |other: &usize| {
             record.call(last_read) < record.end(*other) && record.call(*other) < record.end(last_read)
         };
@@ -169,21 +172,22 @@ impl Object for Register {
         record: &Record,
         operations: &[usize],
         are_reads_stale: bool,
-    ) -> Vec<Searched<Self::Model>> {
+    ) -> Vec<ModelOperation<Self::Model>> {
         let convert = |&operation: &usize| {
-            let (command, answer) = in_model(record, operation)?;
-            let is_read = command == RegisterCommand::Read || has_differed(record, operation);
-            let mut converted = searched(record, operation, command, answer);
+            let (command, answer) = to_model(record, operation)?;
+            let is_read = command == RegisterCommand::Read || is_failed_cas(record, operation);
+            let mut converted = model_operation(record, operation, command, answer);
             if let Some(RegisterAnswer::Value(value)) = converted.outcome.answer()
                 && self.is_phantom(record, operation, value)
             {
                 return None;
             }
-            // A read has shown it, so the search need not try to leave it for later.
+            // A read has shown this update, so the search need not try to postpone it.
             if let Some(read) = self.shown_by(record, operation)
                 && converted.outcome == Outcome::Unknown
             {
-                (converted.outcome, converted.end) = (Outcome::Ok(RegisterAnswer::Ok), record.end(read));
+                converted.outcome = Outcome::Ok(RegisterAnswer::Ok);
+                converted.end = record.end(read);
             }
             if are_reads_stale && is_read {
                 converted.call = self.earliest_moment(record, operation)?;
@@ -205,13 +209,17 @@ impl Register {
             return false;
         }
         self.compare_with_doubt(record, read, value);
-        let is_behind = self.judge_miss(record, read);
+        let is_behind = self.check_for_miss(record, read);
         if !is_behind && Self::allows_stale_reads(record) {
-            self.judge_agreement(record, read, value);
+            self.check_agreement(record, read, value);
         }
         let origin = self.origins.get_mut(value).expect("it was added");
-        if let ([update], 1, false) = (&origin.updates[..], origin.pending, *value == Value::Nil) {
-            let effect = Effect { update: *update, witness: read };
+        // If only one pending update writes this value, the read proves that it took effect.
+        if let [update] = origin.updates[..]
+            && origin.pending == 1
+            && *value != Value::Nil
+        {
+            let effect = Effect { update, witness: read };
             origin.shown = Some(effect);
             self.stop_pending(value, effect.update, Some(record.end(read)));
             self.add_effect(record, effect);
@@ -221,14 +229,14 @@ impl Register {
 
     fn end_update(&mut self, record: &Record, update: usize) {
         let Some(value) = written(record, update) else { return };
-        let is_void = is_void(record, update);
-        if !is_void && !record.is_acknowledged(update) {
+        let had_no_effect = had_no_effect(record, update);
+        if !had_no_effect && !record.is_acknowledged(update) {
             return;
         }
         if self.shown_by(record, update).is_none() {
-            self.stop_pending(value, update, (!is_void).then(|| record.end(update)));
+            self.stop_pending(value, update, (!had_no_effect).then(|| record.end(update)));
         }
-        if is_void {
+        if had_no_effect {
             let origin = self.origins.get_mut(value).expect("it was called");
             remove_operation(&mut origin.updates, update);
             origin.refused = Some(update);
@@ -242,7 +250,8 @@ impl Register {
         }
     }
 
-    /// An update took effect before the time `done`, if at all. `None` if it never does.
+    /// Records that an update can no longer take effect after the time `done`. `None` means that it never
+    /// took effect.
     fn stop_pending(&mut self, value: &Value, update: usize, done: Option<u64>) {
         let origin = self.origins.get_mut(value).expect("it was called");
         origin.pending -= 1;
@@ -265,13 +274,14 @@ impl Register {
         }
     }
 
-    /// Of the updates that are known to have taken effect before a time, the one that began last.
+    /// Among the updates that are known to have taken effect before `time`, finds the one that began last.
     fn effect_before(&self, record: &Record, time: u64) -> Option<Effect> {
         let effect = last_before(&self.effects, time, |effect| record.end(effect.witness));
-        effect.copied().filter(|effect| !is_void(record, effect.update))
+        effect.copied().filter(|effect| !had_no_effect(record, effect.update))
     }
 
-    /// An update from before the time `since` that a read, or a compare-and-set that did not swap, has just missed.
+    /// Finds an update from before the time `since` that `read` has just missed. `read` may also be a
+    /// compare-and-set that did not swap.
     fn missed(&self, record: &Record, read: usize, since: u64) -> Option<Effect> {
         let effect = self.effect_before(record, since)?;
         let (pending, done) = match (record.command(read), record.answer(read)) {
@@ -288,7 +298,7 @@ impl Register {
     }
 
     /// Returns whether the read has missed an update.
-    fn judge_miss(&mut self, record: &Record, read: usize) -> bool {
+    fn check_for_miss(&mut self, record: &Record, read: usize) -> bool {
         let Some(missed) = self.missed(record, read, record.call(read)) else { return false };
         if let Some(lost) = self.missed(record, read, record.settled_before(read)) {
             self.has_lost = true;
@@ -302,9 +312,11 @@ impl Register {
         true
     }
 
-    /// After concurrent updates, a read of either value misses none. But once they have settled, the register has only one.
-    fn judge_agreement(&mut self, record: &Record, read: usize, value: &Value) {
-        let (settled, origin) = (record.settled_before(read), &self.origins[value]);
+    /// Checks that reads agree after a settle. After concurrent updates, a read of either value misses
+    /// nothing, but a settled register has only one value.
+    fn check_agreement(&mut self, record: &Record, read: usize, value: &Value) {
+        let settled = record.settled_before(read);
+        let origin = &self.origins[value];
         if settled == 0 || 0 < origin.pending || settled < origin.done {
             return;
         }
@@ -323,7 +335,7 @@ impl Register {
         }
     }
 
-    /// An operation has seen this value. That may show that an earlier read was stale.
+    /// Checks whether an operation that saw `value` proves that an earlier read was stale.
     fn compare_with_doubt(&mut self, record: &Record, operation: usize, value: &Value) {
         let Some(&Doubt { missed, first_read, last_read, .. }) = self.doubt.as_deref() else { return };
         let Some(origin) = self.origins.get(value) else { return };
@@ -331,7 +343,7 @@ impl Register {
         if is_older || record.call(operation) < record.end(first_read) {
             return;
         }
-        // It may have the value of the missed update, as each delete has.
+        // A later update may write the same value as the missed one, as every delete does.
         let is_overwrite = 0 < origin.pending || record.call(first_read) < origin.done;
         if !is_overwrite {
             report_stale(record, first_read, missed, operation);
@@ -360,20 +372,21 @@ impl Register {
         });
     }
 
-    /// The earliest time whose state a stale read can show. `None` if the read adds nothing to the other operations.
+    /// The earliest time whose state a stale read can show. Returns `None` if the read does not constrain the
+    /// order.
     fn earliest_moment(&self, record: &Record, read: usize) -> Option<u64> {
         let settled = record.settled_before(read);
+        if 0 < settled && !self.has_lost {
+            return Some(settled);
+        }
         match (record.command(read), record.answer(read)) {
-            _ if 0 < settled && !self.has_lost => Some(settled),
             (Command::Read { .. }, Some(Answer::Value(value))) if *value != Value::Nil => {
                 let origin = &self.origins[value];
-                origin
-                    .updates
-                    .first()
-                    .filter(|_| origin.first_read == Some(read))
-                    .map(|first| record.call(*first))
+                let first_update = *origin.updates.first()?;
+                (origin.first_read == Some(read)).then(|| record.call(first_update))
             }
-            // The register had no value at first. Once an update has given it one, that is an earlier state too.
+            // A stale compare-and-set from nil can fail as soon as any update has written a value. Until
+            // then, it constrains the order.
             (Command::Cas { from: Value::Nil, .. }, _) => {
                 let effect = self.effect_before(record, record.end(read));
                 effect.is_none_or(|effect| written(record, effect.update) == Some(&Value::Nil)).then_some(0)
@@ -392,7 +405,8 @@ fn written(record: &Record, operation: usize) -> Option<&Value> {
     }
 }
 
-fn has_differed(record: &Record, operation: usize) -> bool {
+/// Whether the operation is a compare-and-set that found a different value.
+fn is_failed_cas(record: &Record, operation: usize) -> bool {
     matches!(
         (record.command(operation), record.answer(operation)),
         (Command::Cas { .. }, Some(Answer::Swapped(false)))
@@ -400,14 +414,17 @@ fn has_differed(record: &Record, operation: usize) -> bool {
 }
 
 /// Whether an update is known to have changed nothing.
-fn is_void(record: &Record, update: usize) -> bool {
-    record.is_refused(update) || has_differed(record, update)
+fn had_no_effect(record: &Record, update: usize) -> bool {
+    record.is_refused(update) || is_failed_cas(record, update)
 }
 
-/// `None` if the operation has neither an effect nor an answer.
-fn in_model(record: &Record, operation: usize) -> Option<(RegisterCommand, Option<RegisterAnswer>)> {
+/// Converts an operation to a command and an answer of the model. Returns `None` if it has neither an effect
+/// nor an answer.
+fn to_model(record: &Record, operation: usize) -> Option<(RegisterCommand, Option<RegisterAnswer>)> {
+    if record.is_refused(operation) {
+        return None;
+    }
     Some(match (record.command(operation), record.answer(operation)) {
-        _ if record.is_refused(operation) => return None,
         (Command::Read { .. }, Some(Answer::Value(value))) => {
             (RegisterCommand::Read, Some(RegisterAnswer::Value(value.clone())))
         }
@@ -423,17 +440,23 @@ fn in_model(record: &Record, operation: usize) -> Option<(RegisterCommand, Optio
     })
 }
 
-/// An update with an unknown outcome, whose value no operation reads or expects, can only keep a compare-and-set from
-/// swapping. If none needs that, it is left out. Otherwise all such updates get one value, so the search tries only one.
-fn without_useless_updates(mut history: Vec<Searched<models::Register>>) -> Vec<Searched<models::Register>> {
-    let (mut needed, mut may_differ) = (FxHashSet::default(), false);
+/// An update with an unknown outcome, whose value no operation reads or expects, can only matter by making a
+/// compare-and-set fail. If no compare-and-set may have failed, such updates are removed. Otherwise they all
+/// get the same value, so that the search tries only one of them.
+fn without_useless_updates(
+    mut history: Vec<ModelOperation<models::Register>>,
+) -> Vec<ModelOperation<models::Register>> {
+    let mut needed = FxHashSet::default();
+    let mut may_differ = false;
     for operation in &history {
         match (&operation.command, &operation.outcome) {
             (RegisterCommand::CompareAndSet(from, _), outcome) => {
                 needed.insert(from.clone());
                 may_differ |= matches!(outcome, Outcome::Done | Outcome::Ok(RegisterAnswer::Differs));
             }
-            (_, Outcome::Ok(RegisterAnswer::Value(value))) => _ = needed.insert(value.clone()),
+            (_, Outcome::Ok(RegisterAnswer::Value(value))) => {
+                needed.insert(value.clone());
+            }
             _ => {}
         }
     }
@@ -450,7 +473,7 @@ fn without_useless_updates(mut history: Vec<Searched<models::Register>>) -> Vec<
     history
 }
 
-/// What an operation has seen, as a clause.
+/// Says what an operation saw, as a clause.
 fn seen_text(record: &Record, operation: usize) -> Sentence {
     let seen = match record.answer(operation) {
         Some(Answer::Value(Value::Nil)) => sentence!("found no value"),
@@ -462,9 +485,10 @@ fn seen_text(record: &Record, operation: usize) -> Sentence {
 }
 
 fn miss_text(record: &Record, read: usize, Effect { update, witness }: Effect) -> Sentence {
-    let known = match witness == update {
-        true => sentence!("{} was acknowledged", record.name(update)),
-        false => sentence!("{} had seen the effect of {}", record.name(witness), record.name(update)),
+    let known = if witness == update {
+        sentence!("{} was acknowledged", record.name(update))
+    } else {
+        sentence!("{} had seen the effect of {}", record.name(witness), record.name(update))
     };
     sentence!("{}, although it began after {}", seen_text(record, read), known)
 }
@@ -480,11 +504,11 @@ fn report_stale(record: &Record, read: usize, missed: Effect, other: usize) {
 }
 
 fn report_loss(record: &Record, read: usize, missed: Effect, proof: &str) {
-    let (rule, harm) = match written(record, missed.update) {
+    let (rule, consequence) = match written(record, missed.update) {
         Some(Value::Nil) => (Rule::RegisterResurrected, "the value came back after it was deleted"),
         _ => (Rule::RegisterLost, "the write is lost"),
     };
     record.report_about(rule, missed.value(record), || {
-        sentence!("{}. {}, so {}", miss_text(record, read, missed), proof, harm)
+        sentence!("{}. {}, so {}", miss_text(record, read, missed), proof, consequence)
     });
 }

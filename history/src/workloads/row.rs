@@ -31,7 +31,7 @@ pub struct WorkloadRow {
     pub needs_settle: fn(&Promises) -> bool,
 }
 
-/// Returns a field of the promises.
+/// Selects one field of the promises.
 pub type Promise = fn(&mut Promises) -> &mut bool;
 
 /// An operation that clients send to a server.
@@ -76,14 +76,14 @@ pub enum OperationType {
     Release,
 }
 
-/// What an operation is answered with.
+/// The kind of answer that an operation returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AnswerKind {
-    /// Anything: only its arrival counts.
+    /// The content is ignored, and only the arrival of the answer counts.
     Done,
     /// A value, or none.
     Value,
-    /// Whether a compare-and-set has found its value.
+    /// Whether a compare-and-set found the expected value.
     Swapped,
     /// The value of a counter.
     Sum,
@@ -97,7 +97,7 @@ pub enum AnswerKind {
     Entries,
     /// A fencing token, or whether a lock was granted.
     Grant,
-    /// Whether the holder of a lock still counts as that.
+    /// Whether the server still accepts the client as the lock's holder.
     Accepted,
 }
 

@@ -104,9 +104,9 @@ impl<R: Read> Input<R> {
         self.raw.clear();
         self.raw.reserve(wanted);
         self.is_complete = self.reader.by_ref().take(wanted as u64).read_to_end(&mut self.raw)? < wanted;
-        self.decoder.decode(&self.raw, false, (&mut self.buffer, self.lines))?;
+        self.decoder.decode(&self.raw, false, &mut self.buffer, self.lines)?;
         if self.is_complete {
-            self.ends_within_character = self.decoder.decode(&[], true, (&mut String::new(), 0)).is_err();
+            self.ends_within_character = self.decoder.decode(&[], true, &mut String::new(), 0).is_err();
         }
         if is_first {
             self.ends_lines_with_return = ends_lines_with_return(&self.buffer);

@@ -68,10 +68,10 @@ impl Model for Counter {
         start: &'a i64,
         operations: impl Iterator<Item = OperationView<'a, CounterCommand, Option<i64>>>,
     ) -> Option<Decision> {
-        Some(
-            decide_counter(*start, &operations.collect::<Vec<_>>())?
-                .map_or(Decision::NoOrder, Decision::Order),
-        )
+        match decide_counter(*start, &operations.collect::<Vec<_>>())? {
+            Ok(order) => Some(Decision::Order(order)),
+            Err(_) => Some(Decision::NoOrder),
+        }
     }
 
     fn describe(&self, command: &CounterCommand, answer: Option<&Option<i64>>) -> String {
@@ -83,12 +83,14 @@ impl Model for Counter {
     }
 }
 
-/// An order that gives all answers, or why there is none. `None` if neither was found: then all reads are within their bounds.
+/// Returns an order that explains every answer, or the reason why there is none. Returns `None` if it finds
+/// neither, in which case all reads are within their bounds.
 pub fn decide_counter(start: i64, operations: &[View<'_>]) -> Option<Result<Vec<u32>, Refutation>> {
     if let Some(refutation) = refutation::by_bounds(start, operations) {
         return Some(Err(refutation));
     }
-    // Only the explanation of a violation leaves out additions that have ended. It asks too often for these searches.
+    // Additions that have ended are optional only while a violation is explained, which runs too many checks
+    // for these searches.
     if operations.iter().any(|view| !view.is_required && view.end != u64::MAX) {
         return None;
     }

@@ -5,13 +5,13 @@ use crate::models::CounterCommand;
 use rustc_hash::FxHashSet;
 use std::collections::BTreeSet;
 
-/// The most points of a search.
+/// The maximum number of points that one search visits.
 const POINTS_MAX: usize = 1 << 18;
 
-/// The most operations before and after a suspect one that are searched.
+/// The maximum number of operations to search before and after the suspect one.
 const REACH_MAX: usize = 256;
 
-/// Why there is no order.
+/// The reason why a counter's operations cannot be ordered.
 #[doc(hidden)]
 pub enum Refutation {
     /// A read is not between the least and the greatest possible sum.
@@ -22,34 +22,51 @@ pub enum Refutation {
     Window(Vec<u32>),
 }
 
+/// A read that took effect. Reads are ordered by their end.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Read {
+    end: u64,
+    call: u64,
+    operation: u32,
+    sum: i64,
+}
+
 /// Finds the first read that is below or above every sum that it can have seen.
 pub(super) fn by_bounds(start: i64, operations: &[View<'_>]) -> Option<Refutation> {
     // From its call on, an addition can be in a sum. After its end it must be.
-    let may = Totals::of(operations, |view| Some(view.call));
-    let must = Totals::of(operations, |view| view.is_required.then_some(view.end));
-    let reads =
-        (0..).zip(operations).filter(|(_, view)| view.is_required && *view.command == CounterCommand::Read);
-    let mut reads: Vec<_> =
-        reads.filter_map(|(read, view)| Some((view.end, view.call, read, (*view.answer?)?))).collect();
+    let possible = Totals::of(operations, |view| Some(view.call));
+    let certain = Totals::of(operations, |view| view.is_required.then_some(view.end));
+    let mut reads = Vec::new();
+    for (operation, view) in (0..).zip(operations) {
+        if view.is_required
+            && let (CounterCommand::Read, Some(Some(sum))) = (view.command, view.answer)
+        {
+            reads.push(Read { end: view.end, call: view.call, operation, sum: *sum });
+        }
+    }
     reads.sort_unstable();
-    // The reads that are higher than all that ended before them.
-    let mut records: Vec<(u64, u32, i64)> = Vec::new();
-    for (end, call, read, sum) in reads {
-        let (may, must) = (may.while_time(|time| time <= end), must.while_time(|time| time < call));
-        let bounds = [may.negative + must.positive, may.positive + must.negative];
+    // The reads that returned a higher sum than all that ended before them.
+    let mut peaks: Vec<Read> = Vec::new();
+    for read in reads {
+        let possible = possible.while_time(|time| time <= read.end);
+        let certain = certain.while_time(|time| time < read.call);
+        let bounds = [possible.negative + certain.positive, possible.positive + certain.negative];
         // A sum that wraps around has no such bounds.
         let [Ok(least), Ok(most)] = bounds.map(|total| i64::try_from(i128::from(start) + total)) else {
             continue;
         };
-        let highest = records[..records.partition_point(|record| record.0 < call)].last();
-        if let Some((_, earlier, _)) = highest.filter(|record| sum < record.2 && may.negative == 0) {
-            return Some(Refutation::Decrease { read, earlier: *earlier });
+        let earlier_peaks = &peaks[..peaks.partition_point(|peak| peak.end < read.call)];
+        if let Some(highest) = earlier_peaks.last()
+            && read.sum < highest.sum
+            && possible.negative == 0
+        {
+            return Some(Refutation::Decrease { read: read.operation, earlier: highest.operation });
         }
-        if sum < least || most < sum {
-            return Some(Refutation::Bounds { read, least, most });
+        if read.sum < least || most < read.sum {
+            return Some(Refutation::Bounds { read: read.operation, least, most });
         }
-        if records.last().is_none_or(|record| record.2 < sum) {
-            records.push((end, read, sum));
+        if peaks.last().is_none_or(|peak| peak.sum < read.sum) {
+            peaks.push(read);
         }
     }
     None
@@ -59,6 +76,7 @@ pub(super) fn by_bounds(start: i64, operations: &[View<'_>]) -> Option<Refutatio
 pub(super) fn by_window(schedule: &Schedule, operations: &[View<'_>], suspect: usize) -> Option<Refutation> {
     let optional = Totals::of(operations, |view| (!view.is_required).then_some(view.call));
     let goal = schedule.entries.len().min(suspect + REACH_MAX);
+    // The smallest window is the easiest to read, so it grows one entry at a time at first, and then doubles.
     let reaches = (0..8).chain((3..=REACH_MAX.ilog2()).map(|power| 1 << power));
     let mut firsts: Vec<usize> = reaches.map(|reach| suspect.saturating_sub(reach)).collect();
     firsts.dedup();
@@ -70,20 +88,23 @@ pub(super) fn by_window(schedule: &Schedule, operations: &[View<'_>], suspect: u
     })
 }
 
-/// The entry that no order gets past, if that is before `goal`. The entries before `first` are left out.
+/// Finds the entry that no order gets past, if it comes before `goal`. The entries before `first` are
+/// ignored.
 ///
-/// It allows more than the model does: the first read may have any sum, and the optional additions may change the sum by any
-/// amount up to their total, any number of times.
+/// This allows more than the model does, so a dead end is a proof: the first read may return any sum, and the
+/// optional additions may change the sum by any amount up to their total, any number of times.
 fn dead_end(schedule: &Schedule, optional: &Totals, first: usize, goal: usize) -> Option<usize> {
     // An operation that was called earlier may have taken effect before one that is left out. That does not matter for an
     // addition, which can come before the first read.
-    let (mut start, mut furthest) = (Point { next: first, done: 0, sum: 0 }, first);
+    let mut start = Point { next: first, done: 0, sum: 0 };
+    let mut furthest = first;
     if let Some(next) = first.checked_sub(1) {
         let reads = schedule.waiting(Point { next, ..start }).skip(1).filter(|entry| entry.read.is_some());
         start.done = reads.map(|entry| entry.bit).sum();
     }
-    // Each point, and whether a read has fixed its sum.
-    let (mut stack, mut visited) = (vec![(start, false)], FxHashSet::default());
+    // The stack holds points, each with a flag that says whether a read has fixed its sum yet.
+    let mut stack = vec![(start, false)];
+    let mut visited = FxHashSet::default();
     while let Some((mut point, is_fixed)) = stack.pop() {
         let is_possible = !is_fixed || schedule.settle(&mut point, drop);
         furthest = furthest.max(point.next);
@@ -94,7 +115,8 @@ fn dead_end(schedule: &Schedule, optional: &Totals, first: usize, goal: usize) -
             continue;
         }
         let next = schedule.entries[point.next];
-        if point.done & next.bit != 0 || (next.read, next.added) == (None, 0) {
+        let has_no_effect = next.read.is_none() && next.added == 0;
+        if point.done & next.bit != 0 || has_no_effect {
             stack.push((Point { next: point.next + 1, done: point.done & !next.bit, ..point }, is_fixed));
             continue;
         }
@@ -108,18 +130,18 @@ fn dead_end(schedule: &Schedule, optional: &Totals, first: usize, goal: usize) -
     Some(furthest)
 }
 
-/// The sum of the negative numbers among some, and that of the positive ones.
+/// Separate sums of the negative and the positive amounts of some additions.
 #[derive(Clone, Copy, Default)]
 struct Total {
     negative: i128,
     positive: i128,
 }
 
-/// The total of the numbers up to each time, in the order of time.
+/// The running total after each addition, sorted by time.
 struct Totals(Vec<(u64, Total)>);
 
 impl Totals {
-    /// Of the additions that have a time.
+    /// Sums up the additions for which `time` returns a time.
     fn of(operations: &[View<'_>], time: impl Fn(&View<'_>) -> Option<u64>) -> Self {
         let number = |view: &View<'_>| match view.command {
             CounterCommand::Add(number) => Some((time(view)?, *number)),
@@ -129,12 +151,17 @@ impl Totals {
         numbers.sort_unstable();
         let mut total = Total::default();
         let add = |(time, number): (u64, i64)| {
-            *if number < 0 { &mut total.negative } else { &mut total.positive } += i128::from(number);
+            if number < 0 {
+                total.negative += i128::from(number);
+            } else {
+                total.positive += i128::from(number);
+            }
             (time, total)
         };
         Self(numbers.into_iter().map(add).collect())
     }
 
+    /// The total of the earliest additions, up to the first whose time is not included.
     fn while_time(&self, is_included: impl Fn(u64) -> bool) -> Total {
         let count = self.0.partition_point(|(time, _)| is_included(*time));
         self.0[..count].last().map_or_else(Total::default, |(_, total)| *total)

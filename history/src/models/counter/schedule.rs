@@ -7,45 +7,58 @@ use std::collections::BinaryHeap;
 
 pub(crate) type View<'a> = OperationView<'a, CounterCommand, Option<i64>>;
 
-/// The most entries in all lists of open operations. It bounds the memory.
+/// The maximum total length of the lists of open operations, which bounds the memory.
 const OPEN_MAX: usize = 1 << 26;
+
+/// Amounts and sums must stay below this, so that no arithmetic on them can overflow.
+const MAGNITUDE_LIMIT: u64 = 1 << 60;
 
 /// An operation that took effect.
 #[derive(Clone, Copy)]
 pub(super) struct Entry {
     pub(super) operation: u32,
     pub(super) end: u64,
-    /// The sum that it read; `None` for an addition, and for a read whose answer is not known.
+    /// The sum that the operation read. This is `None` for an addition, and for a read whose answer is
+    /// unknown.
     pub(super) read: Option<i64>,
     pub(super) added: i64,
     /// The operation's bit in [`Point::done`], which no concurrent operation shares.
     pub(super) bit: u64,
 }
 
-/// How far an order has come.
+/// The progress of an order.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Point {
     /// The first entry that has not taken effect.
     pub(super) next: usize,
-    /// The later ones that have.
+    /// The bits of the later entries that have already taken effect.
     pub(super) done: u64,
     pub(super) sum: i64,
 }
 
+/// The operations that certainly took effect, sorted by end.
 pub(super) struct Schedule {
     pub(super) entries: Vec<Entry>,
-    /// For each entry in turn those that are open at its end, itself first.
+    /// For each entry, the entries that are open when it ends, starting with itself. The lists are stored
+    /// back to back.
     open: Vec<u32>,
+    /// Where each entry's list starts in `open`.
     starts: Vec<u32>,
     /// Whether no addition is negative.
     only_grows: bool,
 }
 
 impl Schedule {
-    /// `None` if more than 64 operations that took effect are concurrent, or a sum could wrap around.
+    /// Returns `None` if more than 64 operations that took effect are concurrent, or if a sum could wrap
+    /// around.
     pub(super) fn new(start: i64, operations: &[View<'_>]) -> Option<Self> {
-        let (mut entries, mut only_grows, mut magnitude) = (Vec::new(), true, start.unsigned_abs());
-        let (mut taken, mut ends, mut largest_read) = (0_u64, BinaryHeap::new(), 0);
+        let mut entries = Vec::new();
+        let mut only_grows = true;
+        let mut magnitude = start.unsigned_abs();
+        let mut largest_read = 0;
+        // Each operation holds a bit until it ends. The heap has the end and the bit of each current holder.
+        let mut taken = 0_u64;
+        let mut ends: BinaryHeap<Reverse<(u64, u64)>> = BinaryHeap::new();
         for (operation, view) in (0..).zip(operations) {
             let (read, added) = match (view.command, view.answer) {
                 (CounterCommand::Add(number), None | Some(None)) => (None, *number),
@@ -55,8 +68,8 @@ impl Schedule {
             only_grows &= 0 <= added;
             magnitude = magnitude.saturating_add(added.unsigned_abs());
             largest_read = largest_read.max(read.map_or(0, i64::unsigned_abs));
-            while let Some(Reverse((_, bit))) =
-                ends.peek().copied().filter(|Reverse((end, _)): &Reverse<(u64, u64)>| *end < view.call)
+            while let Some(&Reverse((end, bit))) = ends.peek()
+                && end < view.call
             {
                 taken ^= bit;
                 ends.pop();
@@ -71,7 +84,9 @@ impl Schedule {
         entries.sort_by_cached_key(|entry| entry.end);
         let mut by_call: Vec<u32> = (0..entries.len() as u32).collect();
         by_call.sort_by_key(|entry| Reverse(entries[*entry as usize].operation));
-        let (mut open, mut starts, mut current) = (Vec::new(), vec![0], Vec::new());
+        let mut open = Vec::new();
+        let mut starts = vec![0];
+        let mut current = Vec::new();
         for Entry { end, .. } in &entries {
             while let Some(called) =
                 by_call.pop_if(|next| operations[entries[*next as usize].operation as usize].call <= *end)
@@ -79,10 +94,13 @@ impl Schedule {
                 current.insert(current.partition_point(|other| *other < called), called);
             }
             open.extend(&current);
-            starts.push((open.len() <= OPEN_MAX).then_some(open.len() as u32)?);
+            if OPEN_MAX < open.len() {
+                return None;
+            }
+            starts.push(open.len() as u32);
             current.remove(0);
         }
-        (magnitude.max(largest_read) < 1 << 60).then_some(Self { entries, open, starts, only_grows })
+        (magnitude.max(largest_read) < MAGNITUDE_LIMIT).then_some(Self { entries, open, starts, only_grows })
     }
 
     /// The operations that can be next, in the order of their ends.
@@ -93,7 +111,8 @@ impl Schedule {
             .filter(move |entry| point.done & entry.bit == 0)
     }
 
-    /// The additions that can be next, each with the point after it. Of equal ones, the first to end suffices.
+    /// The additions that can be next, each with the point after it. Among equal amounts, only the first to
+    /// end is needed.
     pub(super) fn additions(&self, point: Point) -> impl DoubleEndedIterator<Item = (u32, Point)> {
         let is_first = move |entry: &&Entry| {
             entry.added != 0
@@ -107,8 +126,8 @@ impl Schedule {
         })
     }
 
-    /// Lets the operations take effect that change nothing and fit the sum, and passes them to `take`. Returns whether the
-    /// other reads are still possible.
+    /// Applies every operation that changes nothing and fits the current sum, and passes it to `take`.
+    /// Returns whether the remaining reads are still possible.
     pub(super) fn settle(&self, point: &mut Point, mut take: impl FnMut(u32)) -> bool {
         while let Some(first) = self.entries.get(point.next) {
             for entry in self.waiting(*point) {
@@ -124,7 +143,8 @@ impl Schedule {
             if point.done & first.bit == 0 {
                 break;
             }
-            (point.next, point.done) = (point.next + 1, point.done ^ first.bit);
+            point.next += 1;
+            point.done ^= first.bit;
         }
         true
     }

@@ -15,7 +15,7 @@ use std::ops::Deref;
 
 type Transaction<'a, A> = OperationView<'a, Vec<ListAccess>, A>;
 
-/// The answer of a transaction, however its lists are stored.
+/// Gives access to the reads in a transaction's answer, however its lists are stored.
 pub(super) trait Reads {
     fn reads(&self) -> impl ExactSizeIterator<Item = Option<&[Value]>>;
 }
@@ -35,21 +35,23 @@ pub(super) fn fits(seen: &impl Reads, given: &impl Reads) -> bool {
 /// The transaction that appends each element to each list.
 type Writers<'a> = FxHashMap<(&'a Value, &'a Value), u32>;
 
-/// The most dependencies. It bounds the memory.
+/// The maximum number of dependencies, which bounds the memory.
 const DEPENDENCIES_MAX: usize = 1 << 25;
 
 /// What the transactions that took effect did with one list.
 #[derive(Default)]
 struct List<'a> {
+    /// The longest contents that any read returned.
     longest: &'a [Value],
-    /// Each read with the number of elements that the list had before its transaction.
+    /// Each reading transaction, with the length that the list had before that transaction.
     reads: Vec<(u32, usize)>,
     appends: Vec<(u32, &'a Value)>,
 }
 
-/// `None` if an element that is read is appended twice, or there are too many dependencies.
+/// Returns `None` if an element that is read is appended twice, or if there are too many dependencies.
 pub(super) fn decide(transactions: &[Transaction<'_, impl Reads>]) -> Option<Decision> {
-    let (mut writers, mut repeated) = (Writers::default(), FxHashSet::default());
+    let mut writers = Writers::default();
+    let mut repeated = FxHashSet::default();
     for (number, transaction) in (0..).zip(transactions) {
         for access in transaction.command {
             if let ListAccess::Append(list, element) = access
@@ -64,22 +66,26 @@ pub(super) fn decide(transactions: &[Transaction<'_, impl Reads>]) -> Option<Dec
     {
         return None;
     }
-    let Some((has_effect, lists)) = with_effect(transactions, &writers) else {
+    let Some((has_effect, lists)) = effective_transactions(transactions, &writers) else {
         return Some(Decision::NoOrder);
     };
     let successors = successors(transactions.len(), &lists, &writers)?;
     drop((lists, writers));
-    let order = sorted(transactions, &has_effect, &successors).filter(|order| {
-        let mut state = Lists.initial();
-        order.iter().map(|number| &transactions[*number as usize]).all(|transaction| {
-            let given = Lists.apply(&mut state, transaction.command);
-            transaction.answer.is_none_or(|seen| fits(seen, &given))
-        })
-    });
-    Some(order.map_or(Decision::NoOrder, Decision::Order))
+    match topological_order(transactions, &has_effect, &successors) {
+        Some(order) if explains_all_answers(transactions, &order) => Some(Decision::Order(order)),
+        _ => Some(Decision::NoOrder),
+    }
 }
 
-/// Each element that a transaction has read, after the name of its list.
+fn explains_all_answers(transactions: &[Transaction<'_, impl Reads>], order: &[u32]) -> bool {
+    let mut state = Lists.initial();
+    order.iter().map(|number| &transactions[*number as usize]).all(|transaction| {
+        let given = Lists.apply(&mut state, transaction.command);
+        transaction.answer.is_none_or(|seen| fits(seen, &given))
+    })
+}
+
+/// The elements that a transaction read, as pairs of a list's name and an element.
 fn read_elements<'a, A: Reads>(
     transaction: &Transaction<'a, A>,
 ) -> impl Iterator<Item = (&'a Value, &'a Value)> + use<'a, A> {
@@ -93,17 +99,17 @@ fn read_elements<'a, A: Reads>(
 
 type ByName<'a> = IndexMap<&'a Value, List<'a>, FxBuildHasher>;
 
-/// Which transactions must take effect: the required ones, and those whose appends these have read. The others are of no
-/// use to an order. `None` if a read is impossible in every order.
-fn with_effect<'a>(
+/// Finds the transactions that must take effect: the required ones, and those whose appends were read by one
+/// that must. No order needs the others. Returns `None` if some read is impossible in every order.
+fn effective_transactions<'a>(
     transactions: &[Transaction<'a, impl Reads>],
     writers: &Writers<'a>,
 ) -> Option<(Vec<bool>, ByName<'a>)> {
     let mut has_effect: Vec<bool> = transactions.iter().map(|transaction| transaction.is_required).collect();
-    let mut open: Vec<u32> =
+    let mut unvisited: Vec<u32> =
         (0..transactions.len() as u32).filter(|number| has_effect[*number as usize]).collect();
     let mut lists = ByName::default();
-    while let Some(number) = open.pop() {
+    while let Some(number) = unvisited.pop() {
         let Transaction { command, answer, .. } = transactions[number as usize];
         let mut answers = answer.into_iter().flat_map(Reads::reads);
         for access in command {
@@ -121,7 +127,7 @@ fn with_effect<'a>(
             for element in elements.iter().skip(list.longest.len()) {
                 let writer = *writers.get(&(name, element))?;
                 if !std::mem::replace(&mut has_effect[writer as usize], true) {
-                    open.push(writer);
+                    unvisited.push(writer);
                 }
             }
             if !elements.iter().zip(list.longest).all(|(element, other)| element == other) {
@@ -135,14 +141,15 @@ fn with_effect<'a>(
     Some((has_effect, lists))
 }
 
-/// For each transaction those that must come after it; `None` if they are too many.
+/// For each transaction, lists the transactions that must come after it. Returns `None` if there are too
+/// many.
 fn successors(count: usize, lists: &ByName<'_>, writers: &Writers<'_>) -> Option<Vec<Vec<u32>>> {
     let mut successors = vec![Vec::new(); count];
     let mut dependencies = 0;
     for (name, list) in lists {
         let seen: Vec<u32> = list.longest.iter().map(|element| writers[&(*name, element)]).collect();
-        let elements: FxHashMap<&Value, ()> = list.longest.iter().map(|element| (element, ())).collect();
-        let unseen = list.appends.iter().filter(|(_, element)| !elements.contains_key(element));
+        let elements: FxHashSet<&Value> = list.longest.iter().collect();
+        let unseen = list.appends.iter().filter(|(_, element)| !elements.contains(element));
         let unseen: Vec<u32> = unseen.map(|(writer, _)| *writer).collect();
         // The writers that can be next once the list has this length.
         let next = |length: usize| seen.get(length..=length).unwrap_or(&unseen);
@@ -164,20 +171,24 @@ fn successors(count: usize, lists: &ByName<'_>, writers: &Writers<'_>) -> Option
     Some(successors)
 }
 
-/// An order of the transactions with an effect that follows their dependencies and times, if there is one.
-fn sorted(
+/// Orders the transactions that take effect by their dependencies and by real time. Returns `None` if these
+/// form a cycle.
+fn topological_order(
     transactions: &[Transaction<'_, impl Reads>],
     has_effect: &[bool],
     successors: &[Vec<u32>],
 ) -> Option<Vec<u32>> {
     let mut waits_for = vec![0_u32; transactions.len()];
-    successors.iter().flatten().for_each(|after| waits_for[*after as usize] += 1);
+    for after in successors.iter().flatten() {
+        waits_for[*after as usize] += 1;
+    }
     let mut by_end: Vec<usize> = (0..transactions.len()).filter(|number| has_effect[*number]).collect();
     by_end.sort_unstable_by_key(|number| transactions[*number].end);
-    // They are numbered in the order of their calls.
+    // Transactions are numbered by call, so the heap yields the ready one that was called first.
     let mut ready: BinaryHeap<_> =
         by_end.iter().filter(|number| waits_for[**number] == 0).map(|number| Reverse(*number)).collect();
-    let (mut order, mut is_done) = (Vec::new(), vec![false; transactions.len()]);
+    let mut order = Vec::new();
+    let mut is_done = vec![false; transactions.len()];
     for first_to_end in by_end {
         while !is_done[first_to_end] {
             let is_called =
@@ -187,7 +198,9 @@ fn sorted(
             order.push(next as u32);
             for after in successors[next].iter().map(|after| *after as usize) {
                 waits_for[after] -= 1;
-                ready.extend((waits_for[after] == 0).then_some(Reverse(after)));
+                if waits_for[after] == 0 {
+                    ready.push(Reverse(after));
+                }
             }
         }
     }

@@ -1,4 +1,5 @@
-//! [`Lists`] for long histories. Most reads are the start of a longer one, and share its memory.
+//! A version of [`Lists`] for long histories. Most reads return a prefix of a longer read, so they can share
+//! its memory.
 
 use super::list_linearization;
 use crate::models::{ListAccess, Lists, ListsAnswer};
@@ -6,7 +7,7 @@ use crate::{Decision, Effect, Model, OperationView, Value};
 use std::ops::Deref;
 use std::rc::Rc;
 
-/// [`Lists`] with another type of answers.
+/// Behaves like [`Lists`], but its answers can share memory.
 #[derive(Clone, Copy, Debug)]
 pub struct SharedLists;
 
@@ -21,7 +22,8 @@ pub struct Prefix {
 }
 
 impl Prefix {
-    /// Uses the memory of another read if that starts with the same elements. Otherwise it replaces that read.
+    /// Shares the memory of `other` if that read starts with the same elements. Otherwise, replaces `other`
+    /// with this read.
     pub fn share(&mut self, other: &mut Self) {
         if other.list.starts_with(self) { self.list = other.list.clone() } else { other.clone_from(self) }
     }

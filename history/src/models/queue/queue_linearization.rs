@@ -18,7 +18,7 @@ use std::collections::BinaryHeap;
 struct Interval {
     call: u64,
     end: u64,
-    /// `None` for [`NEVER`].
+    /// The operation's number, or `None` for [`NEVER`].
     operation: Option<u32>,
     is_required: bool,
 }
@@ -37,7 +37,7 @@ struct Element {
 #[derive(Default)]
 struct Uses {
     enqueue: Option<Interval>,
-    /// Required operations that returned it.
+    /// The required dequeues that returned the value.
     dequeues: Vec<Interval>,
     has_optional_dequeue: bool,
 }
@@ -47,8 +47,10 @@ pub(super) fn decide<'a>(
     operations: impl Iterator<Item = OperationView<'a, QueueCommand, QueueAnswer>>,
 ) -> Option<Decision> {
     let mut values: IndexMap<&Value, Uses, FxBuildHasher> = IndexMap::default();
-    let (mut empty, mut unanswered) = (Vec::new(), Vec::new());
-    // Whether no requirement was left out. Otherwise only the lack of an order proves something.
+    let mut empty = Vec::new();
+    let mut unanswered = Vec::new();
+    // This becomes false if we relax a constraint. After that, failing to find an order is still a proof, but
+    // finding one isn't.
     let mut is_exact = true;
     for (number, OperationView { command, answer, call, end, is_required }) in (0..).zip(operations) {
         let interval = Interval { call, end, operation: Some(number), is_required };
@@ -64,7 +66,9 @@ pub(super) fn decide<'a>(
                 if is_required { uses.dequeues.push(interval) } else { uses.has_optional_dequeue = true }
             }
             (QueueCommand::Dequeue, Some(QueueAnswer::Empty)) => {
-                empty.extend(is_required.then_some(interval))
+                if is_required {
+                    empty.push(interval);
+                }
             }
             (QueueCommand::Dequeue, None) => {
                 is_exact &= !is_required && end == u64::MAX;
@@ -73,7 +77,8 @@ pub(super) fn decide<'a>(
             (_, Some(_)) => return None,
         }
     }
-    let (mut elements, mut never_returned) = (Vec::new(), Vec::new());
+    let mut elements = Vec::new();
+    let mut never_returned = Vec::new();
     for uses in values.into_values() {
         match (uses.enqueue, &*uses.dequeues) {
             (Some(enqueue), [dequeue]) if enqueue.call <= dequeue.end => {
@@ -85,7 +90,8 @@ pub(super) fn decide<'a>(
             (Some(enqueue), []) => never_returned.push(enqueue),
         }
     }
-    // Operations without an answer may have removed these values. The value that is in the way first gets the first one.
+    // Dequeues without an answer may have removed these values. The value that blocks the queue first gets
+    // the first dequeue.
     never_returned.sort_by_cached_key(|enqueue| enqueue.end);
     let dequeues = unanswered.into_iter().chain(std::iter::repeat(NEVER));
     elements.extend(
@@ -107,12 +113,14 @@ impl Element {
     }
 }
 
-/// An order of all operations, if there is one. Those that found the queue `empty` are sorted by call.
+/// Orders all operations, if that is possible. `empty` holds the dequeues that found the queue empty, sorted
+/// by call.
 fn order(mut elements: Vec<Element>, mut empty: Vec<Interval>) -> Option<Vec<u32>> {
     // A value is certainly in the queue from the end of its enqueue to the call of its dequeue. Each empty answer gets the
     // earliest moment outside of these times.
     elements.sort_by_cached_key(|element| element.enqueue.end);
-    let (mut added, mut moment) = (elements.iter().peekable(), 0);
+    let mut added = elements.iter().peekable();
+    let mut moment = 0;
     for interval in &mut empty {
         moment = moment.max(interval.call);
         while let Some(element) = added.next_if(|element| element.enqueue.end < moment) {
@@ -123,19 +131,22 @@ fn order(mut elements: Vec<Element>, mut empty: Vec<Interval>) -> Option<Vec<u32
         }
         interval.call = moment;
     }
-    // All values that can be removed before such a moment are. The others can be added after it.
+    // Every value that can be removed before such a moment is placed before it. The others can be added after
+    // it.
     elements.sort_by_cached_key(|element| element.dequeue.call);
-    let (mut order, mut rest) = (Vec::new(), &*elements);
+    let mut order = Vec::new();
+    let mut rest = &*elements;
     for interval in empty {
-        let before;
-        (before, rest) = rest.split_at(rest.partition_point(|element| element.dequeue.call <= interval.call));
-        order.extend(first_in_first_out(before)?.chain(interval.operation));
+        let removed = rest.partition_point(|element| element.dequeue.call <= interval.call);
+        order.extend(first_in_first_out(&rest[..removed])?.chain(interval.operation));
+        rest = &rest[removed..];
     }
     order.extend(first_in_first_out(rest)?);
     Some(order)
 }
 
-/// An order of the operations of these elements, if there is one. They are sorted by the call of their dequeue.
+/// Orders the operations of these elements, if that is possible. The elements must be sorted by the call of
+/// their dequeue.
 fn first_in_first_out(elements: &[Element]) -> Option<impl Iterator<Item = u32>> {
     let sorted = |time: fn(&Interval) -> u64| {
         let mut numbers: Vec<usize> = (0..elements.len()).collect();
@@ -143,8 +154,11 @@ fn first_in_first_out(elements: &[Element]) -> Option<impl Iterator<Item = u32>>
         numbers.into_iter()
     };
     let mut by_call = sorted(|enqueue| enqueue.call).peekable();
-    let (mut may_be_next, mut is_added) = (BinaryHeap::new(), vec![false; elements.len()]);
-    let (mut added_at, mut removed_at, mut moments) = (0, 0, Vec::new());
+    let mut may_be_next = BinaryHeap::new();
+    let mut is_added = vec![false; elements.len()];
+    let mut added_at = 0;
+    let mut removed_at = 0;
+    let mut moments = Vec::new();
     for urgent in sorted(|enqueue| enqueue.end) {
         let end = elements[urgent].enqueue.end;
         while let Some(number) = by_call.next_if(|number| elements[*number].enqueue.call <= end) {
@@ -155,7 +169,8 @@ fn first_in_first_out(elements: &[Element]) -> Option<impl Iterator<Item = u32>>
             let Reverse(next) = may_be_next.pop().expect("the urgent value can be next");
             let Element { enqueue, dequeue } = elements[next];
             is_added[next] = true;
-            (added_at, removed_at) = (enqueue.call.max(added_at), dequeue.call.max(removed_at));
+            added_at = added_at.max(enqueue.call);
+            removed_at = removed_at.max(dequeue.call);
             if dequeue.end < removed_at || (dequeue.is_required && removed_at == NEVER.call) {
                 return None;
             }

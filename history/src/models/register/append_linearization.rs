@@ -1,11 +1,12 @@
-//! Decides the history of a register with appends without a search, if each text that was read can be put together in one
-//! way only.
+//! Decides the history of a register with appends without a search, if each text that was read can be
+//! assembled in only one way.
 //!
-//! Then it is known for each append that was seen which operation came directly before it: it acts like a compare-and-set.
-//! An append that was not seen acts like a write of a value that is never read. [`Zones`] decides such a history.
+//! In that case, we know which operation came directly before each append that was seen, so the append acts
+//! like a compare-and-set. An append that was not seen acts like a write of a value that is never read.
+//! [`Zones`] decides such a history.
 //!
-//! If a value is written several times, as nil is by each delete, it is not known which of these writes a text starts with.
-//! That takes a search, but one that need not try the orders of the appends.
+//! If a value is written several times, as nil is by each delete, we don't know which of these writes a text
+//! starts with. That takes a search, but the search need not try different orders of the appends.
 
 use super::{Register, RegisterAnswer, RegisterCommand};
 use crate::check::part_checker::PartChecker;
@@ -23,8 +24,11 @@ pub(super) fn decide<'a>(
     start: &'a Value,
     operations: impl Iterator<Item = OperationView<'a, RegisterCommand, RegisterAnswer>>,
 ) -> Option<Decision> {
-    let (mut writes, mut appends) = (Pieces::default(), Pieces::default());
-    let (mut items, mut reads, mut written) = (Vec::new(), Vec::new(), FxHashMap::default());
+    let mut writes = Pieces::default();
+    let mut appends = Pieces::default();
+    let mut items = Vec::new();
+    let mut reads = Vec::new();
+    let mut written = FxHashMap::default();
     writes.add(start.text(), 0);
     written.insert(0, start);
     for (operation, OperationView { command, answer, call, end, is_required }) in (0..).zip(operations) {
@@ -42,8 +46,8 @@ pub(super) fn decide<'a>(
             }
             _ => return None,
         }
-        let (effect, is_answered) = (NumberedEffect::Write(state), answer.is_some());
-        items.push(Item { call, end, effect, operation, is_required, is_answered });
+        let effect = NumberedEffect::Write(state);
+        items.push(Item { call, end, effect, operation, is_required, is_answered: answer.is_some() });
     }
     let texts = Texts { written, appends, reads };
     if !texts.find_effects(&writes, &mut items) {
@@ -52,8 +56,8 @@ pub(super) fn decide<'a>(
     Zones::default().decide(&items, items.len() + 1).or_else(|| texts.decide_with_repeated_writes(items))
 }
 
-/// The steps per operation of the search for a history with repeated writes. [`Model::decide`](crate::Model::decide) has no
-/// budget, so its work must stay in proportion to the history.
+/// The search of a history with repeated writes gets this many steps per operation.
+/// [`Model::decide`](crate::Model::decide) has no budget, so its work must stay proportional to the history.
 const STEPS_PER_OPERATION: u64 = 500;
 
 /// What the operations write, append and read.
@@ -66,7 +70,8 @@ struct Texts<'a> {
 }
 
 impl Texts<'_> {
-    /// Gives the reads, and the appends that they saw, their effects. Returns false if the reads contradict each other.
+    /// Sets the effects of the reads and of the appends that they saw. Returns false if the reads contradict
+    /// each other.
     fn find_effects(&self, writes: &Pieces, items: &mut [Item]) -> bool {
         for (read, value) in self.reads.iter().copied() {
             let text = value.text();
@@ -82,11 +87,11 @@ impl Texts<'_> {
                 }
             };
             // Equal texts can be different values, such as nil and the empty text.
-            if self
-                .written
-                .get(&states[0])
-                .map_or_else(|| Value::from(&*text) != *value, |written| *written != value)
-            {
+            let is_same_value = match self.written.get(&states[0]) {
+                Some(written) => *written == value,
+                None => Value::from(&*text) == *value,
+            };
+            if !is_same_value {
                 return false;
             }
             items[read].effect = NumberedEffect::Read(states[0]);
@@ -105,14 +110,16 @@ impl Texts<'_> {
 
     /// Lets all writes of one value lead to the same state, and searches for an order of the resulting effects.
     fn decide_with_repeated_writes(&self, mut items: Vec<Item>) -> Option<Decision> {
-        let (mut writes, mut first_states) = (Pieces::default(), FxHashMap::default());
+        let mut writes = Pieces::default();
+        let mut first_states = FxHashMap::default();
         for state in 0..=items.len() as StateNumber {
-            let first = self.written.get(&state).map_or(state, |value| {
-                *first_states.entry(*value).or_insert_with(|| {
+            let first = match self.written.get(&state) {
+                Some(value) => *first_states.entry(*value).or_insert_with(|| {
                     writes.add(value.text(), state);
                     state
-                })
-            });
+                }),
+                None => state,
+            };
             if let Some(item) = state.checked_sub(1) {
                 items[item as usize].effect = NumberedEffect::Write(first);
             }
@@ -124,7 +131,8 @@ impl Texts<'_> {
             return Some(Decision::NoOrder);
         }
         let history: Vec<_> = items.iter().map(operation_on_numbers).collect::<Option<_>>()?;
-        let (start, indices) = (Value::Integer(0), Vec::from_iter(0..items.len() as u32));
+        let start = Value::Integer(0);
+        let indices = Vec::from_iter(0..items.len() as u32);
         let model = Register::new(start.clone());
         let selection = Selection { model: &model, history: &history, indices: &indices, start: &start };
         let role =
@@ -138,7 +146,8 @@ impl Texts<'_> {
     }
 }
 
-/// An operation with the effect of the item on a register that holds numbers of states; `None` for an ambiguous read.
+/// Converts an item to an operation on a register that holds state numbers. Returns `None` for an ambiguous
+/// read.
 fn operation_on_numbers(item: &Item) -> Option<Operation<RegisterCommand, RegisterAnswer>> {
     let value = |state: StateNumber| Value::Integer(state.into());
     let (command, answer) = match item.effect {
@@ -162,7 +171,8 @@ fn operation_on_numbers(item: &Item) -> Option<Operation<RegisterCommand, Regist
 /// The texts that operations write, or those that they append.
 #[derive(Default)]
 struct Pieces<'a> {
-    /// For each text the states after its first two operations.
+    /// For each text, the states after the first two operations that use it. Two are enough to show an
+    /// ambiguity.
     states: FxHashMap<Cow<'a, str>, [Option<StateNumber>; 2]>,
     lengths: BTreeSet<usize>,
 }
@@ -176,7 +186,7 @@ impl<'a> Pieces<'a> {
             .or_insert([Some(state), None]);
     }
 
-    /// The pieces with which a text starts: length and state.
+    /// Returns the length and the state of each piece that `text` starts with.
     fn at_start_of(&self, text: &str) -> impl Iterator<Item = (usize, StateNumber)> {
         let found =
             self.lengths.iter().filter_map(|length| Some((*length, self.states.get(text.get(..*length)?)?)));
@@ -184,33 +194,44 @@ impl<'a> Pieces<'a> {
     }
 }
 
-/// In how many ways a text consists of a write and appends.
+/// The ways to split a text into one write followed by appends.
 enum Split {
     Impossible,
-    /// In one way, with the states after these operations, from the last one to the first one.
+    /// There is exactly one way. These are the states after its operations, from the last to the first.
     Unique(Vec<StateNumber>),
     Ambiguous,
 }
 
+/// The last piece of some prefix of a text.
+struct LastPiece {
+    state: StateNumber,
+    /// Where the piece begins if it is an append, or `None` if it is the write.
+    appended_at: Option<usize>,
+}
+
 /// Splits a text into pieces whose operations were called in time.
 fn split(text: &str, writes: &Pieces, appends: &Pieces, is_called: impl Fn(StateNumber) -> bool) -> Split {
-    // For each length of a prefix its last piece, and the length before that if it is an append. `None` if there are several.
-    let mut last_pieces: BTreeMap<usize, Option<(StateNumber, Option<usize>)>> = BTreeMap::new();
-    let mut before = None;
+    // This maps the length of each prefix that can be assembled to its last piece, or to `None` if several
+    // pieces fit.
+    let mut last_pieces: BTreeMap<usize, Option<LastPiece>> = BTreeMap::new();
+    let mut appended_at = None;
     loop {
-        let (pieces, at) = before.map_or((writes, 0), |at| (appends, at));
+        let pieces = if appended_at.is_some() { appends } else { writes };
+        let at = appended_at.unwrap_or(0);
         for (length, state) in pieces.at_start_of(&text[at..]).filter(|(_, state)| is_called(*state)) {
-            last_pieces.entry(at + length).and_modify(|piece| *piece = None).or_insert(Some((state, before)));
+            let piece = LastPiece { state, appended_at };
+            last_pieces.entry(at + length).and_modify(|known| *known = None).or_insert(Some(piece));
         }
-        let Some((next, _)) = last_pieces.range(before.map_or(0, |at| at + 1)..).next() else { break };
-        before = Some(*next);
+        let Some((next, _)) = last_pieces.range(appended_at.map_or(0, |at| at + 1)..).next() else { break };
+        appended_at = Some(*next);
     }
-    let (mut states, mut length) = (Vec::new(), Some(text.len()));
-    while let Some(piece) = length.map(|length| last_pieces.get(&length)) {
-        let Some(piece) = piece else { return Split::Impossible };
-        let Some((state, before)) = piece else { return Split::Ambiguous };
-        states.push(*state);
-        length = *before;
+    let mut states = Vec::new();
+    let mut remaining = Some(text.len());
+    while let Some(length) = remaining {
+        let Some(piece) = last_pieces.get(&length) else { return Split::Impossible };
+        let Some(piece) = piece else { return Split::Ambiguous };
+        states.push(piece.state);
+        remaining = piece.appended_at;
     }
     Split::Unique(states)
 }

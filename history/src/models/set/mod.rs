@@ -36,7 +36,7 @@ pub enum SetAnswer {
 }
 
 impl SetCommand {
-    /// The member that the command uses; `None` if it uses all.
+    /// The member that the command uses, or `None` if it uses all of them.
     fn member(&self) -> Option<&Value> {
         match self {
             Self::Add(member) | Self::Remove(member) | Self::Contains(member) => Some(member),
@@ -85,7 +85,10 @@ impl Model for Set {
     }
 
     fn key<'a>(&self, command: &'a SetCommand) -> Key<'a> {
-        command.member().filter(|_| self.is_split).map_or(Key::Whole, |member| Key::Part(member.as_name()))
+        match command.member() {
+            Some(member) if self.is_split => Key::Part(member.as_name()),
+            _ => Key::Whole,
+        }
     }
 
     fn commute(&self, left: &SetCommand, right: &SetCommand) -> bool {
@@ -118,13 +121,13 @@ impl Model for Set {
     }
 
     fn effect(&self, command: &SetCommand, answer: Option<&SetAnswer>) -> Effect<BTreeSet<Value>> {
-        let (value, with, is_read) = match (command, answer) {
+        let value = match (command, answer) {
             (SetCommand::Read, Some(SetAnswer::Values(values))) => return Effect::Read(values.clone()),
             (SetCommand::Read, _) => return Effect::ReadAny,
-            (SetCommand::Contains(value), _) => (value, true, true),
-            (SetCommand::Add(value), _) => (value, true, false),
-            (SetCommand::Remove(value), _) => (value, false, false),
+            (SetCommand::Contains(value) | SetCommand::Add(value) | SetCommand::Remove(value), _) => value,
         };
+        let is_read = matches!(command, SetCommand::Contains(_));
+        let is_add = matches!(command, SetCommand::Add(_));
         if !self.is_split {
             return match (is_read, answer) {
                 (true, _) | (false, Some(SetAnswer::Bool(false))) => Effect::ReadAny,
@@ -136,11 +139,11 @@ impl Model for Set {
         let state = |is_in: bool| if is_in { BTreeSet::from([value.clone()]) } else { BTreeSet::new() };
         match answer {
             Some(SetAnswer::Bool(is_in)) if is_read => Effect::Read(state(*is_in)),
-            Some(SetAnswer::Bool(true)) => Effect::Replace(state(!with), state(with)),
-            Some(SetAnswer::Bool(false)) => Effect::Read(state(with)),
+            Some(SetAnswer::Bool(true)) => Effect::Replace(state(!is_add), state(is_add)),
+            Some(SetAnswer::Bool(false)) => Effect::Read(state(is_add)),
             Some(SetAnswer::Values(_)) => Effect::Any,
             None if is_read => Effect::ReadAny,
-            None => Effect::Write(state(with)),
+            None => Effect::Write(state(is_add)),
         }
     }
 

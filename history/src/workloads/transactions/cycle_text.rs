@@ -1,4 +1,4 @@
-//! Tells a cycle of transactions, edge by edge.
+//! Describes a cycle of transactions, edge by edge.
 
 use super::Lists;
 use super::graph::{Edge, Kind};
@@ -8,17 +8,17 @@ use crate::workloads::operation::shown;
 use crate::workloads::record::Record;
 use crate::workloads::rule::Rule;
 
-/// The most edges that are told.
-const TOLD_MAX: usize = 20;
+/// The maximum number of edges to describe.
+const DESCRIBED_MAX: usize = 20;
 
 pub(super) fn anomaly(record: &Record, lists: &Lists, rule: Rule, mut cycle: Vec<Edge>) -> Anomaly {
-    // The transaction that was acknowledged last has completed the cycle.
+    // The cycle starts at the transaction that was acknowledged last, because that one completed it.
     let answered =
         |edge: &Edge| record.is_acknowledged(edge.from as usize).then(|| record.end(edge.from as usize));
     let last = (0..cycle.len()).max_by_key(|place| answered(&cycle[*place]));
     cycle.rotate_left(last.unwrap_or(0));
     let members: Vec<usize> = cycle.iter().map(|edge| edge.from as usize).collect();
-    let named = &members[..members.len().min(TOLD_MAX + 1)];
+    let named = &members[..members.len().min(DESCRIBED_MAX + 1)];
     let label = |transaction: usize| match named.iter().position(|member| *member == transaction) {
         Some(place) => sentence!("T{}", place + 1),
         None => record.name(transaction),
@@ -31,13 +31,15 @@ pub(super) fn anomaly(record: &Record, lists: &Lists, rule: Rule, mut cycle: Vec
     for member in named {
         text.push(sentence!(". {} is {}", label(*member), record.name(*member)));
     }
-    let mut reasons = Vec::from_iter(cycle.iter().take(TOLD_MAX).map(|edge| reason(lists, edge, &label)));
+    let mut reasons =
+        Vec::from_iter(cycle.iter().take(DESCRIBED_MAX).map(|edge| reason(lists, edge, &label)));
     for (edge, reason) in cycle.iter().zip(&reasons) {
-        let (before, after) = (label(edge.from as usize), label(edge.to as usize));
+        let before = label(edge.from as usize);
+        let after = label(edge.to as usize);
         text.push(sentence!(". {} comes before {}, since {}", before, after, *reason));
     }
-    if TOLD_MAX < cycle.len() {
-        let rest = sentence!("{} more steps lead back to T1", cycle.len() - TOLD_MAX);
+    if DESCRIBED_MAX < cycle.len() {
+        let rest = sentence!("{} more steps lead back to T1", cycle.len() - DESCRIBED_MAX);
         text.push(sentence!(". {}", rest));
         reasons.push(rest);
     }
@@ -59,9 +61,11 @@ fn title(rule: Rule) -> &'static str {
 }
 
 fn reason(lists: &Lists, edge: &Edge, label: &dyn Fn(usize) -> Sentence) -> Sentence {
-    let (before, after) = (label(edge.from as usize), label(edge.to as usize));
+    let before = label(edge.from as usize);
+    let after = label(edge.to as usize);
     let list = &lists[edge.list as usize];
-    let (name, value) = (list.name(), |element: u32| shown(list.value(element as usize)));
+    let name = list.name();
+    let value = |element: u32| shown(list.value(element as usize));
     let reader = |element: u32| {
         list.elements[element as usize].position.map(|position| label(list.order[position].reader))
     };
@@ -78,7 +82,8 @@ fn reason(lists: &Lists, edge: &Edge, label: &dyn Fn(usize) -> Sentence) -> Sent
             after
         ),
         Kind::Write | Kind::AssumedWrite => {
-            let (earlier, later) = (value(edge.earlier), value(edge.later));
+            let earlier = value(edge.earlier);
+            let later = value(edge.later);
             match (reader(edge.earlier), reader(edge.later)) {
                 (_, Some(reader)) => {
                     sentence!(

@@ -1,7 +1,8 @@
-//! Which transaction must come before which, and the most specific cycle among them.
+//! Works out which transaction must come before which, and finds the most specific cycle among these
+//! dependencies.
 //!
-//! A transaction has committed if it was acknowledged, or if one of its elements was read. Its elements that no read shows
-//! come after all that were read.
+//! A transaction has committed if it was acknowledged, or if one of its elements was read. An element that no
+//! read shows is *unseen*, and comes after all elements that were read.
 
 use super::graph::{ACYCLIC, Edge, Graph, Kind, Pattern};
 use super::list::List;
@@ -12,7 +13,7 @@ use crate::workloads::promises::{Isolation, Workload};
 use crate::workloads::record::Record;
 use crate::workloads::rule::Rule;
 
-/// The vertex of a transaction is its number in the record.
+/// The dependency graph under construction. The vertex of a transaction is its number in the record.
 pub(super) struct Dependencies<'a> {
     record: &'a Record,
     lists: &'a Lists,
@@ -20,9 +21,9 @@ pub(super) struct Dependencies<'a> {
     edges: Vec<Edge>,
     vertices: u32,
     unseen: Vec<Unseen>,
-    /// The first one, or else the first one of concurrent transactions.
+    /// The first lost update between concurrent transactions, or else the first lost update of all.
     lost_update: Option<[Edge; 2]>,
-    /// Whether a list is left out because of repeated elements, or a search has exceeded its budget.
+    /// Whether a list was skipped because of repeated elements, or a search ran out of budget.
     pub(super) is_undecided: bool,
 }
 
@@ -43,14 +44,13 @@ impl<'a> Dependencies<'a> {
         for version in lists.values().flat_map(versions) {
             has_committed[version.writer as usize] = true;
         }
-        let (edges, unseen, vertices) = (Vec::new(), Vec::new(), record.len() as u32);
         let mut all = Self {
             record,
             lists,
             has_committed,
-            edges,
-            vertices,
-            unseen,
+            edges: Vec::new(),
+            vertices: record.len() as u32,
+            unseen: Vec::new(),
             lost_update: None,
             is_undecided: false,
         };
@@ -67,7 +67,8 @@ impl<'a> Dependencies<'a> {
         all
     }
 
-    /// The most specific cycle that the isolation forbids. Only the last search tries the orders of unseen appends.
+    /// Finds the most specific cycle that the isolation level forbids. Only the last search tries the orders
+    /// of unseen appends.
     pub(super) fn anomaly(&mut self, is_last: bool) -> Option<Anomaly> {
         let record = self.record;
         let graph = Graph::new(record.len() as u32, self.vertices, std::mem::take(&mut self.edges));
@@ -90,12 +91,14 @@ impl<'a> Dependencies<'a> {
     fn most_specific_cycle(&self, graph: &Graph, widest: Pattern) -> Option<(Rule, Vec<Edge>)> {
         let is_wanted = |rule| self.record.is_wanted(rule);
         let without_time = graph.components(Pattern::Dependencies);
-        let search = |pattern: Pattern, rule: Rule| match pattern {
-            _ if widest < pattern || !is_wanted(rule) => None,
-            Pattern::DependenciesAndTime => {
+        let search = |pattern: Pattern, rule: Rule| {
+            if widest < pattern || !is_wanted(rule) {
+                None
+            } else if pattern == Pattern::DependenciesAndTime {
                 graph.shortest_cycle(pattern, &graph.components(pattern), is_wanted)
+            } else {
+                graph.shortest_cycle(pattern, &without_time, is_wanted)
             }
-            _ => graph.shortest_cycle(pattern, &without_time, is_wanted),
         };
         let lost_update = self.lost_update.map(|cycle| (Rule::TransactionsLostUpdate, cycle.to_vec()));
         search(Pattern::Writes, Rule::TransactionsWriteCycle)
@@ -109,9 +112,9 @@ impl<'a> Dependencies<'a> {
 
     fn cycle_of_unseen_appends(&mut self, graph: &Graph) -> Option<(Rule, Vec<Edge>)> {
         let record = self.record;
-        let end = |writer: u32| match record.is_acknowledged(writer as usize) {
-            true => record.end(writer as usize),
-            false => record.call(writer as usize),
+        let end = |writer: u32| {
+            let writer = writer as usize;
+            if record.is_acknowledged(writer) { record.end(writer) } else { record.call(writer) }
         };
         match unseen_order::search(graph, &self.unseen, end, record.budget.steps) {
             Found::Order => None,
@@ -125,55 +128,66 @@ impl<'a> Dependencies<'a> {
         }
     }
 
+    /// Adds the dependencies that one list gives. Each end of an edge is a transaction, paired with the
+    /// element that it appended.
     fn add_list(&mut self, number: u32, list: &List) {
         let versions: Vec<Version> = versions(list).collect();
         let unseen = self.unseen_writers(list);
         let edge = |kind, (from, earlier), (to, later)| Edge { from, to, kind, list: number, earlier, later };
-        let of = |version: &Version| (version.writer, version.element);
-        for pair in versions.windows(2) {
-            self.add(edge(Kind::Write, of(&pair[0]), of(&pair[1])));
+        let writer_of = |version: &Version| (version.writer, version.element);
+        for [earlier, later] in versions.array_windows() {
+            self.add(edge(Kind::Write, writer_of(earlier), writer_of(later)));
         }
+        // One extra vertex leads to all unseen writers, so that a read that misses them needs only one edge.
         let hub = (self.vertices, 0);
-        self.vertices += u32::from(!unseen.is_empty());
+        if !unseen.is_empty() {
+            self.vertices += 1;
+        }
         for writer in &unseen {
             self.add(edge(Kind::Link, hub, *writer));
-            versions.last().into_iter().for_each(|last| self.add(edge(Kind::Write, of(last), *writer)));
+            if let Some(last) = versions.last() {
+                self.add(edge(Kind::Write, writer_of(last), *writer));
+            }
         }
         // The first transaction that has read the whole list, and then appended an element that no read shows.
         let mut extender = None;
         for &(transaction, length) in &list.reads {
-            let own = list.appends_of(self.record, transaction).next();
-            let own = own.and_then(|element| list.elements.get_index_of(element));
-            let reader = (transaction as u32, own.unwrap_or(0) as u32);
+            let own_append = list.appends_of(self.record, transaction).next();
+            let own_append = own_append.and_then(|element| list.elements.get_index_of(element));
+            let reader = (transaction as u32, own_append.unwrap_or(0) as u32);
             let (seen, missed) =
                 versions.split_at(versions.partition_point(|version| version.position < length));
-            seen.last().into_iter().for_each(|last| self.add(edge(Kind::Read, of(last), reader)));
-            match (missed.first(), own, extender) {
-                // The reader's own append is next, or it is an intermediate read.
-                (Some(next), ..)
-                    if [Some(reader.0), seen.last().map(|last| last.writer)].contains(&Some(next.writer)) => {
+            if let Some(last) = seen.last() {
+                self.add(edge(Kind::Read, writer_of(last), reader));
+            }
+            if let Some(next) = missed.first() {
+                let is_own_append = next.writer == transaction as u32;
+                let is_intermediate_read = seen.last().is_some_and(|last| last.writer == next.writer);
+                if is_own_append || is_intermediate_read {
+                    continue;
                 }
-                (Some(next), ..) => {
-                    let miss = edge(Kind::Miss, reader, of(next));
-                    self.add(miss);
-                    own.into_iter()
-                        .for_each(|_| self.add_lost_update([miss, edge(Kind::Write, of(next), reader)]));
+                let miss = edge(Kind::Miss, reader, writer_of(next));
+                self.add(miss);
+                if own_append.is_some() {
+                    self.add_lost_update([miss, edge(Kind::Write, writer_of(next), reader)]);
                 }
-                (None, None, _) if unseen.is_empty() => {}
-                (None, None, _) => self.add(edge(Kind::Miss, reader, hub)),
-                (None, Some(_), None) => {
-                    extender = Some(reader);
-                    unseen.iter().for_each(|writer| self.add(edge(Kind::Miss, reader, *writer)));
+            } else if own_append.is_none() {
+                if !unseen.is_empty() {
+                    self.add(edge(Kind::Miss, reader, hub));
                 }
-                (None, Some(_), Some(other)) => {
-                    self.add_lost_update([edge(Kind::Miss, reader, other), edge(Kind::Miss, other, reader)]);
+            } else if let Some(other) = extender {
+                self.add_lost_update([edge(Kind::Miss, reader, other), edge(Kind::Miss, other, reader)]);
+            } else {
+                extender = Some(reader);
+                for writer in &unseen {
+                    self.add(edge(Kind::Miss, reader, *writer));
                 }
             }
         }
         self.unseen.push(Unseen { list: number, writers: unseen });
     }
 
-    /// Each committed transaction with an element that no read shows, and the first such element.
+    /// Lists each committed transaction that has an unseen element, with the first such element.
     fn unseen_writers(&self, list: &List) -> Vec<(u32, u32)> {
         let unseen = (0..).zip(list.elements.values()).filter(|(_, element)| element.position.is_none());
         let mut writers: Vec<(u32, u32)> = unseen
@@ -185,7 +199,8 @@ impl<'a> Dependencies<'a> {
         writers
     }
 
-    /// Adds a vertex for each acknowledgement. It leads to the next one, and to the transactions that begin before that.
+    /// Adds the real-time order. Each acknowledgement gets a vertex, which leads to the next
+    /// acknowledgement's vertex and to the transactions that begin in between.
     fn add_time(&mut self) {
         let record = self.record;
         let committed: Vec<usize> =
@@ -196,13 +211,17 @@ impl<'a> Dependencies<'a> {
         let edge = |kind, from, to| Edge { from, to, kind, list: 0, earlier: 0, later: 0 };
         let first = self.vertices;
         self.vertices += by_end.len() as u32;
-        self.edges
-            .extend((first..).zip(&by_end).map(|(moment, ended)| edge(Kind::Time, *ended as u32, moment)));
-        self.edges.extend((first + 1..self.vertices).map(|moment| edge(Kind::Link, moment - 1, moment)));
+        for (moment, ended) in (first..).zip(&by_end) {
+            self.edges.push(edge(Kind::Time, *ended as u32, moment));
+        }
+        for moment in first + 1..self.vertices {
+            self.edges.push(edge(Kind::Link, moment - 1, moment));
+        }
         for transaction in committed {
             let ended = by_end.partition_point(|other| record.end(*other) < record.call(transaction)) as u32;
-            self.edges
-                .extend(ended.checked_sub(1).map(|last| edge(Kind::Link, first + last, transaction as u32)));
+            if let Some(last) = ended.checked_sub(1) {
+                self.edges.push(edge(Kind::Link, first + last, transaction as u32));
+            }
         }
     }
 

@@ -1,12 +1,13 @@
-//! A graph whose edges have kinds, and the search for its shortest cycle of a pattern.
+//! A graph with several kinds of edges, and the search for its shortest cycle that matches a pattern.
 //!
-//! A pattern is an automaton with two states. A *node* is a vertex in one of these: `2 * vertex + state`.
+//! A pattern is an automaton with two states. A *node* is a vertex together with a state, numbered
+//! `2 * vertex + state`.
 
 use crate::workloads::rule::Rule;
 use rustc_hash::FxHashMap;
 use std::collections::VecDeque;
 
-/// The steps per edge after which the search for a shorter cycle stops, and the steps that it has in any case.
+/// The search for a shorter cycle stops after `STEPS_MIN` steps, plus this many for each edge.
 const STEPS_PER_EDGE: usize = 8;
 const STEPS_MIN: usize = 1_000_000;
 
@@ -20,13 +21,14 @@ pub(super) enum Kind {
     Write,
     /// Like `Write`, but no read shows these elements.
     AssumedWrite,
-    /// The other one read its element `earlier` (a read dependency).
+    /// The other transaction read the first one's element `earlier` (a read dependency).
     Read,
     /// The first transaction read the list without the other's element `later` (an anti-dependency).
     Miss,
     /// The first transaction ended before the other began.
     Time,
-    /// Continues the edge before it, from a vertex that is no transaction. Such vertices save edges between all pairs.
+    /// Continues the previous edge from an auxiliary vertex that is not a transaction. Such vertices avoid
+    /// edges between all pairs.
     Link,
 }
 
@@ -45,16 +47,18 @@ pub(super) struct Edge {
 pub(super) enum Pattern {
     Writes,
     WritesAndReads,
-    /// The state says whether there was a miss.
+    /// Cycles with exactly one miss. The automaton's state says whether the miss has happened.
     OneMiss,
-    /// The cycles that snapshot isolation forbids (Cerone & Gotsman 2016). The state says whether the last edge was a miss.
+    /// The cycles that snapshot isolation forbids (Cerone & Gotsman 2016). The automaton's state says whether
+    /// the last edge was a miss.
     NoAdjacentMisses,
     Dependencies,
     DependenciesAndTime,
 }
 
 impl Pattern {
-    /// The node that an edge leads to from a node of its vertex; `None` if the pattern forbids the edge there.
+    /// Follows an edge from `node`, and returns the next node, or `None` if the pattern forbids that edge
+    /// there.
     fn follow(self, node: u32, edge: &Edge) -> Option<u32> {
         let state = match (self, edge.kind, node % 2) {
             (_, Kind::Link, state) => state,
@@ -71,23 +75,28 @@ impl Pattern {
 }
 
 pub(super) struct Graph {
-    /// Sorted by `from`.
+    /// The edges, sorted by `from`.
     pub(super) edges: Vec<Edge>,
-    /// For each vertex the place of its first edge, and then the number of edges.
+    /// The index of each vertex's first edge, followed by the number of edges.
     starts: Vec<u32>,
     /// The vertices below this one are transactions.
     transactions: u32,
 }
 
-/// A node, and the list and the kind of the edge that led to it if the next edge can [extend](extends) that.
+/// A node, with the list and the kind of the edge that led to it if the next edge can [extend](extends) that
+/// edge.
 type Visit = (u32, Option<(u32, Kind)>);
 
 impl Graph {
     pub(super) fn new(transactions: u32, vertices: u32, mut edges: Vec<Edge>) -> Self {
         edges.sort_by_key(|edge| edge.from);
         let mut starts = vec![0; vertices as usize + 1];
-        edges.iter().for_each(|edge| starts[edge.from as usize + 1] += 1);
-        (1..starts.len()).for_each(|vertex| starts[vertex] += starts[vertex - 1]);
+        for edge in &edges {
+            starts[edge.from as usize + 1] += 1;
+        }
+        for vertex in 1..starts.len() {
+            starts[vertex] += starts[vertex - 1];
+        }
         Self { edges, starts, transactions }
     }
 
@@ -111,8 +120,11 @@ impl Graph {
         })
     }
 
-    /// The shortest cycle of a pattern whose rule `is_wanted`, with that rule. `outer` has the components of a pattern with
-    /// one state that allows all these cycles. In a large graph, it is the shortest one through some early transactions.
+    /// Finds the shortest cycle that matches the pattern and whose rule `is_wanted`, and returns it with that
+    /// rule. In a large graph, it only tries cycles through the earliest transactions.
+    ///
+    /// `outer` limits the search. It holds the components of a pattern that uses only one state and allows
+    /// all these cycles.
     pub(super) fn shortest_cycle(
         &self,
         pattern: Pattern,
@@ -128,6 +140,7 @@ impl Graph {
             if steps == 0 || length_max < 2 {
                 break;
             }
+            // A walk with one miss starts in state 0, and returns to its vertex in state 1.
             let ends = if is_one_miss { (node & !1, node | 1) } else { (node, node) };
             let Some(walk) = self.shortest_walk(pattern, ends, outer, length_max, &mut steps) else {
                 continue;
@@ -142,7 +155,7 @@ impl Graph {
         best
     }
 
-    /// A breadth-first search, in which an edge that extends the one before it adds nothing to the length.
+    /// Searches breadth-first. An edge that extends the previous one adds nothing to the length of the walk.
     fn shortest_walk(
         &self,
         pattern: Pattern,
@@ -152,31 +165,32 @@ impl Graph {
         steps: &mut usize,
     ) -> Option<Vec<Edge>> {
         let component = |node: u32| outer[node as usize & !1];
-        // For each visit: the visit before it, and the edge between them.
+        // Each visit maps to the visit before it, and the edge between them.
         let mut reached: FxHashMap<Visit, Option<(Visit, &Edge)>> = FxHashMap::default();
         let mut queue = VecDeque::from([(0, (start, None), None)]);
-        while let Some((length, visit @ (node, open), way)) = queue.pop_front() {
-            if node == goal && way.is_some() {
-                let ways = std::iter::successors(way, |(before, _): &(Visit, &Edge)| reached[before]);
-                let mut walk: Vec<Edge> = ways.map(|(_, edge)| *edge).collect();
+        while let Some((length, visit, arrival)) = queue.pop_front() {
+            let (node, extendable) = visit;
+            if node == goal && arrival.is_some() {
+                let arrivals = std::iter::successors(arrival, |(before, _): &(Visit, &Edge)| reached[before]);
+                let mut walk: Vec<Edge> = arrivals.map(|(_, edge)| *edge).collect();
                 walk.reverse();
                 return Some(walk);
             }
             if reached.contains_key(&visit) {
                 continue;
             }
-            reached.insert(visit, way);
+            reached.insert(visit, arrival);
             for edge in self.edges_from(node) {
                 *steps = steps.saturating_sub(1);
                 let next = pattern.follow(node, edge).filter(|next| component(*next) == component(start));
                 let Some(next) = next else { continue };
-                if edge.kind == Kind::Link || open.is_some_and(|open| extends(open, edge)) {
-                    let open = open.filter(|_| edge.kind != Kind::Read);
-                    queue.push_front((length, (next, open), Some((visit, edge))));
+                if edge.kind == Kind::Link || extendable.is_some_and(|previous| extends(previous, edge)) {
+                    let extendable = if edge.kind == Kind::Read { None } else { extendable };
+                    queue.push_front((length, (next, extendable), Some((visit, edge))));
                 } else if length < length_max {
-                    let open =
+                    let extendable =
                         matches!(edge.kind, Kind::Write | Kind::Miss).then_some((edge.list, edge.kind));
-                    queue.push_back((length + 1, (next, open), Some((visit, edge))));
+                    queue.push_back((length + 1, (next, extendable), Some((visit, edge))));
                 }
             }
         }
@@ -184,35 +198,42 @@ impl Graph {
     }
 }
 
-/// Whether an edge and one before it, with this list and kind, can be told as one: only the next append has an edge, but a
-/// read also misses all later ones, and shows all earlier ones.
+/// Whether an edge can be merged with a previous edge of this list and kind. The graph only has edges to and
+/// from the adjacent append, but a read also misses all later appends, and sees all earlier ones.
 fn extends((list, kind): (u32, Kind), next: &Edge) -> bool {
     list == next.list
         && matches!((kind, next.kind), (Kind::Write | Kind::Miss, Kind::Write) | (Kind::Write, Kind::Read))
 }
 
-/// The first part of a closed walk that returns to a transaction, without its links.
+/// Merges the links of a closed walk into the edges before them, and returns the first simple cycle in it.
 fn first_cycle(walk: Vec<Edge>) -> Vec<Edge> {
     let mut edges: Vec<Edge> = Vec::new();
     for edge in walk {
-        match edges.last_mut().filter(|_| edge.kind == Kind::Link) {
-            Some(last) => (last.to, last.later) = (edge.to, edge.later),
-            None => edges.push(edge),
+        match edges.last_mut() {
+            Some(last) if edge.kind == Kind::Link => {
+                last.to = edge.to;
+                last.later = edge.later;
+            }
+            _ => edges.push(edge),
         }
     }
     let mut places = FxHashMap::default();
-    let range = edges.iter().enumerate().find_map(|(place, edge)| {
+    for (place, edge) in edges.iter().enumerate() {
         places.insert(edge.from, place);
-        Some(*places.get(&edge.to)?..=place)
-    });
-    edges[range.expect("the walk is closed")].to_vec()
+        if let Some(&first) = places.get(&edge.to) {
+            return edges[first..=place].to_vec();
+        }
+    }
+    unreachable!("the walk is closed")
 }
 
 fn rule_of(cycle: &[Edge]) -> Rule {
     let count = |kind| cycle.iter().filter(|edge| edge.kind == kind).count();
     let is_miss = |place: usize| cycle[place % cycle.len()].kind == Kind::Miss;
+    if 0 < count(Kind::Time) {
+        return Rule::TransactionsStale;
+    }
     match (count(Kind::Miss), count(Kind::Read)) {
-        _ if 0 < count(Kind::Time) => Rule::TransactionsStale,
         (0, 0) => Rule::TransactionsWriteCycle,
         (0, _) => Rule::TransactionsCircularFlow,
         (1, 0) if cycle.iter().all(|edge| edge.list == cycle[0].list) => Rule::TransactionsLostUpdate,
@@ -235,9 +256,13 @@ fn shortened(mut cycle: Vec<Edge>, rule: Rule) -> Vec<Edge> {
         let separates_misses =
             rule == Rule::TransactionsLongFork && cycle[(place + 1) % count].kind == Kind::Miss;
         match short.last_mut().filter(|last| is_extension(last, edge) && last.from != edge.to) {
-            Some(last) if edge.kind == Kind::Read => (last.to, last.kind) = (edge.to, Kind::Read),
+            Some(last) if edge.kind == Kind::Read => {
+                last.to = edge.to;
+                last.kind = Kind::Read;
+            }
             Some(last) if last.kind == Kind::Write || !separates_misses => {
-                (last.to, last.later) = (edge.to, edge.later)
+                last.to = edge.to;
+                last.later = edge.later;
             }
             _ => short.push(*edge),
         }
@@ -245,35 +270,56 @@ fn shortened(mut cycle: Vec<Edge>, rule: Rule) -> Vec<Edge> {
     short
 }
 
-/// For each node the number of its strongly connected component (Tarjan 1972), or [`ACYCLIC`] if it is alone in that.
+/// A node on the current path of the depth-first search in [`components`].
+struct Frame<I> {
+    node: usize,
+    /// The node's number in the order of discovery.
+    number: u32,
+    /// The length of the stack before the node was pushed.
+    height: usize,
+    successors: I,
+}
+
+/// Numbers the strongly connected components (Tarjan 1972). Returns the component of each node, or
+/// [`ACYCLIC`] for a node that is alone in its component.
 pub(super) fn components<I: Iterator<Item = u32>>(nodes: u32, successors: impl Fn(u32) -> I) -> Vec<u32> {
     const NEW: u32 = 0;
     const FINISHED: u32 = u32::MAX;
     let mut component = vec![ACYCLIC; nodes as usize];
-    // For each node on `open`: the lowest number of such a node that it is known to reach.
-    let mut lowest = vec![NEW; nodes as usize];
-    let (mut open, mut way, mut count) = (Vec::new(), Vec::new(), 0);
+    // For each node on the stack, this is the lowest number of a node on the stack that it is known to reach.
+    let mut low_link = vec![NEW; nodes as usize];
+    let mut stack = Vec::new();
+    let mut path = Vec::new();
+    let mut count = 0;
     for root in 0..nodes {
-        let mut entered = Some(root).filter(|root| lowest[*root as usize] == NEW);
+        let mut entered = (low_link[root as usize] == NEW).then_some(root);
         loop {
             if let Some(node) = entered.take() {
                 count += 1;
-                lowest[node as usize] = count;
-                way.push((node as usize, count, open.len(), successors(node)));
-                open.push(node as usize);
+                low_link[node as usize] = count;
+                path.push(Frame {
+                    node: node as usize,
+                    number: count,
+                    height: stack.len(),
+                    successors: successors(node),
+                });
+                stack.push(node as usize);
             }
-            let Some(&mut (node, number, height, ref mut rest)) = way.last_mut() else { break };
-            match rest.next() {
-                Some(next) if lowest[next as usize] == NEW => entered = Some(next),
-                Some(next) => lowest[node] = lowest[node].min(lowest[next as usize]),
+            let Some(frame) = path.last_mut() else { break };
+            let Frame { node, number, height, .. } = *frame;
+            match frame.successors.next() {
+                Some(next) if low_link[next as usize] == NEW => entered = Some(next),
+                Some(next) => low_link[node] = low_link[node].min(low_link[next as usize]),
                 None => {
-                    way.pop();
-                    if lowest[node] == number {
-                        let label = if height + 1 < open.len() { number } else { ACYCLIC };
-                        open.drain(height..)
-                            .for_each(|member| (component[member], lowest[member]) = (label, FINISHED));
-                    } else if let Some((parent, ..)) = way.last() {
-                        lowest[*parent] = lowest[*parent].min(lowest[node]);
+                    path.pop();
+                    if low_link[node] == number {
+                        let label = if height + 1 < stack.len() { number } else { ACYCLIC };
+                        for member in stack.drain(height..) {
+                            component[member] = label;
+                            low_link[member] = FINISHED;
+                        }
+                    } else if let Some(parent) = path.last() {
+                        low_link[parent.node] = low_link[parent.node].min(low_link[node]);
                     }
                 }
             }

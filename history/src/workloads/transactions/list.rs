@@ -11,7 +11,8 @@ use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 use std::collections::BTreeSet;
 
-/// An element is named by its place in `elements`. A read is without the appends of its own transaction.
+/// What is known about one list. An element is identified by its index in `elements`. Reads exclude the
+/// appends of their own transaction.
 #[derive(Debug, Default)]
 pub(super) struct List {
     pub(super) key: Value,
@@ -22,7 +23,8 @@ pub(super) struct List {
     pub(super) reads: Vec<(usize, usize)>,
     /// Whether reads have disagreed. Then not all `reads` are prefixes of `order`.
     pub(super) has_diverged: bool,
-    /// The acknowledged elements that are not in `order`, each after the time of its acknowledgement.
+    /// The acknowledged elements that are not in `order`, as pairs of the acknowledgement's time and the
+    /// element.
     unseen: BTreeSet<(u64, usize)>,
     /// The item of `reads` that began last.
     last_read: Option<(usize, usize)>,
@@ -31,7 +33,7 @@ pub(super) struct List {
 
 #[derive(Debug, Default)]
 pub(super) struct Element {
-    /// The transactions that append it and are not aborted, once per append.
+    /// The transactions that append this element and have not aborted, once per append.
     pub(super) writers: Vec<usize>,
     /// The element's first position in [`List::order`].
     pub(super) position: Option<usize>,
@@ -42,14 +44,15 @@ pub(super) struct Element {
     first_reader: Option<usize>,
 }
 
+/// An element at one position of the list.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Placed {
     pub(super) element: usize,
-    /// The transaction that has first read it at this position.
+    /// The first transaction that read the element at this position.
     pub(super) reader: usize,
 }
 
-/// Reads have missed an element, and no read has shown it since.
+/// Reads that missed an element, as long as no later read has shown it.
 #[derive(Clone, Copy, Debug)]
 struct Doubt {
     element: usize,
@@ -80,11 +83,13 @@ impl List {
             remove_operation(&mut element.writers, transaction);
             element.aborted = Some(transaction);
             if let Some(reader) = element.first_reader {
-                self.judge_copies(record, reader, number);
+                self.check_copies(record, reader, number);
             }
         } else if record.is_acknowledged(transaction) && element.acknowledged.is_none() {
             element.acknowledged = Some(transaction);
-            self.unseen.extend(element.position.is_none().then(|| (record.end(transaction), number)));
+            if element.position.is_none() {
+                self.unseen.insert((record.end(transaction), number));
+            }
         }
     }
 
@@ -95,10 +100,14 @@ impl List {
         if replaced.is_some() {
             self.truncate(record, common);
         }
-        values[common..].iter().for_each(|value| self.place(record, reader, value));
+        for value in &values[common..] {
+            self.place(record, reader, value);
+        }
         let suspected = replaced
             .and_then(|replaced| self.divergence(record, reader, replaced, common))
-            .or_else(|| (common..values.len()).find_map(|position| self.disorder(record, reader, position)))
+            .or_else(|| {
+                (common..values.len()).find_map(|position| self.reordered_append(record, reader, position))
+            })
             .or_else(|| self.intermediate_read(record, reader, values.len()));
         self.reads.push((reader, values.len()));
         if self.last_read.is_none_or(|(last, _)| record.call(last) < record.call(reader)) {
@@ -122,7 +131,7 @@ impl List {
         }
     }
 
-    /// Whether the element was acknowledged before the last read began, which lacks it.
+    /// Whether the last read lacks this element, although it was acknowledged before that read began.
     pub(super) fn is_missed_by_last_read(&self, record: &Record, element: &Value) -> bool {
         let element = &self.elements[element];
         self.last_read.is_some_and(|(reader, length)| {
@@ -140,14 +149,16 @@ impl List {
         self.elements.get_index(element).expect("no element is removed").0
     }
 
-    /// The list in a sentence.
+    /// Names the list in a sentence.
     pub(super) fn name(&self) -> String {
         if self.key == Value::Nil { "the list".to_owned() } else { format!("the list {}", shown(&self.key)) }
     }
 
+    /// Adds an element that `reader` saw to the end of `order`.
     fn place(&mut self, record: &Record, reader: usize, value: &Value) {
         let entry = self.elements.entry(value.clone());
-        let (number, element) = (entry.index(), entry.or_default());
+        let number = entry.index();
+        let element = entry.or_default();
         element.copies += 1;
         element.position.get_or_insert(self.order.len());
         element.first_reader.get_or_insert(reader);
@@ -155,9 +166,10 @@ impl List {
             self.unseen.remove(&(record.end(writer), number));
         }
         self.order.push(Placed { element: number, reader });
-        self.judge_copies(record, reader, number);
+        self.check_copies(record, reader, number);
     }
 
+    /// Drops the end of `order`, because a later read disagrees with it.
     fn truncate(&mut self, record: &Record, length: usize) {
         self.has_diverged = true;
         self.last_read = None;
@@ -166,13 +178,15 @@ impl List {
             element.copies -= 1;
             if element.copies == 0 {
                 element.position = None;
-                self.unseen.extend(element.acknowledged.map(|writer| (record.end(writer), number)));
+                if let Some(writer) = element.acknowledged {
+                    self.unseen.insert((record.end(writer), number));
+                }
             }
         }
     }
 
     /// Compares how often an element was read to how often it was appended.
-    fn judge_copies(&self, record: &Record, reader: usize, number: usize) {
+    fn check_copies(&self, record: &Record, reader: usize, number: usize) {
         let Element { writers, copies, aborted, .. } = &self.elements[number];
         let read = |reader| {
             sentence!("{} read {} and saw {}", record.name(reader), self.name(), shown(self.value(number)))
@@ -213,7 +227,8 @@ impl List {
         }
     }
 
-    /// Two reads have different elements at a position. `None` if one of these is wrong by itself.
+    /// Builds the anomaly for two reads that saw different elements at `position`. Returns `None` if nobody
+    /// appended one of the elements, which is an anomaly of its own.
     fn divergence(&self, record: &Record, reader: usize, other: Placed, position: usize) -> Option<Anomaly> {
         let elements = [self.order[position].element, other.element];
         let [Some(&writer), Some(&other_writer)] =
@@ -227,27 +242,30 @@ impl List {
                 Some(before) => format!("directly after {}", shown(self.value(self.order[before].element))),
                 None => "as the first element".to_owned(),
             };
-            let (name, other_name) = (record.name(reader), record.name(other.reader));
             sentence!(
                 "{} read {} and saw {} {}, but {} saw {} in that position",
-                name,
+                record.name(reader),
                 self.name(),
                 value,
                 place,
-                other_name,
+                record.name(other.reader),
                 other_value
             )
         });
         Some(anomaly?.with_operations(vec![reader, other.reader, writer, other_writer]))
     }
 
-    /// The element at a position lacks the one that its transaction appended before it.
-    fn disorder(&self, record: &Record, reader: usize, position: usize) -> Option<Anomaly> {
+    /// Returns an anomaly if the element at `position` is not preceded by the one that its transaction
+    /// appended before it.
+    fn reordered_append(&self, record: &Record, reader: usize, position: usize) -> Option<Anomaly> {
         let (writer, value) = self.written_at(position)?;
         let earlier = self.appends_of(record, writer).take_while(|other| *other != value).last()?;
-        (!self.elements[earlier].is_within(position)).then_some(())?;
+        if self.elements[earlier].is_within(position) {
+            return None;
+        }
         record.anomaly(Rule::TransactionsInternal, || {
-            let (value, earlier) = (shown(value), shown(earlier));
+            let value = shown(value);
+            let earlier = shown(earlier);
             sentence!(
                 "{} read {} and saw {} without {} ahead of it, although {} appended {} first and then {}",
                 record.name(reader),
@@ -261,7 +279,7 @@ impl List {
         })
     }
 
-    /// A read ends with an element after which its transaction appended another one.
+    /// Returns an anomaly if a read ends in the middle of one transaction's appends.
     fn intermediate_read(&self, record: &Record, reader: usize, length: usize) -> Option<Anomaly> {
         let (writer, value) = self.written_at(length.checked_sub(1)?)?;
         let later = self.appends_of(record, writer).skip_while(|other| *other != value).nth(1)?;
@@ -277,10 +295,14 @@ impl List {
         })
     }
 
-    /// The only writer and the value of the element at a position. `None` for a second copy.
+    /// The writer and the value of the element at `position`. Returns `None` for a second copy, or unless
+    /// there is exactly one writer.
     pub(super) fn written_at(&self, position: usize) -> Option<(usize, &Value)> {
         let (value, element) = self.elements.get_index(self.order[position].element)?;
-        Some((element.only_writer().filter(|_| element.position == Some(position))?, value))
+        if element.position != Some(position) {
+            return None;
+        }
+        Some((element.only_writer()?, value))
     }
 
     pub(super) fn appends_of<'a>(
@@ -291,17 +313,23 @@ impl List {
         appends(record, writer).filter(|(list, _)| **list == self.key).map(|(_, element)| element)
     }
 
-    /// An element that was in the list before the time `since`, and is not among its first `length` ones.
+    /// Finds an element that was in the list before the time `since`, but is not among its first `length`
+    /// elements.
     fn missed(&self, record: &Record, length: usize, since: u64) -> Option<usize> {
-        let later = self.order[length..].iter().map(|placed| placed.element).take_while(|_| 0 < since);
-        let mut candidates = self.unseen.first().map(|(_, element)| *element).into_iter().chain(later);
+        if since == 0 {
+            return None;
+        }
+        let oldest_unseen = self.unseen.first().map(|(_, element)| *element);
+        let later = self.order[length..].iter().map(|placed| placed.element);
+        let mut candidates = oldest_unseen.into_iter().chain(later);
         candidates.find(|number| {
             let element = &self.elements[*number];
             !element.is_within(length) && element.witness_before(record, since).is_some()
         })
     }
 
-    /// Returns the stale read, if this one shows what that has missed.
+    /// Updates the doubt after a read. If this read shows what an earlier one missed, returns the anomaly for
+    /// that stale read.
     fn update_doubt(
         &mut self,
         record: &Record,
@@ -310,7 +338,9 @@ impl List {
         missed: Option<usize>,
     ) -> Option<Anomaly> {
         let answered = self.doubt.take_if(|doubt| self.elements[doubt.element].is_within(length));
-        if let Some(element) = missed.filter(|_| is_strict(record)) {
+        if is_strict(record)
+            && let Some(element) = missed
+        {
             let doubt =
                 self.doubt.get_or_insert(Doubt { element, first_reader: reader, last_reader: reader });
             if self.elements[doubt.element].witness_before(record, record.call(reader)).is_some() {
@@ -347,22 +377,23 @@ impl List {
                 )
             }
         };
-        let (name, value) = (record.name(reader), shown(self.value(number)));
+        let name = record.name(reader);
+        let value = shown(self.value(number));
         sentence!("{} read {} without seeing {}, although it began after {}", name, self.name(), value, known)
     }
 }
 
 impl Element {
     fn only_writer(&self) -> Option<usize> {
-        self.writers.first().copied().filter(|_| self.writers.len() == 1)
+        if let [writer] = self.writers[..] { Some(writer) } else { None }
     }
 
-    /// Whether a read of this length has it.
+    /// Whether a read of this length includes the element.
     fn is_within(&self, length: usize) -> bool {
         self.position.is_some_and(|position| position < length)
     }
 
-    /// A transaction that ended before a time, and shows that the element was in its list.
+    /// Finds a transaction that ended before `time` and proves that the element was in its list.
     fn witness_before(&self, record: &Record, time: u64) -> Option<usize> {
         let mut witnesses = [self.acknowledged, self.first_reader].into_iter().flatten();
         witnesses.find(|witness| record.end(*witness) < time && !self.writers.is_empty())

@@ -1,10 +1,11 @@
-//! The anomalies of transactions on lists (Adya 1999; Kingsbury & Alvaro 2020).
+//! Finds the anomalies of transactions on lists (Adya 1999; Kingsbury & Alvaro 2020).
 //!
-//! Each [`List`] judges the elements that are read, and learns their order. That gives the [`Dependencies`] between
-//! transactions, whose cycles are the other anomalies.
+//! Each [`List`] checks the elements that are read, and learns their order. That order gives the
+//! [`Dependencies`] between transactions, whose cycles are the remaining anomalies.
 //!
-//! A lost append, or a read from a transaction that aborts later, also causes cycles and lists that disagree. So such an
-//! anomaly is only *suspected* while one of its transactions is open, or has an append that the last read has missed.
+//! A lost append, or a read from a transaction that aborts later, also causes cycles and lists that disagree.
+//! So such an anomaly is only *suspected* while one of its transactions is open, or has an append that the
+//! last read missed.
 
 mod list;
 mod graph;
@@ -53,18 +54,18 @@ pub(super) struct Transactions {
     /// The number of lists with a doubt.
     doubts: usize,
     suspected: Option<Anomaly>,
-    /// A stale read. It is reported unless more than real time is violated.
+    /// A stale read, which is reported unless the search finds an anomaly that violates more than real time.
     stale: Option<Anomaly>,
     /// The length of the record at the last search.
     searched: usize,
     /// Whether a transaction has ended since then.
-    has_news: bool,
+    has_changed: bool,
     is_undecided: bool,
 }
 
 /// What a transaction has done with one list so far.
 #[derive(Default)]
-struct View<'a> {
+struct ListView<'a> {
     appended: Vec<Value>,
     /// What the transaction read, excluding its own appends.
     snapshot: Option<&'a [Value]>,
@@ -82,7 +83,7 @@ impl Transactions {
     }
 
     pub(super) fn end(&mut self, record: &Record, transaction: usize) -> Ending {
-        self.has_news = true;
+        self.has_changed = true;
         let reads = accesses(record, transaction).iter().filter(|access| access.is_read()).count();
         let ending = match record.answer(transaction) {
             Some(Answer::Lists(lists)) if lists.len() == reads => self.read(record, transaction, lists),
@@ -91,14 +92,16 @@ impl Transactions {
         for (list, element) in appends(record, transaction) {
             self.lists[list].end_append(record, transaction, element);
         }
-        // It would only repeat the aborted read, whose rule is off.
-        self.suspected
-            .take_if(|anomaly| record.is_refused(transaction) && anomaly.operations.contains(&transaction));
+        // An anomaly that involves an aborted transaction would only repeat the aborted read, whose rule must
+        // be off.
+        if record.is_refused(transaction) {
+            self.suspected.take_if(|anomaly| anomaly.operations.contains(&transaction));
+        }
         ending
     }
 
     pub(super) fn check(&mut self, record: &Record) {
-        if self.has_news && (self.stale.is_some() || has_grown(self.searched, record.len())) {
+        if self.has_changed && (self.stale.is_some() || has_grown(self.searched, record.len())) {
             self.search(record, false);
         }
         let is_certain = |anomaly: &&Anomaly| {
@@ -115,7 +118,9 @@ impl Transactions {
 
     pub(super) fn decide_doubts(&self, record: &Record) {
         record.report_anomaly(self.stale.clone());
-        self.lists.values().for_each(|list| list.decide_doubt(record));
+        for list in self.lists.values() {
+            list.decide_doubt(record);
+        }
         // A lost append violates real time too. If its rule is off, it is not reported under another one.
         let is_loss =
             |anomaly: &Anomaly| anomaly.rule == Rule::TransactionsStale && self.may_be_loss(record, anomaly);
@@ -131,7 +136,8 @@ impl Transactions {
     }
 
     fn read(&mut self, record: &Record, transaction: usize, answers: &[Vec<Value>]) -> Ending {
-        let (mut views, mut answers) = (FxHashMap::<&Value, View<'_>>::default(), answers.iter());
+        let mut views: FxHashMap<&Value, ListView<'_>> = FxHashMap::default();
+        let mut answers = answers.iter();
         let mut ending = Ending::default();
         for access in accesses(record, transaction) {
             let view = views.entry(access.list()).or_default();
@@ -139,17 +145,17 @@ impl Transactions {
                 view.appended.push(element.clone());
                 continue;
             }
-            let (list, elements) =
-                (&mut self.lists[access.list()], answers.next().expect("they were counted"));
+            let list = &mut self.lists[access.list()];
+            let elements = answers.next().expect("they were counted");
             let Some(snapshot) = view.first_snapshot(record, transaction, list, elements) else { continue };
             self.doubts -= usize::from(list.has_doubt());
             let ReadResult { is_behind, suspected, stale } = list.read(record, transaction, snapshot);
             self.doubts += usize::from(list.has_doubt());
             ending.is_behind |= is_behind;
-            ending.is_test |= is_behind || !elements.is_empty();
+            ending.is_exercised |= is_behind || !elements.is_empty();
             self.stale = self.stale.take().or(stale);
-            if let Some(anomaly) = suspected.filter(|_| !self.is_search_needless()) {
-                self.suspected = Some(anomaly);
+            if suspected.is_some() && !self.is_search_needless() {
+                self.suspected = suspected;
             }
         }
         ending
@@ -164,7 +170,8 @@ impl Transactions {
         if self.lists.is_empty() || record.has_anomaly() {
             return;
         }
-        (self.searched, self.has_news) = (record.len(), false);
+        self.searched = record.len();
+        self.has_changed = false;
         if !self.is_search_needless() {
             let mut dependencies = Dependencies::new(record, &self.lists);
             self.suspected = dependencies.anomaly(is_last);
@@ -184,7 +191,8 @@ impl Transactions {
         if anomaly.rule == Rule::TransactionsStale {
             return 0 < self.doubts;
         }
-        // The loss of an append is what a lost update does, unless one transaction began after the other had ended.
+        // A lost update between concurrent transactions loses an append by its nature, so it is the more
+        // specific anomaly.
         if let (Rule::TransactionsLostUpdate, [first, second, ..]) = (anomaly.rule, &anomaly.operations[..])
             && are_concurrent(record, *first, *second)
         {
@@ -195,9 +203,9 @@ impl Transactions {
     }
 }
 
-impl<'a> View<'a> {
-    /// Judges a read against the transaction's own accesses. Returns the list as it was before the transaction, unless an
-    /// earlier read has shown that, or this one is wrong.
+impl<'a> ListView<'a> {
+    /// Checks a read against the transaction's own earlier accesses. Returns the list as it was before the
+    /// transaction, unless an earlier read has already shown that, or this read is wrong.
     fn first_snapshot(
         &mut self,
         record: &Record,
@@ -206,8 +214,15 @@ impl<'a> View<'a> {
         elements: &'a [Value],
     ) -> Option<&'a [Value]> {
         let report = |rule, why: &dyn Fn() -> String| {
-            let (name, read) = (|| record.name(transaction), || shown_list(elements));
-            record.report(rule, || sentence!("{} read {} as {}{}", name(), list.name(), read(), why()));
+            record.report(rule, || {
+                sentence!(
+                    "{} read {} as {}{}",
+                    record.name(transaction),
+                    list.name(),
+                    shown_list(elements),
+                    why()
+                )
+            });
             None
         };
         let internal = Rule::TransactionsInternal;

@@ -1,14 +1,15 @@
-//! Searches for an order of the appends that no read shows, as snapshot isolation needs one.
+//! Searches for an order of the appends that no read shows, because snapshot isolation requires such an
+//! order.
 //!
-//! Each transaction has two *events*: its snapshot, `2 * vertex`, and its commit, `2 * vertex + 1`. A miss puts a snapshot
-//! before a commit, and each other dependency a commit before a snapshot. Of two transactions that append to one list, one
-//! must commit before the snapshot of the other. If no read says which, both ways may have to be tried.
+//! Each transaction has two *events*: its snapshot and its commit. A miss puts a snapshot before a commit,
+//! and every other dependency puts a commit before a snapshot. If two transactions append to one list, one of
+//! them must commit before the other's snapshot. If no read says which, we may have to try both.
 
 use super::graph::{ACYCLIC, Edge, Graph, Kind, components};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 
-/// The transactions with an append to one list that no read shows, each with such an element.
+/// The transactions whose appends to one list no read shows, each with one such element.
 pub(super) struct Unseen {
     pub(super) list: u32,
     pub(super) writers: Vec<(u32, u32)>,
@@ -16,19 +17,35 @@ pub(super) struct Unseen {
 
 pub(super) enum Found {
     Order,
-    /// Each order has a cycle. These edges give one of them.
+    /// Every order leads to a cycle. Adding these edges produces one of those cycles.
     NoOrder(Vec<Edge>),
     Undecided,
 }
 
 /// The events that can be on a cycle together.
 struct Component<'a> {
-    /// For each event of the graph those that come directly before it.
+    /// For each event of the graph, the events that come directly before it.
     earlier: &'a [Vec<u32>],
+    /// The component of each event.
     labels: &'a [u32],
     /// The commits of the writers, in a likely order.
     commits: Vec<u32>,
     groups: Vec<&'a Unseen>,
+}
+
+/// A guess about which of two writers commits first.
+struct Assumption {
+    edge: Edge,
+    /// Whether the opposite guess has already failed.
+    is_second_try: bool,
+}
+
+fn snapshot_of(vertex: u32) -> u32 {
+    2 * vertex
+}
+
+fn commit_of(vertex: u32) -> u32 {
+    2 * vertex + 1
 }
 
 /// The graph must have no cycle without adjacent misses. `end` says when a transaction has probably committed.
@@ -44,15 +61,19 @@ pub(super) fn search(graph: &Graph, unseen: &[Unseen], end: impl Fn(u32) -> u64,
         earlier[to as usize].push(from);
     }
     // A snapshot comes last among the events before its commit, so that it is taken as late as possible.
-    (0..events).step_by(2).for_each(|snapshot| earlier[snapshot as usize + 1].push(snapshot));
-    // One more event per group stands for all its possible edges.
+    for vertex in 0..graph.vertices() {
+        earlier[commit_of(vertex) as usize].push(snapshot_of(vertex));
+    }
+    // One extra event per group stands for all the edges that could be assumed within it.
     for (hub, group) in (events..).zip(&groups) {
         for (writer, _) in &group.writers {
-            earlier[hub as usize].push(2 * writer + 1);
-            earlier[2 * *writer as usize].push(hub);
+            earlier[hub as usize].push(commit_of(*writer));
+            earlier[snapshot_of(*writer) as usize].push(hub);
         }
     }
     let mut labels = components(earlier.len() as u32, |event| earlier[event as usize].iter().copied());
+    // Groups in different components can be ordered independently. The search itself must not pass through
+    // the extra events.
     let mut by_label: BTreeMap<u32, Vec<&Unseen>> = BTreeMap::new();
     for (label, group) in labels[events as usize..].iter_mut().zip(groups) {
         by_label.entry(std::mem::replace(label, ACYCLIC)).or_default().push(group);
@@ -60,7 +81,7 @@ pub(super) fn search(graph: &Graph, unseen: &[Unseen], end: impl Fn(u32) -> u64,
     let mut found = Found::Order;
     for groups in by_label.into_values() {
         let mut commits: Vec<u32> =
-            groups.iter().flat_map(|group| &group.writers).map(|writer| 2 * writer.0 + 1).collect();
+            groups.iter().flat_map(|group| &group.writers).map(|(writer, _)| commit_of(*writer)).collect();
         commits.sort_by_cached_key(|commit| end(commit / 2));
         match (Component { earlier: &earlier, labels: &labels, commits, groups }).search(&mut steps) {
             Found::Order => {}
@@ -73,29 +94,36 @@ pub(super) fn search(graph: &Graph, unseen: &[Unseen], end: impl Fn(u32) -> u64,
 
 fn events_of(edge: &Edge) -> (u32, u32) {
     match edge.kind {
-        Kind::Miss => (2 * edge.from, 2 * edge.to + 1),
-        Kind::Link => (2 * edge.from + 1, 2 * edge.to + 1),
-        _ => (2 * edge.from + 1, 2 * edge.to),
+        Kind::Miss => (snapshot_of(edge.from), commit_of(edge.to)),
+        Kind::Link => (commit_of(edge.from), commit_of(edge.to)),
+        _ => (commit_of(edge.from), snapshot_of(edge.to)),
     }
 }
 
 impl Component<'_> {
-    /// Orders two writers that overlap, one way and then the other, until none do.
+    /// Picks two writers that overlap and assumes an order for them, until none overlap. On a cycle, it
+    /// backtracks and tries the opposite order.
     fn search(&self, steps: &mut u64) -> Found {
-        // Each assumption, and whether the opposite one has failed.
-        let mut assumed: Vec<(Edge, bool)> = Vec::new();
+        let mut assumed: Vec<Assumption> = Vec::new();
         loop {
             if let Some(ranks) = self.ranks(&assumed, steps) {
                 let Some(edge) = self.groups.iter().find_map(|group| overlap(group, &ranks)) else {
                     return Found::Order;
                 };
-                assumed.push((edge, false));
-            } else if let Some(place) = assumed.iter().rposition(|(_, is_second)| !is_second) {
-                let edge @ Edge { from, to, earlier, later, .. } = assumed[place].0;
+                assumed.push(Assumption { edge, is_second_try: false });
+            } else if let Some(place) = assumed.iter().rposition(|assumption| !assumption.is_second_try) {
+                let failed = assumed[place].edge;
+                let opposite = Edge {
+                    from: failed.to,
+                    to: failed.from,
+                    earlier: failed.later,
+                    later: failed.earlier,
+                    ..failed
+                };
                 assumed.truncate(place);
-                assumed.push((Edge { from: to, to: from, earlier: later, later: earlier, ..edge }, true));
+                assumed.push(Assumption { edge: opposite, is_second_try: true });
             } else {
-                return Found::NoOrder(assumed.into_iter().map(|(edge, _)| edge).collect());
+                return Found::NoOrder(assumed.into_iter().map(|assumption| assumption.edge).collect());
             }
             if *steps == 0 {
                 return Found::Undecided;
@@ -103,31 +131,39 @@ impl Component<'_> {
         }
     }
 
-    /// The places of the events in an order in which each comes as late as it can; `None` if there is a cycle.
-    fn ranks(&self, assumed: &[(Edge, bool)], steps: &mut u64) -> Option<FxHashMap<u32, usize>> {
+    /// Sorts the events topologically, with each as late as possible, and returns their ranks. Returns `None`
+    /// if there is a cycle.
+    fn ranks(&self, assumed: &[Assumption], steps: &mut u64) -> Option<FxHashMap<u32, usize>> {
+        /// The rank of an event while it is on the path of the depth-first search.
         const OPEN: usize = usize::MAX;
         let mut added: FxHashMap<u32, Vec<u32>> = FxHashMap::default();
-        for (from, to) in assumed.iter().map(|(edge, _)| events_of(edge)) {
+        for (from, to) in assumed.iter().map(|assumption| events_of(&assumption.edge)) {
             added.entry(to).or_default().push(from);
         }
         let earlier =
             |event: u32| self.earlier[event as usize].iter().chain(added.get(&event).into_iter().flatten());
         let label = self.labels[self.commits[0] as usize];
-        let (mut ranks, mut count) = (FxHashMap::default(), 0);
-        let mut way = vec![(None, [].iter().chain(Some(&self.commits).into_iter().flatten()))];
-        while let Some((event, rest)) = way.last_mut() {
+        let mut ranks = FxHashMap::default();
+        let mut count = 0;
+        // The path begins at an imaginary event that comes after all commits. Its iterator has the same type
+        // as `earlier`'s.
+        let all_commits = [].iter().chain(Some(&self.commits).into_iter().flatten());
+        let mut path = vec![(None, all_commits)];
+        while let Some((event, rest)) = path.last_mut() {
             *steps = steps.saturating_sub(1);
             let Some(&before) = rest.next() else {
-                ranks.extend(event.map(|event| (event, count)));
+                if let Some(event) = *event {
+                    ranks.insert(event, count);
+                }
                 count += 1;
-                way.pop();
+                path.pop();
                 continue;
             };
             match ranks.get(&before) {
                 Some(&OPEN) => return None,
                 None if self.labels[before as usize] == label => {
                     ranks.insert(before, OPEN);
-                    way.push((Some(before), earlier(before)));
+                    path.push((Some(before), earlier(before)));
                 }
                 _ => {}
             }
@@ -136,11 +172,15 @@ impl Component<'_> {
     }
 }
 
-/// An edge between two writers of which neither commits before the snapshot of the other.
+/// Finds two writers where neither commits before the other's snapshot, and returns an edge that would order
+/// them.
 fn overlap(group: &Unseen, ranks: &FxHashMap<u32, usize>) -> Option<Edge> {
     let mut writers = group.writers.clone();
-    writers.sort_by_key(|(writer, _)| ranks[&(2 * writer + 1)]);
-    let pair = writers.windows(2).find(|pair| ranks[&(2 * pair[1].0)] < ranks[&(2 * pair[0].0 + 1)])?;
-    let ((from, earlier), (to, later)) = (pair[0], pair[1]);
-    Some(Edge { from, to, kind: Kind::AssumedWrite, list: group.list, earlier, later })
+    writers.sort_by_key(|(writer, _)| ranks[&commit_of(*writer)]);
+    for &[(from, earlier), (to, later)] in writers.array_windows() {
+        if ranks[&snapshot_of(to)] < ranks[&commit_of(from)] {
+            return Some(Edge { from, to, kind: Kind::AssumedWrite, list: group.list, earlier, later });
+        }
+    }
+    None
 }
