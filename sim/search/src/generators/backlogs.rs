@@ -1,8 +1,9 @@
-//! A part of the runs of `recoveries`: a follower misses hundreds or thousands of entries, and needs many election timeouts to
+//! A plot of `recoveries`, in which a follower misses hundreds or thousands of entries, and needs many election timeouts to
 //! catch up. Meanwhile it is told to lead, or the log is compacted, or the leader changes.
 
 use super::language::draw::Odds::{Always, Never};
-use super::language::script::{LATENCY, ROUNDS, Script};
+use super::language::draw::Weighted;
+use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::shared_sort::tree_of;
@@ -13,6 +14,13 @@ use crate::scenarios::scalar::Target;
 /// Enough keys to make the state about a kilobyte in size.
 const KEYS: u32 = 32;
 
+const ELECTION_TIMEOUT: Span = Span::millis(100);
+const CLIENTS: Weighted<u32> = &[(2, 4), (8, 1)];
+
+/// How many times larger the state counts when the follower installs a snapshot.
+const STATE_SCALES: [u32; 3] = [100_000, 300_000, 600_000];
+
+/// What happens while the follower catches up.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum NextEvent {
     Transfer,
@@ -22,7 +30,7 @@ enum NextEvent {
 
 pub(super) fn write(script: &mut Script<'_>) {
     script.variations = None;
-    script.cluster_of(3, 100);
+    script.cluster_of(3, ELECTION_TIMEOUT);
     // The node that returns must not depose the leader, and only CheckQuorum promises answers meanwhile.
     script.choose(&[PreVote(Always), CheckQuorum(Always), Learner(Never), HeartbeatMillis(&[(30, 1)])]);
     script.choose(&[SnapshotInterval(&[(0, 1)]), TrailingEntries(&[(0, 1)]), InflightMessages(&[(1, 1)])]);
@@ -34,11 +42,12 @@ pub(super) fn write(script: &mut Script<'_>) {
         (NextEvent::ChangeOfLeader, 1),
     ]);
     // One message has an entry of each client, so a follower on a slower link hardly gains on the leader.
-    let clients = script.draw.of(&[(2, 4), (8, 1)]);
+    let clients = script.draw.of(CLIENTS);
     script.choose(&[BatchEntries(&[(clients, 1)])]);
-    let (leader, victim) = (script.leader, script.victim);
+    let leader = script.leader;
+    let victim = script.victim;
     script.start();
-    script.schedule.wait(ROUNDS);
+    script.schedule.wait(SETTLE_TIME);
     script.scenario.workload = Some(Workload {
         clients,
         keys: KEYS,
@@ -54,16 +63,16 @@ pub(super) fn write(script: &mut Script<'_>) {
     if next_event == NextEvent::Snapshot {
         // The backlog grows while the follower installs a state that counts as large.
         script.scenario.cpu.nodes = vec![CpuOfNode { node: victim, slowdown: 1 }];
-        script.scenario.cpu.state_scale = script.draw.any_of(&[100_000, 300_000, 600_000]);
+        script.scenario.cpu.state_scale = script.draw.any_of(&STATE_SCALES);
         script.schedule.act(Action::TakeSnapshot(Target::Node(leader)));
-        script.schedule.wait(ROUNDS);
+        script.schedule.wait(SETTLE_TIME);
     } else {
-        let latency = Some(Distribution::Constant(Span(2 * LATENCY.0)));
+        let latency = Some(Distribution::Constant(LATENCY * 2));
         let link = |(from, to)| Link { from, to, latency: latency.clone(), loss: None, duplicate: None };
         script.scenario.network.links = [(leader, victim), (victim, leader)].map(link).into();
     }
-    script.release(100);
-    script.wait_one_of(&[script.heartbeat(), script.timeouts(2)]);
+    script.release_all();
+    script.wait_one_of(&[script.heartbeat_round(), script.timeouts(2)]);
     match next_event {
         NextEvent::Transfer => script.schedule.act(Action::TransferLeadership(Target::Node(victim))),
         NextEvent::ChangeOfLeader => {
@@ -72,5 +81,5 @@ pub(super) fn write(script: &mut Script<'_>) {
         }
         NextEvent::Snapshot => {}
     }
-    script.schedule.wait(script.time_to_notice(3));
+    script.schedule.wait(script.time_to_detect_stall(3));
 }

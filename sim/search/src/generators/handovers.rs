@@ -1,42 +1,92 @@
 //! The leadership and the roles change in a cluster that is mostly healthy, and clients act at each of these moments. Their
 //! requests meet a leader that is new, is leaving, or leads for the second time.
 
-use super::language::draw::Odds::{Always, Never};
+use super::language::draw::Odds::{self, AllButOneIn, Always, Never, OneIn};
+use super::language::draw::Weighted;
 use super::language::schedule::{Impairment, Messages, millis};
-use super::language::script::{LATENCY, ROUNDS, Script};
+use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Workload};
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
+
+const ELECTION_TIMEOUT: Span = Span::millis(100);
+
+// The cluster and its start.
+const NODES: Weighted<u64> = &[(2, 3), (3, 6), (4, 2), (5, 1)];
+const FORCE_PRE_VOTE: Odds = OneIn(2);
+const FORCE_LEASES: Odds = OneIn(3);
+const DIVERGED_LOGS: Odds = OneIn(4);
+const CLIENTS_DURING_FIRST_ELECTION: Odds = OneIn(3);
+const PATIENT_CLIENTS: Odds = OneIn(3);
+
+// A plot in which transfers keep failing.
+const FAILED_TRANSFERS_PLOT: Odds = OneIn(5);
+const TRANSFER_ATTEMPTS: Weighted<u64> = &[(1, 1), (2, 3), (3, 1)];
+
+// The handovers.
+const HANDOVER_COUNTS: RangeInclusive<u64> = 1..=3;
+const HANDOVERS: Weighted<Handover> = &[
+    (Handover::RoleChange, 3),
+    (Handover::StepDown, 1),
+    (Handover::TransferDuringCampaign, 3),
+    (Handover::LeaderRestart, 1),
+    (Handover::LostAndRegained, 1),
+    (Handover::ThereAndBack, 1),
+    (Handover::FadingLeader, 2),
+    (Handover::Election, 2),
+];
+const HAND_OVER_TO_VICTIM: Odds = OneIn(2);
+const CLIENTS_DURING_HANDOVER: Odds = AllButOneIn(3);
+const ONLY_LEADER_STORES_CHANGE: Odds = OneIn(2);
+const RESTART_LEADER_AFTER_CHANGE: Odds = OneIn(2);
+const CAMPAIGN_BEFORE_TRANSFER: Odds = OneIn(4);
+const LOSE_LEADER_AFTER_TRANSFER: Odds = AllButOneIn(4);
+
+#[derive(Clone, Copy)]
+enum Handover {
+    RoleChange,
+    StepDown,
+    TransferDuringCampaign,
+    LeaderRestart,
+    LostAndRegained,
+    ThereAndBack,
+    FadingLeader,
+    Election,
+}
 
 pub(super) fn write(script: &mut Script<'_>) {
-    let nodes = script.draw.of(&[(2, 3), (3, 6), (4, 2), (5, 1)]);
-    script.cluster_of(nodes, 100);
-    script.scenario.cluster.pre_vote |= script.draw.one_in(2);
-    if script.system.has(Feature::Leases) && script.draw.one_in(3) {
+    let nodes = script.draw.of(NODES);
+    script.cluster_of(nodes, ELECTION_TIMEOUT);
+    script.scenario.cluster.pre_vote |= script.draw.happens(FORCE_PRE_VOTE);
+    if script.system.has(Feature::Leases) && script.draw.happens(FORCE_LEASES) {
         script.choose(&[CheckQuorum(Always), Leases(Always)]);
     }
     script.prepare_moves();
-    if script.draw.one_in(4) {
+    if script.draw.happens(DIVERGED_LOGS) {
         script.diverge_logs();
         script.raise_term_of_victim();
     }
     script.start();
-    if script.draw.one_in(3) {
-        script.clients_at_this_moment(&[Target::Node(script.leader)]);
+    if script.draw.happens(CLIENTS_DURING_FIRST_ELECTION) {
+        script.add_concurrent_requests(&[Target::Node(script.leader)]);
     }
     script.settle();
-    let is_patient = script.draw.one_in(3);
-    if !is_patient && script.system.has(Feature::LeadershipTransfer) && script.draw.one_in(5) {
+    let is_patient = script.draw.happens(PATIENT_CLIENTS);
+    if !is_patient
+        && script.system.has(Feature::LeadershipTransfer)
+        && script.draw.happens(FAILED_TRANSFERS_PLOT)
+    {
         return script.failed_transfers();
     }
-    for _ in 0..script.draw.count(1, 3) {
+    for _ in 0..script.draw.count(HANDOVER_COUNTS) {
         script.handover(is_patient);
-        script.wait_one_of(&[Span::millis(4), ROUNDS, script.heartbeat(), script.timeouts(2)]);
+        script.wait_one_of(&[Span::millis(4), SETTLE_TIME, script.heartbeat_round(), script.timeouts(2)]);
     }
-    // Until the last client has begun.
-    script.schedule.wait(Span(2 * ROUNDS.0));
+    // The last client needs this time to begin its request.
+    script.schedule.wait(SETTLE_TIME * 2);
     if is_patient {
         script.choose(&[SurvivingQuorum(Never)]);
         let start = script.schedule.now;
@@ -46,35 +96,43 @@ pub(super) fn write(script: &mut Script<'_>) {
 }
 
 impl Script<'_> {
+    /// Changes the leader or the roles once. Patient clients expect a reply to every request, so some faults are left out for them.
     fn handover(&mut self, is_patient: bool) {
-        let (old, next) = (self.leader, if self.draw.one_in(2) { self.victim } else { self.bystander() });
-        if !self.draw.one_in(3) {
-            self.clients_at_this_moment(&[Target::Node(old), Target::Node(next)]);
+        let old = self.leader;
+        let next = if self.draw.happens(HAND_OVER_TO_VICTIM) { self.victim } else { self.bystander() };
+        if self.draw.happens(CLIENTS_DURING_HANDOVER) {
+            self.add_concurrent_requests(&[Target::Node(old), Target::Node(next)]);
         }
-        match self.draw.below(14) {
-            0..3 if self.system.has(Feature::MembershipChanges) => {
+        let may_cut_off_leader = !is_patient && next != old;
+        match self.draw.of(HANDOVERS) {
+            Handover::RoleChange if self.system.has(Feature::MembershipChanges) => {
                 // The leader may be the only node that stores the change.
-                let is_alone = !is_patient && self.draw.one_in(2);
+                let is_alone = !is_patient && self.draw.happens(ONLY_LEADER_STORES_CHANGE);
                 if is_alone {
                     self.choose(&[SurvivingQuorum(Always)]);
                     self.schedule.impair(&[Impairment::Separate(old, old)]);
                 }
                 self.change_roles(Target::Node(old));
-                if is_alone || self.draw.one_in(2) {
-                    self.wait_one_of(&[Span::millis(4), ROUNDS, self.timeouts(3)]);
+                if is_alone || self.draw.happens(RESTART_LEADER_AFTER_CHANGE) {
+                    self.wait_one_of(&[Span::millis(4), SETTLE_TIME, self.timeouts(3)]);
                     self.restart(Target::Node(old));
                 }
-                self.release(100);
+                self.release_all();
             }
-            3 if self.system.has(Feature::StepDown) => self.schedule.act(Action::StepDown {}),
-            4..7 if self.system.has(Feature::LeadershipTransfer) => self.transfer_during_campaign(next),
-            7 => {
+            Handover::StepDown if self.system.has(Feature::StepDown) => {
+                self.schedule.act(Action::StepDown {})
+            }
+            Handover::TransferDuringCampaign if self.system.has(Feature::LeadershipTransfer) => {
+                self.transfer_during_campaign(next)
+            }
+            Handover::LeaderRestart => {
                 self.restart(Target::Node(old));
                 self.wait_for_election(next);
             }
-            8 if !is_patient && next != old => self.lose_and_regain_leadership(next),
-            9 if !is_patient && next != old => self.hand_over_and_back(next),
-            10 | 11 if !is_patient && next != old => self.fade_away(next),
+            Handover::LostAndRegained if may_cut_off_leader => self.lose_and_regain_leadership(next),
+            Handover::ThereAndBack if may_cut_off_leader => self.hand_over_and_back(next),
+            Handover::FadingLeader if may_cut_off_leader => self.fade_away(next),
+            // An election also stands in for any handover that is not possible.
             _ => self.elect(next),
         }
     }
@@ -83,14 +141,19 @@ impl Script<'_> {
     /// the next election.
     fn transfer_during_campaign(&mut self, next: u64) {
         let candidate = self.draw.any_of(&[next, self.victim]);
-        let [campaign, transfer] =
-            [Action::Campaign(Target::Node(candidate)), Action::TransferLeadership(Target::Node(next))];
-        for action in if self.draw.one_in(4) { [campaign, transfer] } else { [transfer, campaign] } {
+        let campaign = Action::Campaign(Target::Node(candidate));
+        let transfer = Action::TransferLeadership(Target::Node(next));
+        let actions = if self.draw.happens(CAMPAIGN_BEFORE_TRANSFER) {
+            [campaign, transfer]
+        } else {
+            [transfer, campaign]
+        };
+        for action in actions {
             self.schedule.act(action);
             self.schedule.wait(Span::millis(self.draw.below(millis(LATENCY))));
         }
-        self.schedule.wait(self.heartbeat());
-        if !self.draw.one_in(4) {
+        self.schedule.wait(self.heartbeat_round());
+        if self.draw.happens(LOSE_LEADER_AFTER_TRANSFER) {
             self.schedule.impair_for(&[Impairment::Down(self.leader)], self.timeouts(4));
             self.schedule.wait(self.timeouts(4));
         }
@@ -100,23 +163,24 @@ impl Script<'_> {
     /// An operator tries again and again to hand over to a node that does not answer. The leader is replaced in the middle of
     /// that, and then leads again with whatever the attempts have left behind.
     fn failed_transfers(&mut self) {
-        let (old, target) = (self.leader, self.victim);
+        let old = self.leader;
+        let target = self.victim;
         self.choose(&[InflightMessages(&[(1, 1), (64, 1)])]);
         self.schedule.impair(&[Impairment::Drop(Messages::of_link(target, old))]);
         self.write();
-        self.schedule.wait(Span(3 * LATENCY.0));
-        for attempt in 0..self.draw.count_of(&[(1, 1), (2, 3), (3, 1)]) {
+        self.schedule.wait(LATENCY * 3);
+        for attempt in 0..self.draw.count_of(TRANSFER_ATTEMPTS) {
             if 0 < attempt {
-                self.schedule.wait(Span(self.timeouts(1).0 + LATENCY.0));
+                self.schedule.wait(self.timeouts(1) + LATENCY);
             }
             self.schedule.act(Action::TransferLeadership(Target::Node(target)));
         }
-        self.wait_up_to(2);
+        self.wait_up_to_hops(2);
         let next = self.bystander();
-        self.overthrow(next);
-        self.release(100);
-        self.schedule.wait(self.heartbeat());
-        self.appoint(old);
+        self.force_election(next);
+        self.release_all();
+        self.schedule.wait(self.heartbeat_round());
+        self.elect_reliably(old);
     }
 
     /// A leader takes a write that it cannot commit, is replaced, and leads again. The client keeps asking it.
@@ -127,8 +191,8 @@ impl Script<'_> {
         self.schedule.insist();
         self.wait_for_election(next);
         self.wait_one_of(&[Span::ZERO, self.timeouts(2)]);
-        self.release(100);
-        self.schedule.wait(self.heartbeat());
+        self.release_all();
+        self.schedule.wait(self.heartbeat_round());
         self.elect(old);
         self.schedule.wait(self.timeouts(3));
     }
@@ -136,28 +200,30 @@ impl Script<'_> {
     /// The leadership moves and returns. Then the messages of the first move arrive again, while the leader hears no node.
     fn hand_over_and_back(&mut self, next: u64) {
         let old = self.leader;
-        self.schedule.impair(&[Impairment::Repeat(Messages { within: Some(ROUNDS), ..Messages::from(old) })]);
+        self.schedule
+            .impair(&[Impairment::Repeat(Messages { within: Some(SETTLE_TIME), ..Messages::from(old) })]);
         for leader in [next, old] {
             self.elect(leader);
-            self.schedule.wait(self.heartbeat());
+            self.schedule.wait(self.heartbeat_round());
         }
         self.schedule.release_messages();
         self.schedule.impair(&[Impairment::Drop(Messages::to(old))]);
         self.schedule.wait_for_released();
-        self.release(100);
+        self.release_all();
     }
 
     /// The leader gets its answers late, and then reaches no node. A rival campaigns just when the timeouts end.
     fn fade_away(&mut self, next: u64) {
-        let (old, delay) = (self.leader, Span(self.draw.between(4, 16) * LATENCY.0));
+        let old = self.leader;
+        let delay = LATENCY * self.draw.between(4, 16);
         let answers = Messages { within: Some(self.timeouts(3)), ..Messages::to(old) };
         self.schedule.impair_for(&[Impairment::Hold(answers)], delay);
-        self.schedule.wait(self.heartbeat());
+        self.schedule.wait(self.heartbeat_round());
         self.schedule.impair(&[Impairment::Drop(Messages::from(old))]);
         self.schedule.wait(self.timeouts(1));
-        self.wait_up_to(2);
+        self.wait_up_to_hops(2);
         self.wait_for_election(next);
-        self.probe(old);
-        self.release(100);
+        self.probe_for_stale_reads(old);
+        self.release_all();
     }
 }

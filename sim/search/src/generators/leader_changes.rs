@@ -1,13 +1,14 @@
-//! One leader after the other, in rounds of equal length. Each has a bare quorum of its own, with which it campaigns, takes a
-//! write and answers a read. Most proofs of consensus protocols are about such runs, as that of Raft's Figure 8.
+//! One leader follows another, in rounds of equal length. Each has a bare quorum of its own, with which it wins an election, commits
+//! a write and answers a read. Most proofs of consensus protocols are about such runs, for example Raft's Figure 8.
 //!
-//! Two quorums may share a single node, so that all depends on what this node has kept. And because all rounds have the same
+//! Two quorums may share a single node, so that everything depends on what this node has kept. And because all rounds have the same
 //! layout, a message that is whole rounds late arrives just when its receiver waits for one of its kind.
 //!
 //! A scenario has only a few kinds of [`RoundFault`], but those in many rounds: most bugs need two or three kinds at once, and
 //! are hidden by the others.
 
-use super::language::draw::Odds::{Never, OneIn};
+use super::language::draw::Odds::{self, AllButOneIn, Never, OneIn};
+use super::language::draw::Weighted;
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{FIRST_LEADER, LATENCY, Script};
 use super::language::settings::Setting::*;
@@ -16,17 +17,70 @@ use crate::base::quorums;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
+
+/// The run has [short-lived leaders](super::short_lived_leaders) instead. This generator's share is smaller for a Raft, so
+/// the two odds give about equally many such runs.
+const SHORT_LIVED_IN_RAFT: Odds = OneIn(4);
+const SHORT_LIVED_IN_OTHERS: Odds = OneIn(20);
+
+// The cluster. With the short timeout, the nodes elect their leaders themselves.
+const ELECT_BY_TIMEOUT: Odds = OneIn(5);
+const SHORT_TIMEOUT: Span = Span::millis(60);
+const LONG_TIMEOUT: Span = Span::millis(600);
+const HEARTBEAT_MILLIS: Weighted<u64> = &[(BY_CAMPAIGN.end / 2, 1), (2 * BY_CAMPAIGN.end, 2)];
+const NODES: Weighted<u64> = &[(3, 16), (4, 1), (5, 2)];
+
+// The whole run.
+const ROUND_COUNTS: RangeInclusive<u64> = 3..=6;
+const LEADERS_TAKE_TURNS: Odds = OneIn(5);
+const READS_IN_RUN: Odds = OneIn(2);
+const FAULTS_PER_RUN: RangeInclusive<u64> = 2..=4;
+const FAULTS: Weighted<RoundFault> = &[
+    (RoundFault::LostWrites, 6),
+    (RoundFault::LateWrites, 2),
+    (RoundFault::Restart, 4),
+    (RoundFault::SlowLink, 3),
+    (RoundFault::LateOutsiders, 4),
+    (RoundFault::Repetition, 3),
+    (RoundFault::Interruption, 5),
+    (RoundFault::OtherVoters, 2),
+    (RoundFault::Rival, 2),
+    (RoundFault::StaleLeader, 2),
+    (RoundFault::Pipelining, 2),
+    (RoundFault::Reads, 2),
+    (RoundFault::Snapshot, 2),
+];
+
+// Each round.
+const EACH_FAULT_IN_ROUND: Odds = OneIn(2);
+const SMALLEST_OVERLAP: Odds = AllButOneIn(4);
+const TREAT_AS_LEADERLESS: Odds = OneIn(2);
+const SAME_LEADER_CAMPAIGNS_AGAIN: Odds = OneIn(2);
+const WRITE_IN_ROUND: Odds = AllButOneIn(4);
+const READ_IN_ROUND: Odds = AllButOneIn(4);
+
+// The nodes outside the quorum.
+const OUTSIDER_LISTENS: Odds = OneIn(6);
+const LATE_OUTSIDER_LISTENS: Odds = OneIn(2);
+const LISTENER_MISSES_COMMIT: Odds = OneIn(2);
+const POSTPONE_OUTSIDER_MESSAGES: Odds = AllButOneIn(4);
+
+// Single faults.
+const POSTPONE_INTERRUPTED_MESSAGES: Odds = OneIn(2);
+const WRITES_AT_STALE_LEADER: Weighted<u64> = &[(0, 2), (1, 2), (10, 1)];
+const PIPELINED_WRITES: RangeInclusive<u64> = 1..=3;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum RoundFault {
     /// A member's writes do not become durable in this round, and are lost at its end.
-    Forgetting,
+    LostWrites,
     /// A member's writes become durable only in the next round.
     LateWrites,
     Restart,
     /// One link is slower than the others for a while.
     SlowLink,
-    /// What the other nodes send, or would receive, arrives in a later round.
+    /// The messages from and to the nodes outside the quorum arrive in a later round.
     LateOutsiders,
     /// What the leader sends or receives arrives again in a later round.
     Repetition,
@@ -45,22 +99,6 @@ enum RoundFault {
     Snapshot,
 }
 
-const FAULTS: [(RoundFault, u32); 13] = [
-    (RoundFault::Forgetting, 6),
-    (RoundFault::LateWrites, 2),
-    (RoundFault::Restart, 4),
-    (RoundFault::SlowLink, 3),
-    (RoundFault::LateOutsiders, 4),
-    (RoundFault::Repetition, 3),
-    (RoundFault::Interruption, 5),
-    (RoundFault::OtherVoters, 2),
-    (RoundFault::Rival, 2),
-    (RoundFault::StaleLeader, 2),
-    (RoundFault::Pipelining, 2),
-    (RoundFault::Reads, 2),
-    (RoundFault::Snapshot, 2),
-];
-
 /// The times of a round, in milliseconds from its start. It begins with the election.
 #[derive(Clone, Copy)]
 pub(crate) struct Layout {
@@ -69,9 +107,9 @@ pub(crate) struct Layout {
     end: u64,
 }
 
-/// The write of a new client takes two round trips, and a read one.
+/// The layout for leaders that are told to campaign. A new client's write takes two round trips, and a read takes one.
 pub(crate) const BY_CAMPAIGN: Layout = Layout { write: 36, read: 66, end: 84 };
-/// For systems that notice a failure only by their timeouts, which pass before the write.
+/// The layout for systems that notice a failure only by their timeouts, which expire before the write.
 const BY_TIMEOUT: Layout = Layout { write: 166, read: 196, end: 214 };
 
 struct Quorum {
@@ -86,129 +124,144 @@ struct Round {
     layout: Layout,
     quorum: Quorum,
     previous_leader: u64,
-    /// A member that also belongs to the next quorum.
+    /// A member of this quorum that also belongs to the next one.
     shared: u64,
-    /// The number of rounds after this one.
-    left: u64,
+    rounds_left: u64,
     faults: Vec<RoundFault>,
 }
-
-/// One in so many runs have [short-lived leaders](super::short_lived_leaders) instead. With the two shares of this generator,
-/// these are about equally many runs for a Raft and for any other system.
-const SHORT_LIVED_IN_RAFT: u64 = 4;
-const SHORT_LIVED_IN_OTHERS: u64 = 20;
 
 pub(super) fn write(script: &mut Script<'_>) {
     let odds = if script.system.shows_raft_state() { SHORT_LIVED_IN_RAFT } else { SHORT_LIVED_IN_OTHERS };
     if script.draw.is_extreme(odds) {
         return super::short_lived_leaders::write(script);
     }
-    let by_timeout = !script.system.shows_raft_state() && script.draw.one_in(5);
-    let (layout, timeout, heartbeat) = match by_timeout {
-        true => (BY_TIMEOUT, 60, 20),
-        false => (BY_CAMPAIGN, 600, script.draw.of(&[(BY_CAMPAIGN.end / 2, 1), (2 * BY_CAMPAIGN.end, 2)])),
-    };
-    let nodes = script.draw.of(&[(3, 16), (4, 1), (5, 2)]);
+    let by_timeout = !script.system.shows_raft_state() && script.draw.happens(ELECT_BY_TIMEOUT);
+    let layout = if by_timeout { BY_TIMEOUT } else { BY_CAMPAIGN };
+    let timeout = if by_timeout { SHORT_TIMEOUT } else { LONG_TIMEOUT };
+    let heartbeat = if by_timeout { 20 } else { script.draw.of(HEARTBEAT_MILLIS) };
+    let nodes = script.draw.of(NODES);
     script.cluster_of(nodes, timeout);
     // Voters that hear a leader would ignore the campaigns.
     script.choose(&[CheckQuorum(Never), Leases(Never)]);
     script.choose(&[Learner(Never), PreVote(OneIn(6)), HeartbeatMillis(&[(heartbeat, 1)])]);
     script.prepare_moves();
-    let count = script.draw.count(3, 6);
+    let count = script.draw.count(ROUND_COUNTS);
     script.rounds(FIRST_LEADER, count, layout);
 }
 
 impl Script<'_> {
-    /// Some rounds, of which `first` leads the first.
+    /// Adds `count` rounds. The node `first` leads the first of them.
     pub(crate) fn rounds(&mut self, first: u64, count: u64, layout: Layout) {
-        let is_possible = |fault| fault != RoundFault::Snapshot || self.system.has(Feature::Snapshots);
-        let weights = FAULTS.map(|(fault, weight)| (fault, weight * u32::from(is_possible(fault))));
-        let faults = Vec::from_iter((0..self.draw.between(2, 4)).map(|_| self.draw.of(&weights)));
+        let mut possible = FAULTS.to_vec();
+        possible.retain(|(fault, _)| *fault != RoundFault::Snapshot || self.system.has(Feature::Snapshots));
+        let faults_of_run =
+            Vec::from_iter((0..self.draw.in_range(FAULTS_PER_RUN)).map(|_| self.draw.of(&possible)));
         // In some protocols, only the next node can lead.
-        let (in_turn, reads) = (self.draw.one_in(5), self.draw.one_in(2));
+        let in_turn = self.draw.happens(LEADERS_TAKE_TURNS);
+        let has_reads = self.draw.happens(READS_IN_RUN);
         let mut quorum = self.quorum_of(first, None);
-        for left in (0..count).rev() {
+        for rounds_left in (0..count).rev() {
             let next_leader =
                 if in_turn { quorum.leader % self.scenario.cluster.nodes + 1 } else { self.any_node() };
             let next = self.quorum_of(next_leader, Some(&quorum));
             let shared = quorum.partners.iter().copied().find(|node| !next.outsiders.contains(node));
-            let shared = shared.unwrap_or(quorum.leader);
-            let mut faults = faults.clone();
-            faults.retain(|_| self.draw.one_in(2));
-            let (start, previous_leader) = (self.schedule.now, self.leader);
-            self.round(&Round { start, layout, quorum, previous_leader, shared, left, faults }, reads);
+            let mut faults = faults_of_run.clone();
+            faults.retain(|_| self.draw.happens(EACH_FAULT_IN_ROUND));
+            let round = Round {
+                start: self.schedule.now,
+                layout,
+                previous_leader: self.leader,
+                shared: shared.unwrap_or(quorum.leader),
+                quorum,
+                rounds_left,
+                faults,
+            };
+            self.round(&round, has_reads);
             quorum = next;
         }
     }
 
-    /// Mostly a bare majority, which has as little in common with the `previous` one as possible.
+    /// Draws a quorum for `leader`. It is mostly a bare majority that has as little in common with the `previous` one as possible.
     fn quorum_of(&mut self, leader: u64, previous: Option<&Quorum>) -> Quorum {
         let mut partners = Vec::new();
         for node in self.voters.iter().filter(|node| **node != leader) {
             partners.insert(self.draw.below(partners.len() as u64 + 1) as usize, *node);
         }
-        if let Some(previous) = previous.filter(|_| !self.draw.one_in(4)) {
+        if let Some(previous) = previous
+            && self.draw.happens(SMALLEST_OVERLAP)
+        {
             let (new, old): (Vec<_>, Vec<_>) =
                 partners.iter().partition(|node| previous.outsiders.contains(node));
             partners = [new, old].concat();
         }
         let size = self.system.declaration.design.quorums.size(quorums::Quorum::Both, self.voters.len());
-        let (bare, all) = (size - 1, partners.len());
-        let count = self.draw.of(&[(bare, 13), (all, 2), (bare.saturating_sub(1), 1)]).min(all);
+        let just_enough = size - 1;
+        let too_few = just_enough.saturating_sub(1);
+        let all = partners.len();
+        let count = self.draw.of(&[(just_enough, 13), (all, 2), (too_few, 1)]).min(all);
         Quorum { leader, outsiders: partners.split_off(count), partners }
     }
 
-    fn round(&mut self, round: &Round, reads: bool) {
+    fn round(&mut self, round: &Round, has_reads: bool) {
         let Round { layout, quorum, .. } = round;
         self.make_leader(quorum.leader);
         self.victim = quorum.partners.first().copied().unwrap_or(self.victim);
         if round.faults.contains(&RoundFault::OtherVoters) {
             let voters = self.quorum_of(quorum.leader, Some(quorum));
             // Without a leader, the first round trip of each write takes the place of the election.
-            let is_leaderless = !self.system.shows_raft_state() && self.varies(2);
+            let is_leaderless = !self.system.shows_raft_state() && self.varies(TREAT_AS_LEADERLESS);
             let elected = if is_leaderless { layout.write + 9 } else { layout.write / 3 };
             self.exclude(round, &voters.outsiders, elected);
             self.go_to(round, elected);
         }
         self.exclude(round, &quorum.outsiders, layout.end);
-        if round.start == Span::ZERO || round.previous_leader != quorum.leader || self.draw.one_in(2) {
+        if round.start == Span::ZERO
+            || round.previous_leader != quorum.leader
+            || self.draw.happens(SAME_LEADER_CAMPAIGNS_AGAIN)
+        {
             self.go_to(round, 1);
             self.campaign(quorum.leader);
         }
-        if !self.draw.one_in(4) {
+        if self.draw.happens(WRITE_IN_ROUND) {
             self.go_to(round, layout.write);
             self.schedule.append(Target::Node(quorum.leader));
         }
-        if reads && !self.draw.one_in(4) {
+        if has_reads && self.draw.happens(READ_IN_ROUND) {
             self.go_to(round, layout.read);
             self.schedule.read(Target::Node(quorum.leader), ReadModeName::Leader);
         }
-        round.faults.iter().for_each(|fault| self.fault(round, *fault));
+        for &fault in &round.faults {
+            self.add_round_fault(round, fault);
+        }
         self.go_to(round, layout.end - 1);
-        self.release(100);
+        self.release_all();
     }
 
+    /// Moves the schedule to this time of the round.
     fn go_to(&mut self, round: &Round, millis: u64) {
-        self.schedule.now = Span(round.start.0 + Span::millis(millis).0);
+        self.schedule.now = round.start + Span::millis(millis);
     }
 
-    /// Until this time of the round, no message of these nodes arrives. Mostly they get none either.
+    /// Until this time of the round, no message from these nodes arrives. Mostly they receive none either.
     fn exclude(&mut self, round: &Round, nodes: &[u64], until: u64) {
         let are_late = round.faults.contains(&RoundFault::LateOutsiders);
         for &node in nodes {
-            let listens = self.draw.one_in(if are_late { 2 } else { 6 });
-            if listens && until == round.layout.end && self.draw.one_in(2) {
-                // It gets an entry, but not that it is committed.
-                let (now, deaf) =
-                    (self.schedule.now, self.draw.between(round.layout.write, round.layout.read));
-                self.go_to(round, deaf);
+            let listens = self.draw.happens(if are_late { LATE_OUTSIDER_LISTENS } else { OUTSIDER_LISTENS });
+            if listens && until == round.layout.end && self.draw.happens(LISTENER_MISSES_COMMIT) {
+                // The node receives an entry, but doesn't learn that it is committed.
+                let now = self.schedule.now;
+                let deaf_from = self.draw.between(round.layout.write, round.layout.read);
+                self.go_to(round, deaf_from);
                 self.schedule.impair(&[Impairment::Drop(Messages::to(node))]);
                 self.schedule.now = now;
             }
-            let directions = [Messages::from(node), Messages::to(node)];
-            for &messages in &directions[..if listens { 1 } else { 2 }] {
+            let mut directions = vec![Messages::from(node)];
+            if !listens {
+                directions.push(Messages::to(node));
+            }
+            for messages in directions {
                 let rest = self.time_until(round, until);
-                if are_late && !self.draw.one_in(4) {
+                if are_late && self.draw.happens(POSTPONE_OUTSIDER_MESSAGES) {
                     self.postpone(round, Messages { within: Some(rest), ..messages }, Impairment::Hold);
                 } else {
                     self.schedule
@@ -219,7 +272,7 @@ impl Script<'_> {
     }
 
     fn time_until(&self, round: &Round, millis: u64) -> Span {
-        Span(round.start.0 + Span::millis(millis).0 - self.schedule.now.0)
+        round.start + Span::millis(millis) - self.schedule.now
     }
 
     /// Messages arrive in a later round, at their usual time or just before the real ones.
@@ -228,25 +281,31 @@ impl Script<'_> {
             within: messages.within.or(Some(self.time_until(round, round.layout.end))),
             ..messages
         };
-        let rounds = self.draw.between(1, round.left.max(1));
+        let rounds = self.draw.between(1, round.rounds_left.max(1));
         let delay = Span::millis(rounds * round.layout.end + self.draw.any_of(&[0, 2, 5]));
         self.schedule.impair_for(&[impairment(messages), Impairment::Hold(messages)], delay);
     }
 
-    fn fault(&mut self, round: &Round, fault: RoundFault) {
+    fn add_round_fault(&mut self, round: &Round, fault: RoundFault) {
         let Round { layout, quorum: Quorum { outsiders, .. }, previous_leader, shared, .. } = round;
-        let (leader, partner) = (self.leader, self.victim);
-        let outsider = outsiders.iter().find(|node| *node == previous_leader).or(outsiders.first()).copied();
+        let leader = self.leader;
+        let partner = self.victim;
+        // The previous leader is the most interesting outsider.
+        let outsider = if outsiders.contains(previous_leader) {
+            Some(*previous_leader)
+        } else {
+            outsiders.first().copied()
+        };
         let any_time = self.draw.between(2, layout.read);
         self.go_to(round, 0);
         match (fault, outsider) {
-            (RoundFault::Forgetting, _) => {
+            (RoundFault::LostWrites, _) => {
                 let millis = self.draw.any_of(&[0, any_time / 4, any_time, layout.write - 1]);
                 self.go_to(round, millis);
                 let node = self.draw.of(&[(*shared, 4), (leader, 1), (partner, 1)]);
                 self.schedule.impair(&[Impairment::LoseWrites(node)]);
             }
-            (RoundFault::LateWrites, _) if 0 < round.left => {
+            (RoundFault::LateWrites, _) if 0 < round.rounds_left => {
                 self.go_to(round, layout.write - 1);
                 let length = Span::millis(layout.end - layout.write + any_time);
                 self.schedule.impair_for(&[Impairment::StallDisk(*shared)], length);
@@ -278,16 +337,17 @@ impl Script<'_> {
                 self.go_to(round, millis);
                 self.interrupt_leader(round);
             }
-            (RoundFault::Rival, Some(rival)) => self.rival(round, rival, partner),
+            (RoundFault::Rival, Some(rival)) => self.add_rival(round, rival, partner),
             (RoundFault::StaleLeader, Some(node)) => {
                 self.go_to(round, layout.write);
-                (0..self.draw.count_of(&[(0, 2), (1, 2), (10, 1)]))
-                    .for_each(|_| self.schedule.write_other_key(Target::Node(node)));
+                for _ in 0..self.draw.count_of(WRITES_AT_STALE_LEADER) {
+                    self.schedule.write_other_key(Target::Node(node));
+                }
                 self.go_to(round, layout.read);
                 self.schedule.read(Target::Node(node), ReadModeName::Leader);
             }
             (RoundFault::Pipelining, _) => {
-                for _ in 0..self.draw.between(1, 3) {
+                for _ in 0..self.draw.in_range(PIPELINED_WRITES) {
                     let millis = self.draw.between(layout.write - 10, layout.read);
                     self.go_to(round, millis);
                     self.schedule.append(Target::Node(leader));
@@ -299,33 +359,36 @@ impl Script<'_> {
                 let node = self.draw.any_of(&[Target::Node(leader), Target::Node(partner), Target::All]);
                 self.schedule.act(Action::TakeSnapshot(node));
             }
-            (RoundFault::LateOutsiders | RoundFault::OtherVoters | RoundFault::LateWrites, _) | (_, None) => {
-            }
+            // `round` and `exclude` have already added these.
+            (RoundFault::LateOutsiders | RoundFault::OtherVoters, _) => {}
+            // These need a later round, or a node outside the quorum.
+            (RoundFault::LateWrites, _) | (RoundFault::Rival | RoundFault::StaleLeader, None) => {}
         }
     }
 
     /// For some round trips, one direction between the leader and `other` is slow.
     fn slow_link(&mut self, other: u64) {
         let (from, to) = self.draw.any_of(&[(self.leader, other), (other, self.leader)]);
-        let within = Some(Span(self.draw.between(1, 4) * 2 * LATENCY.0));
-        let messages = Messages { within, ..Messages::of_link(from, to) };
-        self.schedule.impair_for(&[Impairment::Hold(messages)], Span(self.draw.between(2, 8) * LATENCY.0));
+        let round_trips = self.draw.between(1, 4);
+        let messages = Messages { within: Some(LATENCY * 2 * round_trips), ..Messages::of_link(from, to) };
+        let delay = LATENCY * self.draw.between(2, 8);
+        self.schedule.impair_for(&[Impairment::Hold(messages)], delay);
     }
 
     /// For the rest of the round, the leader reaches or hears no node.
     fn interrupt_leader(&mut self, round: &Round) {
         let leader = self.leader;
         let messages = self.draw.of(&[(Messages::from(leader), 2), (Messages::to(leader), 1)]);
-        if self.draw.one_in(2) {
+        if self.draw.happens(POSTPONE_INTERRUPTED_MESSAGES) {
             self.postpone(round, messages, Impairment::Hold);
         } else {
             self.schedule.impair(&[Impairment::Drop(messages), Impairment::Separate(leader, leader)]);
         }
     }
 
-    /// The `voter` hears the rival too, a little later, and both candidates get a write.
-    fn rival(&mut self, round: &Round, rival: u64, voter: u64) {
-        let late = Span(self.draw.between(1, 5) * LATENCY.0);
+    /// `rival` campaigns too, and the `voter` hears it a little later than the leader. Both candidates get a write.
+    fn add_rival(&mut self, round: &Round, rival: u64, voter: u64) {
+        let late = LATENCY * self.draw.between(1, 5);
         let within = Some(self.time_until(round, round.layout.end));
         for (from, to, delay) in [(rival, voter, late), (voter, rival, LATENCY)] {
             let messages = Messages { within, ..Messages::of_link(from, to) };

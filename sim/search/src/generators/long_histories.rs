@@ -1,37 +1,54 @@
-//! A part of the runs of `aftermaths`: the same thing happens dozens of times, or one state lasts very long. Then the cluster must
-//! still work, and depends on the node that was affected.
+//! A plot of `aftermaths`, in which the same thing happens dozens of times, or one state lasts very long. Then the cluster must
+//! still work, although it depends on the node that was affected.
 //!
 //! Such a history shows a resource that leaks a little each time, a counter that wraps around, and a backoff that is never reset.
 //! Most of these are cleared by a restart or a new leader, so a history with many different faults would hide them.
 
-use super::language::draw::Draw;
-use super::language::draw::Odds::{AllButOneIn, Never, OneIn};
+use super::language::draw::Odds::{self, AllButOneIn, Never, OneIn};
+use super::language::draw::{Draw, Weighted};
 use super::language::episodes::Episode;
-use super::language::moves::Act;
+use super::language::moves::Activity;
 use super::language::schedule::Impairment;
-use super::language::script::{LATENCY, ROUNDS, Script};
+use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
-use super::long_endings::{lose_leader_for_long, serve_until_noticed};
+use super::long_endings::{Load, lose_leader_for_long, serve_until_stall_shows};
 use crate::base::capabilities::Feature;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::scenarios::model::{CommandName, Distribution, ReadModeName, Workload};
 use crate::scenarios::scalar::{Ppm, Target};
+use std::ops::RangeInclusive;
 
-/// The least and the greatest number of repetitions.
-const REPETITIONS: [u64; 2] = [10, 40];
+const ELECTION_TIMEOUT: Span = Span::millis(300);
 
-/// The same for the election timeouts of a long absence.
-const TIMEOUTS_AWAY: [u64; 2] = [100, 360];
+/// The weight of each kind of episode, beside those of the other histories.
+const EPISODE_WEIGHT: u32 = 2;
+const OTHER_HISTORIES: Weighted<History> = &[
+    (History::Impairments, 4),
+    (History::Outages, 4),
+    (History::Depositions, 4),
+    (History::Absence, 9),
+    (History::Backlog, 4),
+    (History::Term, 2),
+];
 
-/// The numbers of writes in a long backlog, with their weights.
-const BACKLOGS: [(u64, u32); 3] = [(150, 2), (300, 2), (700, 3)];
+const FORCE_CHECK_QUORUM: Odds = OneIn(2);
+const REPETITIONS: RangeInclusive<u64> = 10..=40;
+const HEARTBEATS_IN_LONG_TERM: u64 = 5_000;
 
-/// The clients that write such a backlog.
+/// Only some traffic follows the history. Anything more might free a node that the history has left stuck.
+const PLAIN_ENDING: Odds = OneIn(2);
+const RECOVERY_CHECK: Odds = OneIn(2);
+
+// A long absence.
+const TIMEOUTS_AWAY: RangeInclusive<u64> = 100..=360;
+const ABSENT_NODE_IS_DOWN: Odds = OneIn(5);
+const NO_QUORUM_DURING_ABSENCE: Odds = OneIn(2);
+
+// A long backlog.
+const MISSED_WRITES: Weighted<u64> = &[(150, 2), (300, 2), (700, 3)];
 const WRITERS: u64 = 8;
-
-/// The heartbeats of a long term.
-const HEARTBEATS: u64 = 5_000;
+const RESTART_AFTER_BACKLOG: Odds = OneIn(2);
 
 #[derive(Clone, Copy)]
 enum History {
@@ -51,33 +68,29 @@ enum History {
     Term,
 }
 
-/// The weight of each kind of episode, and those of the other histories.
-const EPISODE: u32 = 2;
-const HISTORIES: [(History, u32); 6] = [
-    (History::Impairments, 4),
-    (History::Outages, 4),
-    (History::Depositions, 4),
-    (History::Absence, 9),
-    (History::Backlog, 4),
-    (History::Term, 2),
-];
-
-/// After one in so many histories, nothing else happens. Anything more might free a node that the history has left stuck.
-const PLAIN_ENDINGS: u64 = 2;
+#[derive(Clone, Copy)]
+enum ShortImpairment {
+    Victim,
+    RepliesToLeader,
+    ReachOfLeader,
+    StalledDisk,
+}
 
 /// These runs are so few that chance would leave some histories out of a short sweep, so each `turn` gets the next one.
 pub(super) fn write(script: &mut Script<'_>, turn: u64) {
-    let episodes =
-        Episode::all_for(script.system).into_iter().map(|episode| (History::Episodes(episode), EPISODE));
-    let history = Draw::spread_over_turns(&Vec::from_iter(episodes.chain(HISTORIES)), turn);
+    let episodes = Episode::all_for(script.system);
+    let mut histories =
+        Vec::from_iter(episodes.into_iter().map(|episode| (History::Episodes(episode), EPISODE_WEIGHT)));
+    histories.extend(OTHER_HISTORIES);
+    let history = Draw::spread_over_turns(&histories, turn);
     // A larger cluster would make these runs even more expensive.
     if matches!(history, History::Term) {
         script.variations = None;
-        script.cluster_of(2, 300);
+        script.cluster_of(2, ELECTION_TIMEOUT);
     } else {
-        script.cluster_of(3, 300);
+        script.cluster_of(3, ELECTION_TIMEOUT);
     }
-    script.scenario.cluster.check_quorum |= script.draw.one_in(2);
+    script.scenario.cluster.check_quorum |= script.draw.happens(FORCE_CHECK_QUORUM);
     // Only the schedule should change the leader, and waiting for leases would take most of the time.
     script.choose(&[PreVote(AllButOneIn(4)), Leases(Never), Learner(Never), SurvivingQuorum(Never)]);
     script.choose(&[HeartbeatMillis(&[(100, 1)]), ChunkBytes(&[(32, 1), (65_536, 3)])]);
@@ -90,7 +103,7 @@ pub(super) fn write(script: &mut Script<'_>, turn: u64) {
     script.prepare_moves();
     script.start();
     script.settle();
-    let repetitions = script.draw.between(REPETITIONS[0], REPETITIONS[1]);
+    let repetitions = script.draw.in_range(REPETITIONS);
     match history {
         History::Episodes(episode) => script.repeat_episode(episode, repetitions),
         History::Impairments => (0..repetitions).for_each(|_| script.short_impairment()),
@@ -100,31 +113,29 @@ pub(super) fn write(script: &mut Script<'_>, turn: u64) {
         History::Backlog => script.long_backlog(),
         History::Term => script.long_term(),
     }
-    script.release(100);
-    script.schedule.wait(script.heartbeat() * 2);
+    script.release_all();
+    script.schedule.wait(script.heartbeat_round() * 2);
     // A run has only one workload, which some histories need themselves.
-    if script.scenario.workload.is_some() || script.draw.one_in(PLAIN_ENDINGS) {
-        return script.traffic(2, 4);
+    if script.scenario.workload.is_some() || script.draw.happens(PLAIN_ENDING) {
+        return script.traffic(2..=4);
     }
-    serve_until_noticed(script, false);
+    serve_until_stall_shows(script, Load::Light);
     lose_leader_for_long(script);
-    script.schedule.wait(script.time_to_notice(3));
-    if script.draw.one_in(2) {
+    script.schedule.wait(script.time_to_detect_stall(3));
+    if script.draw.happens(RECOVERY_CHECK) {
         script.check_recovery();
     }
 }
 
 impl Script<'_> {
-    /// The victim stays the same, as long as it doesn't lead.
+    /// Repeats an episode with the same victim, as long as that node doesn't lead.
     fn repeat_episode(&mut self, episode: Episode, count: u64) {
         let victim = self.victim;
         for _ in 0..count {
-            match episode {
-                // The cluster would soon have no voter to spare.
-                Episode::VoterLeaves => {
-                    [episode, Episode::VoterJoins].into_iter().for_each(|it| self.episode(it))
-                }
-                _ => self.episode(episode),
+            self.episode(episode);
+            // Otherwise the cluster would soon have no voter to spare.
+            if episode == Episode::VoterLeaves {
+                self.episode(Episode::VoterJoins);
             }
             if victim != self.leader {
                 self.victim = victim;
@@ -133,56 +144,57 @@ impl Script<'_> {
     }
 
     fn short_impairment(&mut self) {
-        match self.draw.below(4) {
-            0 => self.impair_victim(),
-            1 => self.impair_replies(),
-            2 => self.limit_reach(),
-            _ => self.schedule.impair(&[Impairment::StallDisk(self.victim)]),
+        use ShortImpairment::*;
+        match self.draw.any_of(&[Victim, RepliesToLeader, ReachOfLeader, StalledDisk]) {
+            Victim => self.impair_victim(),
+            RepliesToLeader => self.impair_replies(),
+            ReachOfLeader => self.limit_reach(),
+            StalledDisk => self.schedule.impair(&[Impairment::StallDisk(self.victim)]),
         }
-        self.traffic(1, 3);
-        self.release(100);
-        self.wait_one_of(&[ROUNDS, self.heartbeat()]);
+        self.traffic(1..=3);
+        self.release_all();
+        self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round()]);
     }
 
     fn outage_of_victim(&mut self) {
         self.isolate_victim();
-        self.writes(1, 1);
+        self.writes(1..=1);
         self.wait_one_of(&[self.timeouts(1), self.timeouts(3)]);
-        self.release(100);
-        self.schedule.wait(self.heartbeat());
+        self.release_all();
+        self.schedule.wait(self.heartbeat_round());
     }
 
     fn deposition(&mut self) {
         let old = self.leader;
         let victim = self.victim;
         self.schedule.impair(&[Impairment::Separate(old, old)]);
-        for act in [Act::Write, Act::Write, Act::Read] {
-            self.act(act);
+        for activity in [Activity::Write, Activity::Write, Activity::Read] {
+            self.perform(activity);
         }
         self.schedule.wait(LATENCY);
         let next = self.bystander();
-        self.overthrow(next);
-        self.release(100);
-        self.schedule.wait(self.heartbeat());
-        self.appoint(old);
+        self.force_election(next);
+        self.release_all();
+        self.schedule.wait(self.heartbeat_round());
+        self.elect_reliably(old);
         self.victim = victim;
     }
 
     fn long_absence(&mut self) {
-        if self.draw.one_in(5) {
+        if self.draw.happens(ABSENT_NODE_IS_DOWN) {
             self.schedule.impair(&[Impairment::Down(self.victim)]);
         }
         self.isolate_victim();
-        self.writes(0, 2);
-        let has_no_quorum = self.draw.one_in(2);
+        self.writes(0..=2);
+        let has_no_quorum = self.draw.happens(NO_QUORUM_DURING_ABSENCE);
         if has_no_quorum {
             self.schedule.cut_off(&[self.leader]);
             self.restart(Target::Node(self.leader));
         }
-        let timeouts = self.draw.between(TIMEOUTS_AWAY[0], TIMEOUTS_AWAY[1]);
+        let timeouts = self.draw.in_range(TIMEOUTS_AWAY);
         self.schedule.wait(self.timeouts(timeouts));
         if has_no_quorum {
-            self.release(100);
+            self.release_all();
             self.wait_for_election(self.leader);
         }
     }
@@ -195,15 +207,15 @@ impl Script<'_> {
             BatchEntries(&[(64, 1)]),
             InflightMessages(&[(64, 3), (1, 1)]),
         ]);
-        let restarts = self.draw.one_in(2);
+        let restarts = self.draw.happens(RESTART_AFTER_BACKLOG);
         if restarts && self.system.has(Feature::MembershipChanges) {
             self.change_membership(true);
-            self.schedule.wait(self.heartbeat());
+            self.schedule.wait(self.heartbeat_round());
         }
         self.isolate_victim();
         let start = self.schedule.now;
         let round_trip = LATENCY * 3;
-        let writes = self.draw.of(&BACKLOGS);
+        let writes = self.draw.of(MISSED_WRITES);
         self.schedule.wait(round_trip * (writes / WRITERS));
         self.scenario.workload = Some(Workload {
             clients: WRITERS as u32,
@@ -217,7 +229,7 @@ impl Script<'_> {
             ..Workload::default()
         });
         if restarts {
-            self.release(100);
+            self.release_all();
             self.schedule.wait(self.timeouts(1));
             self.restart(Target::All);
         }
@@ -232,6 +244,6 @@ impl Script<'_> {
             reads: tree_of([(ReadModeName::Leader, 1), (ReadModeName::Follower, 1)]),
             ..Workload::default()
         });
-        self.schedule.wait(self.scenario.cluster.heartbeat_interval * HEARTBEATS);
+        self.schedule.wait(self.scenario.cluster.heartbeat_interval * HEARTBEATS_IN_LONG_TERM);
     }
 }

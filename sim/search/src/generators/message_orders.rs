@@ -3,9 +3,10 @@
 //! Some bugs need a certain order of a few messages and faults. The long runs of the swarm hardly ever have it, because
 //! their latencies are short compared with the election timeout, and most of their steps are routine. Here a cluster is
 //! small, has few operations, and a message may take so long that it arrives before or after any other. Faults come in
-//! bursts, and in most scenarios leaders change only when the schedule says so. Such a run takes some hundred steps.
+//! bursts, and in most scenarios leaders change only when the schedule says so. Such a run takes a few hundred steps.
 
-use super::language::draw::Odds::{AllButOneIn, OneIn};
+use super::language::draw::Odds::{self, AllButOneIn, OneIn};
+use super::language::draw::Weighted;
 use super::language::lasting_faults::LastingFault;
 use super::language::schedule::{millis, rule_for_all};
 use super::language::script::Script;
@@ -15,6 +16,64 @@ use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::model::{Action, Distribution, Lasting, Rule, Verdict};
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
+
+const ELECTIONS: Weighted<Elections> = &[
+    (Elections::Scheduled, 6),
+    (Elections::AtTimeouts, 4),
+    (Elections::UnderLastingFault, 2),
+    (Elections::Contested, 4),
+];
+
+// A run with bursts.
+const LENGTH_MILLIS: RangeInclusive<u64> = 200..=1_000;
+const BUSY_CLIENTS: Odds = OneIn(6);
+const LONGEST_LATENCY_MILLIS: Weighted<u64> = &[(5, 2), (20, 3), (50, 3), (150, 2)];
+const ISOLATE_NODE_AT_START: Odds = OneIn(6);
+const SCHEDULED_ELECTIONS: RangeInclusive<u64> = 0..=3;
+const ELECTIONS_BESIDE_TIMEOUTS: RangeInclusive<u64> = 0..=1;
+const OPERATOR_REQUESTS: Weighted<u64> = &[(0, 3), (1, 2), (2, 2), (3, 1)];
+const INTERRUPTED_CHANGE: Odds = OneIn(5);
+const FAULT_COUNTS: Weighted<u64> = &[(0, 1), (1, 2), (2, 2), (3, 1)];
+const REPEAT_ALL_MESSAGES: Odds = AllButOneIn(4);
+const REPETITION_DELAY_MILLIS: RangeInclusive<u64> = 20..=200;
+const EXCEPTIONAL_MESSAGE: Odds = OneIn(2);
+
+// A run with a lasting fault.
+const LASTING_FAULTS: Weighted<LastingFault> = &[
+    (LastingFault::HangingDisks, 3),
+    (LastingFault::SingleLink, 3),
+    (LastingFault::MinorityDown, 1),
+    (LastingFault::PartialPartition, 2),
+];
+const AFFECTED_NODE_LEADS_FIRST: Odds = AllButOneIn(4);
+
+// The moves within bursts.
+const CHANGE_REMOVES_LEADER: Odds = OneIn(3);
+const FAULT_HITS_LEADER: Odds = OneIn(3);
+const FAULTS: Weighted<FaultChoice> = &[
+    (FaultChoice::Crash, 2),
+    (FaultChoice::CrashMidStep, 1),
+    (FaultChoice::Isolation, 1),
+    (FaultChoice::SeveredLink, 2),
+    (FaultChoice::OneWayCut, 1),
+    (FaultChoice::Pause, 1),
+    (FaultChoice::SlowDisk, 1),
+    (FaultChoice::LostDisk, 1),
+    (FaultChoice::Snapshot, 1),
+];
+const EXCEPTIONAL_KINDS: Weighted<MessageKind> = &[
+    (MessageKind::AppendEntries, 3),
+    (MessageKind::AppendReply, 3),
+    (MessageKind::RequestVote, 2),
+    (MessageKind::VoteReply, 2),
+    (MessageKind::TimeoutNow, 2),
+    (MessageKind::InstallSnapshot, 2),
+    (MessageKind::SnapshotReply, 1),
+    (MessageKind::Stale, 1),
+];
+const EXCEPTION_HAS_ONE_SENDER: Odds = OneIn(2);
+const SOON_AFTER_ANOTHER_MOVE: Odds = OneIn(2);
 
 /// When leaders change.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -23,35 +82,44 @@ enum Elections {
     Scheduled,
     /// Also when election timeouts pass.
     AtTimeouts,
-    /// When election timeouts pass. One fault lasts so long that a cluster which stands still is noticed.
+    /// When election timeouts pass. One fault lasts so long that a stalled cluster is detected.
     UnderLastingFault,
     /// When a rival, which campaigns again and again, wins against a leader that is losing its links.
     Contested,
+}
+
+#[derive(Clone, Copy)]
+enum FaultChoice {
+    Crash,
+    CrashMidStep,
+    Isolation,
+    SeveredLink,
+    OneWayCut,
+    Pause,
+    SlowDisk,
+    LostDisk,
+    Snapshot,
 }
 
 /// The times of the moves so far, in milliseconds.
 type Moments = Vec<u64>;
 
 pub(super) fn write(script: &mut Script<'_>) {
-    let contested = if script.allows_contested_election() { 4 } else { 0 };
-    let elections = script.draw.of(&[
-        (Elections::Scheduled, 6),
-        (Elections::AtTimeouts, 4),
-        (Elections::UnderLastingFault, 2),
-        (Elections::Contested, contested),
-    ]);
+    let mut choices = ELECTIONS.to_vec();
+    choices.retain(|(choice, _)| *choice != Elections::Contested || script.allows_contested_election());
+    let elections = script.draw.of(&choices);
     match elections {
         Elections::Scheduled | Elections::AtTimeouts => script.bursts(elections),
         Elections::UnderLastingFault => script.elections_under_lasting_fault(),
         Elections::Contested => return script.contested_election(),
     }
     script.choose(&[SurvivingQuorum(OneIn(3))]);
-    script.prompt_network();
+    script.fast_network();
     script.small_disks();
 }
 
 impl Script<'_> {
-    /// Campaigns, requests of operators and faults, half of which happen shortly after another one.
+    /// Adds campaigns, operators' requests and faults. About half of them happen shortly after another one.
     fn bursts(&mut self, elections: Elections) {
         self.choose(if elections == Elections::Scheduled {
             // With CheckQuorum, voters that hear a leader ignore scheduled campaigns.
@@ -61,58 +129,56 @@ impl Script<'_> {
         });
         self.choose(&[Nodes(&[(3, 12), (2, 4), (4, 1), (5, 1)]), Learner(OneIn(5))]);
         self.small_limits(AllButOneIn(3));
-        let end = self.draw.between(200, 1_000);
+        let end = self.draw.in_range(LENGTH_MILLIS);
         self.end_at(Span::millis(end));
         self.start_from_any_logs(OneIn(3));
-        let is_busy = elections == Elections::Scheduled && self.draw.one_in(6);
+        let is_busy = elections == Elections::Scheduled && self.draw.happens(BUSY_CLIENTS);
         self.few_clients(if is_busy { Operations::Many } else { Operations::Few });
 
         let moments = &mut Moments::new();
-        let latency = self.draw.of(&[(5, 2), (20, 3), (50, 3), (150, 2)]);
+        let latency = self.draw.of(LONGEST_LATENCY_MILLIS);
         self.at_moment(moments, 0).reorder_messages(latency);
-        if self.draw.one_in(6) {
-            // It misses the first entries, and may hold others.
+        if self.draw.happens(ISOLATE_NODE_AT_START) {
+            // This node misses the first entries, and may hold others.
             let node = self.favoured_node();
             self.at_moment(moments, 0).fault_for_a_while(moments, Action::Isolate(node));
         }
         self.scattered_elections(moments, elections);
-        for _ in 0..self.draw.count_of(&[(0, 3), (1, 2), (2, 2), (3, 1)]) {
+        for _ in 0..self.draw.count_of(OPERATOR_REQUESTS) {
             self.at_any_moment(moments).operator_request();
         }
-        if self.wanted.learner.is_some() || self.draw.one_in(5) {
+        if self.wanted.learner.is_some() || self.draw.happens(INTERRUPTED_CHANGE) {
             self.interrupted_change(moments, latency);
         }
-        for _ in 0..self.draw.count_of(&[(0, 1), (1, 2), (2, 2), (3, 1)]) {
+        for _ in 0..self.draw.count_of(FAULT_COUNTS) {
             self.at_any_moment(moments).any_fault(moments);
         }
-        if is_busy && !self.draw.one_in(4) {
-            let delay = self.draw.between(20, 200);
+        if is_busy && self.draw.happens(REPEAT_ALL_MESSAGES) {
+            let delay = self.draw.in_range(REPETITION_DELAY_MILLIS);
             self.at(end).repeat_earlier_messages(None, delay);
-        } else if self.draw.one_in(2) {
+        } else if self.draw.happens(EXCEPTIONAL_MESSAGE) {
             self.exceptional_message();
         }
     }
 
     /// The fault often hits the leader, or the node that is to lead next: a cluster hardly depends on a minority of followers.
     fn elections_under_lasting_fault(&mut self) {
-        use LastingFault::*;
         self.cluster_with_short_timeouts();
-        self.end_at(self.time_to_notice(4));
+        self.end_at(self.time_to_detect_stall(4));
         self.start_from_any_logs(OneIn(3));
         self.few_clients(Operations::ForEachVoter);
         let timeouts = self.draw.between(2, 8);
         self.schedule.wait(self.timeouts(timeouts));
-        let fault =
-            self.draw.of(&[(HangingDisks, 3), (SingleLink, 3), (MinorityDown, 1), (PartialPartition, 2)]);
-        let hit = match self.lasting_fault(fault) {
+        let fault = self.draw.of(LASTING_FAULTS);
+        let affected = match self.lasting_fault(fault) {
             Some(Action::SlowDisk { node, .. }) => Some(node),
             Some(Action::Sever { between, .. }) => between.first().copied(),
             _ => None,
         };
-        match hit {
-            Some(node) if !self.draw.one_in(4) => self.campaign_first(node),
+        match affected {
+            Some(node) if self.draw.happens(AFFECTED_NODE_LEADS_FIRST) => self.campaign_first(node),
             _ => {
-                let next = hit.unwrap_or_else(|| self.favoured_node());
+                let next = affected.unwrap_or_else(|| self.favoured_node());
                 self.schedule.act(Action::TransferLeadership(next));
             }
         }
@@ -126,7 +192,9 @@ impl Script<'_> {
         }
         // With CheckQuorum, voters that hear a leader vote for no other node, unless the leader asks for it.
         let transfers = are_scheduled && self.scenario.cluster.check_quorum;
-        for _ in 0..self.draw.count(0, if are_scheduled { 3 } else { 1 }) {
+        for _ in
+            0..self.draw.count(if are_scheduled { SCHEDULED_ELECTIONS } else { ELECTIONS_BESIDE_TIMEOUTS })
+        {
             let next = self.at_any_moment(moments).favoured_node();
             self.schedule.act(if transfers {
                 Action::TransferLeadership(next)
@@ -136,10 +204,14 @@ impl Script<'_> {
         }
     }
 
-    /// A change of the membership, and a crash of all nodes while only some of them know of it.
+    /// Changes the membership, and crashes all nodes while only some of them know of the change.
     fn interrupted_change(&mut self, moments: &mut Moments, latency: u64) {
         let add = Vec::from_iter(self.wanted.learner.map(Target::Node));
-        let remove = if add.is_empty() || self.draw.one_in(3) { vec![Target::Leader] } else { Vec::new() };
+        let remove = if add.is_empty() || self.draw.happens(CHANGE_REMOVES_LEADER) {
+            vec![Target::Leader]
+        } else {
+            Vec::new()
+        };
         let change = Action::ChangeMembership { add, learn: Vec::new(), remove, node: Some(Target::Leader) };
         let end = millis(self.scenario.duration);
         let at = self.draw.between(end / 2, end - 60);
@@ -150,26 +222,29 @@ impl Script<'_> {
     }
 
     fn any_fault(&mut self, moments: &mut Moments) {
-        let node = if self.draw.one_in(3) { Target::Leader } else { self.favoured_node() };
+        let node = if self.draw.happens(FAULT_HITS_LEADER) { Target::Leader } else { self.favoured_node() };
         let other = self.favoured_node();
-        let fault = match self.draw.below(11) {
-            0 | 1 => Action::Crash(vec![node]),
-            2 => Action::CrashMidStep(node),
-            3 => Action::Isolate(node),
-            4 | 5 if node != other => Action::Sever { between: vec![node], and: vec![other] },
-            6 if node != other => Action::Cut { from: vec![node], to: vec![other] },
-            7 => Action::Pause(other),
-            8 => {
+        let fault = match self.draw.of(FAULTS) {
+            FaultChoice::Crash => Action::Crash(vec![node]),
+            FaultChoice::CrashMidStep => Action::CrashMidStep(node),
+            FaultChoice::Isolation => Action::Isolate(node),
+            FaultChoice::SeveredLink if node != other => {
+                Action::Sever { between: vec![node], and: vec![other] }
+            }
+            FaultChoice::OneWayCut if node != other => Action::Cut { from: vec![node], to: vec![other] },
+            FaultChoice::Pause => Action::Pause(other),
+            FaultChoice::SlowDisk => {
                 let max = Span::millis(self.draw.between(10, 200));
                 Action::SlowDisk { node, sync: Distribution::Uniform { min: Span::ZERO, max } }
             }
-            9 if self.may_lose_disk() => return self.lose_disk(other),
+            FaultChoice::LostDisk if self.may_lose_disk() => return self.lose_disk(other),
+            // A snapshot also stands in for any fault that is not possible.
             _ => Action::TakeSnapshot(node),
         };
         self.fault_for_a_while(moments, fault);
     }
 
-    /// A fault, and at a later moment its repair, if it has one.
+    /// Adds a fault, and at a later moment its repair, if it has one.
     fn fault_for_a_while(&mut self, moments: &mut Moments, fault: Action) {
         let repair = fault.facts().begins.and_then(Lasting::repair);
         self.schedule.act(fault);
@@ -179,26 +254,14 @@ impl Script<'_> {
         }
     }
 
-    /// One message that is lost, late or duplicated, whatever happens to the others.
+    /// Adds a rule that drops, delays or duplicates a single message.
     fn exceptional_message(&mut self) {
-        let kind = self.draw.of(&[
-            (MessageKind::AppendEntries, 3),
-            (MessageKind::AppendReply, 3),
-            (MessageKind::RequestVote, 2),
-            (MessageKind::VoteReply, 2),
-            (MessageKind::TimeoutNow, 2),
-            (MessageKind::InstallSnapshot, 2),
-            (MessageKind::SnapshotReply, 1),
-            (MessageKind::Stale, 1),
-        ]);
+        let kind = self.draw.of(EXCEPTIONAL_KINDS);
         let end = self.scenario.duration;
         let late = Span::millis(self.draw.between(1, millis(end)));
-        let verdict = match self.draw.below(3) {
-            0 => Verdict::Drop,
-            1 => Verdict::Delay(late),
-            _ => Verdict::Duplicate(late),
-        };
-        let from = self.draw.one_in(2).then(|| self.any_node());
+        let verdicts = [Verdict::Drop, Verdict::Delay(late), Verdict::Duplicate(late)];
+        let verdict = self.draw.any_of(&verdicts.each_ref()).clone();
+        let from = self.draw.happens(EXCEPTION_HAS_ONE_SENDER).then(|| self.any_node());
         let nth = Some(self.draw.between(1, 6));
         self.schedule.add_rule(Rule {
             from: from.map(Target::Node),
@@ -208,12 +271,12 @@ impl Script<'_> {
         });
     }
 
-    /// Any time of the run, or one shortly after another move.
+    /// Draws a time that is either anywhere in the run, or shortly after another move.
     fn any_moment(&mut self, moments: &Moments) -> u64 {
         let end = millis(self.scenario.duration);
         let any = self.draw.below(end);
         let soon = self.draw.any_of(moments) + self.draw.below(40);
-        if self.draw.one_in(2) && soon < end { soon } else { any }
+        if self.draw.happens(SOON_AFTER_ANOTHER_MOVE) && soon < end { soon } else { any }
     }
 
     fn at_any_moment(&mut self, moments: &mut Moments) -> &mut Self {

@@ -51,33 +51,33 @@ use swarm::fault_classes;
 /// The runs per seed of the mix, if every generator applies to the system.
 pub(crate) const RUNS_PER_SEED: u64 = 100;
 
-/// A row of the table.
+/// A way to draw scenarios, as it is listed in [`GENERATORS`].
 #[derive(Debug)]
 pub struct Generator {
-    /// The argument that selects it. The part before a slash is its topic, as for bundled scenarios.
+    /// The name by which a user selects it. The part before a slash is its topic, as for bundled scenarios.
     pub name: &'static str,
     /// One sentence for `seaworthy list`.
     pub description: &'static str,
     /// Its shares in the mix of a state machine.
     pub(crate) shares: Shares,
-    /// Whether a system with these capabilities is meant to survive its scenarios. [`Self::suits`] is the whole answer.
+    /// Whether a system with these capabilities is meant to survive its scenarios. [`Self::suits`] checks further conditions.
     pub(crate) applies_to: fn(&Capabilities) -> bool,
     /// Makes its moves for a state machine. `None` if it is only for servers.
     pub(crate) write: Option<fn(&mut Script<'_>)>,
 }
 
-/// The runs of a generator per seed of the mix. Scripts rely on the sum for each system, so a new generator takes its share
-/// from others that apply to the same systems.
+/// How many runs a generator gets for each seed of the mix, which is the default set of generators. Users' scripts rely on the
+/// sum for each system, so a new generator takes its share from others that apply to the same systems.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Shares {
-    /// For a system that shows Raft's state.
+    /// The share for a system that shows Raft's state.
     pub(crate) raft: u64,
-    /// For any other. There the checkers see less, so that a mistake must go all the way to a lost entry, which takes more
-    /// changes of leader.
+    /// The share for any other system. The checkers see less of it, so a mistake shows only when an entry is lost, which takes
+    /// more changes of leader.
     pub(crate) other: u64,
 }
 
-/// Declares a constant for each row, and the list of all.
+/// Declares a constant for each generator, and the list of all of them.
 macro_rules! generators {
     ($($row:ident {
         name: $name:expr,
@@ -293,7 +293,7 @@ generators! {
     }
 }
 
-/// The runs of `sweep --exchanges`. It is in no list, because its seeds only count the interruptions.
+/// The generator behind `sweep --exchanges`. It is not in [`GENERATORS`], because its seeds only number the interruptions.
 pub static EACH_EXCHANGE: Generator =
     Generator::for_servers("each-exchange", "One interruption of one exchange between services.");
 
@@ -333,12 +333,12 @@ impl Generator {
         })
     }
 
-    /// Its name without `windows/`.
+    /// The name without its topic, such as `windows/`.
     fn short_name(&self) -> &'static str {
         self.name.rsplit_once('/').map_or(self.name, |(_, name)| name)
     }
 
-    /// Whether a file of its name is meant instead. Such a file could be named before the generator existed.
+    /// Whether a user's file with the same name takes precedence. These generators were added later, so such files may exist.
     pub(crate) fn yields_to_file(&self) -> bool {
         [FIRST_FAULTS.name, WALK.name, EACH_EXCHANGE.name, LATE_MESSAGES.name, SITUATIONS.name, MUTANTS.name]
             .contains(&self.name)
@@ -359,12 +359,13 @@ impl Generator {
         !self.is_for_servers() && self.name != UPGRADES.name
     }
 
-    /// How many of a seed's runs this generator gets. With two versions, each generator keeps a quarter, and `upgrades` takes the rest.
+    /// How many of a seed's runs this generator gets. If the system has two versions, each generator keeps a quarter of its usual
+    /// share, and `upgrades` takes the rest.
     pub fn share(&self, system: &SystemDescription) -> u64 {
-        let whole = |generator: &Self| system.subject.share(generator, system).unwrap_or(0);
-        let quarter = |generator: &Self| whole(generator).div_ceil(4);
+        let usual_share = |generator: &Self| system.subject.share(generator, system).unwrap_or(0);
+        let quarter = |generator: &Self| usual_share(generator).div_ceil(4);
         if !system.declaration.design.upgrades {
-            whole(self)
+            usual_share(self)
         } else if self.name == UPGRADES.name {
             RUNS_PER_SEED - GENERATORS.iter().filter(|other| other.suits(system)).map(quarter).sum::<u64>()
         } else {
@@ -372,7 +373,7 @@ impl Generator {
         }
     }
 
-    /// Whether a sweep begins with it: its runs are short, or test the upgrade that the user has asked for.
+    /// Whether a sweep begins with this generator, because its runs are short or test the upgrade that the user asked for.
     pub(crate) fn comes_first(&self) -> bool {
         let short = [
             STAGED,
@@ -393,12 +394,14 @@ impl Generator {
     /// Whether a system is meant to survive its scenarios.
     pub fn suits(&self, system: &SystemDescription) -> bool {
         let declaration = &system.declaration;
-        (self.applies_to)(&declaration.capabilities)
-            && (declaration.design.cluster_sizes.iter().max() != Some(&1)
-                || self.is_for_servers()
-                || self.name == UPGRADES.name)
-            && (declaration.design.upgrades || self.name != UPGRADES.name)
-            && (declaration.server.is_none() || self.name != MUTANTS.name)
+        let is_upgrades = self.name == UPGRADES.name;
+        let is_single_node = declaration.design.cluster_sizes.iter().max() == Some(&1);
+        let needs_several_nodes = !self.is_for_servers() && !is_upgrades;
+        let is_ruled_out = (needs_several_nodes && is_single_node)
+            || (is_upgrades && !declaration.design.upgrades)
+            || (self.name == MUTANTS.name && declaration.server.is_some());
+        !is_ruled_out
+            && (self.applies_to)(&declaration.capabilities)
             && system.subject.share(self, system).is_some()
     }
 
@@ -414,7 +417,7 @@ impl Generator {
 
     /// The name of the window in the scenario of `seed`, if it has one.
     pub fn window_of(&self, seed: u64, system: &SystemDescription) -> Option<&'static str> {
-        self.is_for_servers().then(|| self.script(seed, system).window).flatten()
+        if self.is_for_servers() { self.script(seed, system).window } else { None }
     }
 
     /// The situations and moves that the run of `seed` could choose from.
@@ -424,11 +427,13 @@ impl Generator {
 
     fn script<'a>(&self, seed: u64, system: &'a SystemDescription) -> Script<'a> {
         let mut script = Script::new(seed, system);
-        // The swarm draws all these dimensions itself, and a class of the crash test must keep to its faults.
-        if 0 < self.shares.raft && self.name != SWARM.name {
+        // Only the generators of the mix get variations and extremes, because a class of the crash test must keep to its faults.
+        let is_in_mix = 0 < self.shares.raft;
+        // The swarm already draws everything that the variations would add.
+        if is_in_mix && self.name != SWARM.name {
             script.variations = Some(Draw::seeded(!seed));
         }
-        if 0 < self.shares.raft {
+        if is_in_mix {
             script.draw.allow_extremes(seed);
         }
         system.subject.write(self, &mut script);
@@ -443,6 +448,6 @@ impl Shares {
 
 /// Whether a generated scenario is one of the few whose faults do not wait for a server.
 pub fn has_fault_in_first_start(system: &SystemDescription, scenario: &Scenario) -> bool {
-    // The generators of protocols know no start, and set no final reads.
+    // The generators for protocols never wait for a first answer either, but their scenarios have no final reads.
     system.declaration.has_clients && scenario.has_final_reads() && !scenario.faults_after_first_answer
 }

@@ -1,11 +1,12 @@
 //! Mutants of the other generators' scenarios. A mutant keeps the whole plot of its parent, but has limits that a few operations
-//! reach, and a commotion of small faults from some moment on.
+//! reach, and a burst of small faults from some moment on.
 //!
-//! The plot brings the cluster into an unusual state, and the commotion disturbs it there. Neither finds as much alone. A mutant
+//! The plot brings the cluster into an unusual state, and the burst disturbs it there. Neither finds as much alone. A mutant
 //! costs about twice as much as its parent, and is slower to show a simple bug, so only a long search makes mutants.
 
-use super::language::amendments::{AT_ONCE, Aim};
+use super::language::amendments::{JUST_AFTER, StartingPoint};
 use super::language::claim::claim;
+use super::language::draw::Odds::{self, AllButOneIn, OneIn};
 use super::language::draw::{Draw, whole_micros};
 use super::language::script::{FIRST_LEADER, Script};
 use super::language::settings::Setting::*;
@@ -14,13 +15,16 @@ use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::scenarios::{Scenario, SystemDescription};
 
-/// The mutants for each seed of the mix, which has up to 100 other runs. They take about four fifths of the time.
+/// How many mutants a long search makes for each seed, beside up to 100 runs of the mix. They take about four fifths of its time.
 pub(crate) const RUNS_PER_SEED: u64 = 200;
 
 /// Separates the random numbers of a mutation from those of its parent.
 const MUTATION_STREAM: u64 = 1 << 62;
 
-/// Makes the moves of a generator of the mix. Those with very long runs are left out.
+const REPAIR_EARLIER_FAULTS: Odds = OneIn(2);
+const ONLY_QUORUM_SURVIVES: Odds = AllButOneIn(3);
+
+/// Makes the moves of a random generator of the mix, except for those whose runs are very long.
 pub(super) fn write_parent(script: &mut Script<'_>) {
     let system = script.system;
     let is_parent = |generator: &&Generator| {
@@ -32,13 +36,13 @@ pub(super) fn write_parent(script: &mut Script<'_>) {
     system.subject.write(parent, script);
 }
 
-/// Changes the limits of `scenario`, and adds a commotion. Most begin early, so that they disturb the plot.
+/// Changes the limits of `scenario`, and adds a fault burst. Most bursts begin early, so that they disturb the plot.
 pub(crate) fn mutate(scenario: &mut Scenario, seed: u64, system: &SystemDescription) {
     let mut draw = Draw::seeded(seed ^ MUTATION_STREAM);
     let latest = draw.any_of(&[scenario.duration.0 / 50, scenario.duration.0 / 2, scenario.duration.0]);
     let at = whole_micros(Span(draw.below(latest + 1)));
-    let aim = Aim { at, leader: FIRST_LEADER, node: FIRST_LEADER };
-    let mut script = Script::within(draw.below(u64::MAX), system, scenario, aim);
+    let start = StartingPoint { at, leader: FIRST_LEADER, node: FIRST_LEADER };
+    let mut script = Script::resuming(draw.below(u64::MAX), system, scenario, start);
     script.choose(&[
         HeartbeatsPerTimeout(&[(3, 1), (4, 1)]),
         BatchEntries(&[(1, 1), (2, 1), (64, 2)]),
@@ -49,21 +53,22 @@ pub(crate) fn mutate(scenario: &mut Scenario, seed: u64, system: &SystemDescript
         ChunkBytes(&[(16, 2), (32, 1), (64, 1), (1 << 20, 1)]),
     ]);
     scenario.cluster = script.scenario.cluster.clone();
-    add_commotion(script, scenario);
+    add_fault_burst(script, scenario);
     scenario.claim = claim(system, scenario);
 }
 
-/// Adds a commotion to `scenario`, just after the present moment of `script`.
-pub(crate) fn add_commotion(mut script: Script<'_>, scenario: &mut Scenario) {
-    script.schedule.wait(AT_ONCE);
+/// Adds a fault burst to `scenario`, just after the present moment of `script`.
+pub(crate) fn add_fault_burst(mut script: Script<'_>, scenario: &mut Scenario) {
+    script.schedule.wait(JUST_AFTER);
     let start = script.schedule.now;
-    if script.draw.one_in(2) {
+    if script.draw.happens(REPAIR_EARLIER_FAULTS) {
         script.repair_earlier_faults(None);
     }
-    script.commotion();
-    // A node that the commotion has left stuck only matters if the cluster then depends on it.
+    script.fault_burst();
+    // A node that the burst has left stuck only matters if the cluster then depends on it.
     let liveness = &mut scenario.liveness;
-    liveness.surviving_quorum =
-        liveness.check && script.system.has(Feature::MinorityDown) && !script.draw.one_in(3);
+    liveness.surviving_quorum = liveness.check
+        && script.system.has(Feature::MinorityDown)
+        && script.draw.happens(ONLY_QUORUM_SURVIVES);
     script.add_to(scenario, start);
 }

@@ -1,119 +1,205 @@
-//! Changes of the membership, of which some nodes learn late or never. Then only a quorum survives, whose members may disagree
-//! on who has a vote, or the old and the new quorum are separated.
+//! Changes the membership while some nodes learn of the changes late or never. Then either only a quorum survives, whose members may
+//! disagree on who has a vote, or the old and the new quorum are separated.
 
-use super::language::draw::Odds::{AllButOneIn, Always, Never, OneIn};
-use super::language::moves::Act;
+use super::language::draw::Odds::{self, AllButOneIn, Always, Never, OneIn};
+use super::language::draw::Weighted;
+use super::language::moves::Activity;
 use super::language::schedule::{Impairment, Messages};
-use super::language::script::{ROUNDS, Script};
+use super::language::script::{SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
+
+const SHORT_TIMEOUT: Span = Span::millis(100);
+const LONG_TIMEOUT: Span = Span::millis(600);
+
+// The rarer plots.
+const DISJOINT_QUORUMS_PLOT: Odds = OneIn(6);
+const RESTART_AFTER_CHANGE_PLOT: Odds = OneIn(5);
+const SPLIT_JOINT_CONFIGURATION_PLOT: Odds = OneIn(12);
+
+// The cluster of the usual plot.
+const NODES: Weighted<u64> = &[(2, 1), (3, 5), (4, 4), (5, 1)];
+const FORCE_CHECK_QUORUM: Odds = OneIn(2);
+const FORCE_LEARNER: Odds = OneIn(3);
+const VOTER_AS_VICTIM: Odds = OneIn(2);
+
+// The changes.
+const CHANGES: Weighted<u64> = &[(1, 3), (2, 2), (3, 2)];
+const ASK_FOR_LAST_CHANGE_ONCE: Odds = OneIn(2);
+const MISS_ENTRY_OF_CHANGE: Odds = AllButOneIn(3);
+const WAIT_FOR_TERM_TO_RISE: Odds = OneIn(2);
+const OBSTACLES: Weighted<Obstacle> =
+    &[(Obstacle::IsolatedVictim, 2), (Obstacle::DroppedEntries, 1), (Obstacle::AnyImpairment, 1)];
+const OBSTACLES_TO_LAST_CHANGE: Weighted<Obstacle> =
+    &[(Obstacle::LimitedReach, 1), (Obstacle::ImpairedDisk, 1), (Obstacle::IsolatedLeader, 2)];
+
+// After the changes.
+const VICTIM_CAMPAIGNS_ALONE: Odds = OneIn(3);
+const DISTURBANCE_COUNTS: RangeInclusive<u64> = 0..=2;
+const DISTURBANCES: Weighted<Disturbance> = &[
+    (Disturbance::LeaderRestart, 2),
+    (Disturbance::Campaign, 1),
+    (Disturbance::Pause, 1),
+    (Disturbance::AnyActivity, 2),
+];
+const RECOVER_EARLY: Odds = OneIn(4);
+
+// A restart after a change.
+const MOSTLY_EVEN_NODES: Weighted<u64> = &[(2, 2), (3, 1), (4, 2)];
+const ONLY_LEADER_STORES_CHANGE: Odds = OneIn(2);
+
+// Disjoint quorums.
+const GROW_INSTEAD_OF_SHRINK: Odds = AllButOneIn(3);
+const OBSTRUCT_INSTEAD_OF_ISOLATE: Odds = OneIn(3);
+const VICTIM_LEARNS_ONLY_PART: Odds = AllButOneIn(4);
+const ANY_DISK_FAULT: Odds = OneIn(3);
+
+/// How nodes come to miss a change.
+#[derive(Clone, Copy)]
+enum Obstacle {
+    IsolatedVictim,
+    DroppedEntries,
+    AnyImpairment,
+    LimitedReach,
+    ImpairedDisk,
+    IsolatedLeader,
+}
+
+#[derive(Clone, Copy)]
+enum Disturbance {
+    LeaderRestart,
+    Campaign,
+    Pause,
+    AnyActivity,
+}
 
 pub(super) fn write(script: &mut Script<'_>) {
     let system = script.system;
     if system.has(Feature::MembershipChanges)
         && (3..=5).all(|voters| system.declaration.supports_voters(voters))
-        && script.draw.one_in(6)
+        && script.draw.happens(DISJOINT_QUORUMS_PLOT)
     {
         return disjoint_quorums(script);
     }
-    if script.varies(5) {
+    if script.varies(RESTART_AFTER_CHANGE_PLOT) {
         return restart_after_change(script);
     }
     if system.has(Feature::Learners)
         && (3..=4).all(|voters| system.declaration.supports_voters(voters))
-        && script.varies(12)
+        && script.varies(SPLIT_JOINT_CONFIGURATION_PLOT)
     {
         return split_joint_configuration(script);
     }
-    let nodes = script.draw.of(&[(2, 1), (3, 5), (4, 4), (5, 1)]);
-    script.cluster_of(nodes, 100);
-    script.scenario.cluster.check_quorum |= script.draw.one_in(2);
-    if nodes == 3 && system.has(Feature::Learners) && system.min_voters() < nodes && script.draw.one_in(3) {
+    choose_cluster(script);
+    script.start();
+    script.schedule.wait(SETTLE_TIME * 2);
+    make_changes(script);
+    disturb_after_changes(script);
+}
+
+fn choose_cluster(script: &mut Script<'_>) {
+    let system = script.system;
+    let nodes = script.draw.of(NODES);
+    script.cluster_of(nodes, SHORT_TIMEOUT);
+    script.scenario.cluster.check_quorum |= script.draw.happens(FORCE_CHECK_QUORUM);
+    if nodes == 3
+        && system.has(Feature::Learners)
+        && system.min_voters() < nodes
+        && script.draw.happens(FORCE_LEARNER)
+    {
         script.choose(&[Learner(Always)]);
     }
     if script.scenario.cluster.learners.is_empty() && system.has(Feature::MembershipChanges) && nodes < 5 {
         script.choose(&[Spares(&[(0, 1), (1, if nodes < 4 { 3 } else { 1 })])]);
     }
     script.prepare_moves();
-    if 1 < script.voters.len() && script.draw.one_in(2) {
+    if 1 < script.voters.len() && script.draw.happens(VOTER_AS_VICTIM) {
         script.victim = script.draw.any_of(&script.voters[1..]);
     }
     script.choose(&[SurvivingQuorum(AllButOneIn(4).only_if(system.has(Feature::MinorityDown)))]);
-    script.start();
-    script.schedule.wait(Span(2 * ROUNDS.0));
-    let changes = script.draw.count_of(&[(1, 3), (2, 2), (3, 2)]);
+}
+
+/// Makes a few changes in a row. The victim misses either all of them, or only the last.
+fn make_changes(script: &mut Script<'_>) {
+    let changes = script.draw.count_of(CHANGES);
     let missed_from = script.draw.of(&[(0, 2), (changes - 1, 1)]);
     for number in 0..changes {
         let is_last = number + 1 == changes;
-        let once = is_last && script.draw.one_in(2);
-        // An entry may be missed, or only that it is committed.
-        let misses_entry = !script.draw.one_in(3);
+        let once = is_last && script.draw.happens(ASK_FOR_LAST_CHANGE_ONCE);
+        // The victim misses either the entry itself, or only that it is committed.
+        let misses_entry = script.draw.happens(MISS_ENTRY_OF_CHANGE);
         if number == missed_from && misses_entry {
-            script.cut_off(is_last);
+            script.obstruct_replication(is_last);
         }
-        if is_last && missed_from < number && !script.scenario.cluster.pre_vote && script.draw.one_in(2) {
+        if is_last
+            && missed_from < number
+            && !script.scenario.cluster.pre_vote
+            && script.draw.happens(WAIT_FOR_TERM_TO_RISE)
+        {
             // The term of a node that campaigns alone rises far above the others.
             script.schedule.wait(script.timeouts(8));
         }
-        let voters = script.voters.len();
+        let voters_before = script.voters.len();
         script.change_membership(once);
         if number == missed_from && !misses_entry {
-            script.wait_up_to(2);
-            script.cut_off(is_last);
+            script.wait_up_to_hops(2);
+            script.obstruct_replication(is_last);
         }
-        // An operator looks once per timeout. A new voter takes two changes, and a removed leader an election.
-        let steps =
-            1 + u64::from(voters < script.voters.len()) + u64::from(!script.voters.contains(&script.leader));
-        let done = Span(script.timeouts(steps).0 + ROUNDS.0);
+        // An operator retries once per timeout. A new voter takes two changes, and a removed leader takes an election.
+        let adds_voter = voters_before < script.voters.len();
+        let removes_leader = !script.voters.contains(&script.leader);
+        let steps = 1 + u64::from(adds_voter) + u64::from(removes_leader);
+        let time_to_finish = script.timeouts(steps) + SETTLE_TIME;
         if is_last {
-            script.wait_one_of(&[Span::millis(3), ROUNDS, done])
+            script.wait_one_of(&[Span::millis(3), SETTLE_TIME, time_to_finish]);
         } else {
-            script.schedule.wait(done)
+            script.schedule.wait(time_to_finish);
         }
     }
-    disturb_after_changes(script);
 }
 
-/// Elections, restarts and pauses, while the nodes may still disagree on the configuration.
+/// Adds elections, restarts and pauses, while the nodes may still disagree on the configuration.
 fn disturb_after_changes(script: &mut Script<'_>) {
-    if script.varies(3) {
+    if script.varies(VICTIM_CAMPAIGNS_ALONE) {
         script.campaign_alone();
     }
-    for _ in 0..script.draw.below(3) {
-        match script.draw.below(6) {
-            0 | 1 => script.restart(Target::Node(script.leader)),
-            2 => script.act(Act::Campaign),
-            3 => {
+    for _ in 0..script.draw.in_range(DISTURBANCE_COUNTS) {
+        match script.draw.of(DISTURBANCES) {
+            Disturbance::LeaderRestart => script.restart(Target::Node(script.leader)),
+            Disturbance::Campaign => script.perform(Activity::Campaign),
+            Disturbance::Pause => {
                 let node = script.any_node();
                 script.schedule.impair(&[Impairment::Pause(node)]);
                 script.schedule.wait(script.timeouts(3));
             }
-            _ => script.acts(1, 1),
+            Disturbance::AnyActivity => script.random_activities(1..=1),
         }
     }
-    if script.draw.one_in(4) {
+    if script.draw.happens(RECOVER_EARLY) {
         script.recover();
     }
 }
 
-/// One change, which only the leader stores, or which is complete. Then nodes restart, and must tell from their disks who has
-/// a vote. In a cluster of even size, the loss of a voter changes the size of a quorum.
+/// Makes one change, which either completes or is stored only by the leader. Then nodes restart, and must tell from their disks who
+/// has a vote. The cluster mostly has an even size, because then the loss of a voter changes the size of a quorum.
 fn restart_after_change(script: &mut Script<'_>) {
-    let nodes = script.draw.of(&[(2, 2), (3, 1), (4, 2)]);
-    script.cluster_of(nodes, 100);
+    let nodes = script.draw.of(MOSTLY_EVEN_NODES);
+    script.cluster_of(nodes, SHORT_TIMEOUT);
     script.prepare_moves();
     script.choose(&[SurvivingQuorum(AllButOneIn(4))]);
     script.start();
     script.settle();
-    let (leader, is_alone) = (script.leader, script.draw.one_in(2));
+    let leader = script.leader;
+    let is_alone = script.draw.happens(ONLY_LEADER_STORES_CHANGE);
     if is_alone {
         script.schedule.impair(&[Impairment::Separate(leader, leader)]);
     }
     script.change_membership(is_alone);
-    script.schedule.wait(if is_alone { ROUNDS } else { script.timeouts(3) });
+    script.schedule.wait(if is_alone { SETTLE_TIME } else { script.timeouts(3) });
     let node = script.draw.any_of(&[Target::Node(leader), Target::All]);
     script.restart(node);
 }
@@ -123,13 +209,15 @@ fn restart_after_change(script: &mut Script<'_>) {
 fn split_joint_configuration(script: &mut Script<'_>) {
     // The plot needs exactly these members.
     script.variations = None;
-    script.cluster_of(4, 100);
+    script.cluster_of(4, SHORT_TIMEOUT);
     script.choose(&[Learner(Always), CheckQuorum(AllButOneIn(4)), Leases(AllButOneIn(3))]);
     script.prepare_moves();
     script.start();
     script.settle();
     let leader = script.leader;
-    let [staying, leaving, joining] = [2, 3, 4];
+    let staying = 2;
+    let leaving = 3;
+    let joining = 4;
     let add = vec![Target::Node(joining)];
     let remove = vec![Target::Node(leaving)];
     script.schedule.act(Action::ChangeMembership {
@@ -139,15 +227,15 @@ fn split_joint_configuration(script: &mut Script<'_>) {
         node: Some(Target::Node(leader)),
     });
     // Some systems switch to a configuration when they append it, and others when they apply it.
-    script.wait_up_to(3);
+    script.wait_up_to_hops(3);
     let partner = script.draw.of(&[(joining, 2), (leaving, 1)]);
     script.schedule.impair(&[Impairment::Separate(leader, partner)]);
     script.victim = partner;
-    script.schedule.wait(ROUNDS);
-    script.traffic(1, 3);
-    script.wait_one_of(&[script.heartbeat(), script.timeouts(2)]);
+    script.schedule.wait(SETTLE_TIME);
+    script.traffic(1..=3);
+    script.wait_one_of(&[script.heartbeat_round(), script.timeouts(2)]);
     script.wait_for_election(staying);
-    script.probe(leader);
+    script.probe_for_stale_reads(leader);
 }
 
 /// The cluster grows from three voters to five, or shrinks from five to three, while the victim is away. It may learn a part of
@@ -156,8 +244,8 @@ fn disjoint_quorums(script: &mut Script<'_>) {
     let system = script.system;
     // The plot needs exactly these members.
     script.variations = None;
-    let grows = !script.draw.one_in(3);
-    script.cluster_of(5, 600);
+    let grows = script.draw.happens(GROW_INSTEAD_OF_SHRINK);
+    script.cluster_of(5, LONG_TIMEOUT);
     script.choose(&[Learner(Never), CheckQuorum(Never), Leases(Never)]);
     // The victim must catch up in few writes, and its voters have just heard the leader.
     script.choose(&[BatchEntries(&[(64, 7), (1, 1)]), PreVote(OneIn(8))]);
@@ -172,51 +260,60 @@ fn disjoint_quorums(script: &mut Script<'_>) {
     script.victim = victim;
     script.start();
     script.settle();
-    if script.draw.one_in(3) {
-        script.cut_off(false)
+    if script.draw.happens(OBSTRUCT_INSTEAD_OF_ISOLATE) {
+        script.obstruct_replication(false)
     } else {
         script.isolate_victim()
     }
     for node in [4, 5] {
         let changed = vec![Target::Node(node)];
-        let (add, remove) = if grows { (changed, Vec::new()) } else { (Vec::new(), changed) };
-        let node = Some(Target::Node(script.leader));
-        script.schedule.act(Action::ChangeMembership { add, learn: Vec::new(), remove, node });
-        script.wait_one_of(&[ROUNDS, ROUNDS, script.heartbeat()]);
+        let asked = Some(Target::Node(script.leader));
+        let change = |add, remove| Action::ChangeMembership { add, learn: vec![], remove, node: asked };
+        script.schedule.act(if grows { change(changed, vec![]) } else { change(vec![], changed) });
+        script.wait_one_of(&[SETTLE_TIME, SETTLE_TIME, script.heartbeat_round()]);
     }
-    script.release(100);
-    if !script.draw.one_in(4) {
-        if script.draw.one_in(3) {
+    script.release_all();
+    if script.draw.happens(VICTIM_LEARNS_ONLY_PART) {
+        if script.draw.happens(ANY_DISK_FAULT) {
             script.impair_disk(victim)
         } else {
             script.schedule.impair(&[Impairment::LoseWrites(victim)])
         }
-        script.schedule.wait(script.heartbeat());
-        script.release(100);
+        script.schedule.wait(script.heartbeat_round());
+        script.release_all();
     }
-    for (from, to) in (1..=5).flat_map(|from| (1..=5).map(move |to| (from, to))) {
-        if old_quorum.contains(&from) != old_quorum.contains(&to) {
-            script.schedule.impair(&[Impairment::Drop(Messages::of_link(from, to))]);
+    for from in 1..=5 {
+        for to in 1..=5 {
+            if old_quorum.contains(&from) != old_quorum.contains(&to) {
+                script.schedule.impair(&[Impairment::Drop(Messages::of_link(from, to))]);
+            }
         }
     }
     script.write();
-    script.wait_one_of(&[Span::ZERO, ROUNDS]);
+    script.wait_one_of(&[Span::ZERO, SETTLE_TIME]);
     let old = script.leader;
     script.wait_for_election(victim);
-    script.probe(old);
+    script.probe_for_stale_reads(old);
 }
 
 impl Script<'_> {
-    /// The victim, or before the last change perhaps all nodes but the leader, no longer learn of its entries.
-    fn cut_off(&mut self, is_last: bool) {
-        let (leader, victim) = (self.leader, self.victim);
-        match self.draw.below(if is_last { 8 } else { 4 }) {
-            0 | 1 => self.isolate_victim(),
-            2 => self.schedule.impair(&[Impairment::Drop(Messages::of_link(leader, victim))]),
-            3 => self.impair(),
-            4 => self.limit_reach(),
-            5 => self.impair_disk(victim),
-            _ => self.schedule.impair(&[Impairment::Separate(leader, leader)]),
+    /// Keeps the leader's next entries from the victim. If the change `is_last`, all other nodes may miss them too.
+    fn obstruct_replication(&mut self, is_last: bool) {
+        let leader = self.leader;
+        let victim = self.victim;
+        let mut obstacles = OBSTACLES.to_vec();
+        if is_last {
+            obstacles.extend(OBSTACLES_TO_LAST_CHANGE);
+        }
+        match self.draw.of(&obstacles) {
+            Obstacle::IsolatedVictim => self.isolate_victim(),
+            Obstacle::DroppedEntries => {
+                self.schedule.impair(&[Impairment::Drop(Messages::of_link(leader, victim))])
+            }
+            Obstacle::AnyImpairment => self.impair(),
+            Obstacle::LimitedReach => self.limit_reach(),
+            Obstacle::ImpairedDisk => self.impair_disk(victim),
+            Obstacle::IsolatedLeader => self.schedule.impair(&[Impairment::Separate(leader, leader)]),
         }
     }
 
@@ -225,7 +322,7 @@ impl Script<'_> {
         self.isolate_victim();
         self.write();
         for _ in 0..self.draw.stretched(10) {
-            self.act(Act::Campaign);
+            self.perform(Activity::Campaign);
             self.schedule.wait(Span::millis(3));
         }
     }

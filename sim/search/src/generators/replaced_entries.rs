@@ -1,20 +1,37 @@
-//! A part of the runs of `storage-histories`: a node has entries that only a minority got, and the next leader replaces them at
-//! an awkward moment for its storage.
+//! A plot of `storage-histories`, in which a node keeps entries that only a minority received. The next leader replaces them at an
+//! awkward moment for that node's storage.
 
-use super::language::draw::Odds::Never;
+use super::language::draw::Odds::{self, Never, OneIn};
+use super::language::draw::Weighted;
 use super::language::schedule::{Impairment, Messages};
-use super::language::script::{LATENCY, ROUNDS, Script};
+use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
+
+/// This is so long that the leader changes only when the schedule says so.
+const ELECTION_TIMEOUT: Span = Span::millis(600);
+
+const REPLACE_AFTER_SNAPSHOT: Odds = OneIn(2);
+
+// Replacement during a sync.
+const LATENCIES_PER_SYNC: RangeInclusive<u64> = 3..=12;
+const WRITES_DURING_SYNC: RangeInclusive<u64> = 1..=3;
+
+// Replacement after a snapshot.
+const KEEPER_HAS_NEWER_SNAPSHOT: Odds = OneIn(3);
+const WRITES_AFTER_SNAPSHOT: Weighted<u64> = &[(1, 2), (3, 1), (10, 1)];
+const KEEPER_IS_UNREACHABLE_AT_FIRST: Odds = OneIn(2);
 
 pub(super) fn write(script: &mut Script<'_>) {
-    let follows_snapshot = script.system.has(Feature::Snapshots) && script.draw.one_in(2);
+    let follows_snapshot =
+        script.system.has(Feature::Snapshots) && script.draw.happens(REPLACE_AFTER_SNAPSHOT);
     // With three nodes, only the old leader itself can keep entries that the next leader lacks.
     let nodes = script.draw.of(&[(3, 2), (5, if follows_snapshot { 1 } else { 4 })]);
-    script.cluster_of(nodes, 600);
+    script.cluster_of(nodes, ELECTION_TIMEOUT);
     script.choose(&[
         CheckQuorum(Never),
         Leases(Never),
@@ -36,14 +53,15 @@ pub(super) fn write(script: &mut Script<'_>) {
 }
 
 impl Script<'_> {
-    /// The slow syncs of `keeper` span the change of leader, so a sync of the old entries ends after the new ones have arrived.
+    /// The node `keeper` has the stale entries. Its slow syncs span the change of leader, so a sync of the old entries ends after
+    /// the new ones have arrived.
     fn replace_during_sync(&mut self, keeper: u64, next: u64) {
-        let sync = LATENCY * self.draw.between(3, 12);
+        let sync = LATENCY * self.draw.in_range(LATENCIES_PER_SYNC);
         self.schedule.impair(&[Impairment::SlowDisk(keeper, sync)]);
         self.reach_only(keeper);
-        for _ in 0..self.draw.count(1, 3) {
+        for _ in 0..self.draw.count(WRITES_DURING_SYNC) {
             self.schedule.write_other_key(Target::Node(self.leader));
-            self.wait_up_to(1);
+            self.wait_up_to_hops(1);
         }
         self.schedule.wait(Span::micros(self.draw.below(sync.0 / 1_000)));
         self.elect_without(keeper, next);
@@ -54,29 +72,29 @@ impl Script<'_> {
     /// All nodes compact their logs, and the stale entries follow directly behind the snapshot of `keeper`. When it returns, the
     /// new leader may find no common entry in its log, and send a snapshot that `keeper` already covers.
     fn replace_after_snapshot(&mut self, keeper: u64, next: u64) {
-        self.writes(1, 2);
-        self.schedule.wait(self.heartbeat());
+        self.writes(1..=2);
+        self.schedule.wait(self.heartbeat_round());
         self.schedule.act(Action::TakeSnapshot(Target::All));
-        self.schedule.wait(ROUNDS);
-        if self.draw.one_in(3) {
-            self.writes(1, 2);
-            self.schedule.wait(self.heartbeat());
+        self.schedule.wait(SETTLE_TIME);
+        if self.draw.happens(KEEPER_HAS_NEWER_SNAPSHOT) {
+            self.writes(1..=2);
+            self.schedule.wait(self.heartbeat_round());
             self.schedule.act(Action::TakeSnapshot(Target::Node(keeper)));
         }
         self.reach_only(keeper);
-        for _ in 0..self.draw.count_of(&[(1, 2), (3, 1), (10, 1)]) {
+        for _ in 0..self.draw.count_of(WRITES_AFTER_SNAPSHOT) {
             self.schedule.write_other_key(Target::Node(self.leader));
         }
-        self.schedule.wait(ROUNDS);
-        if self.draw.one_in(2) {
+        self.schedule.wait(SETTLE_TIME);
+        if self.draw.happens(KEEPER_IS_UNREACHABLE_AT_FIRST) {
             // The new leader gets no answer at first, and may fall back to the start of its log.
             self.schedule.impair(&[Impairment::Drop(Messages::to(keeper))]);
         }
         self.elect_without(keeper, next);
-        self.writes(0, 2);
-        self.wait_one_of(&[Span::ZERO, self.heartbeat(), self.timeouts(1)]);
-        self.release(100);
-        self.schedule.wait(self.heartbeat());
+        self.writes(0..=2);
+        self.wait_one_of(&[Span::ZERO, self.heartbeat_round(), self.timeouts(1)]);
+        self.release_all();
+        self.schedule.wait(self.heartbeat_round());
     }
 
     /// The nodes that lack the entries of the leader and of `keeper` elect `next`.

@@ -1,12 +1,28 @@
-//! Made-up systems of many kinds, on which the tests of all generators try them, including those for servers.
+//! Made-up systems of many kinds. The tests run every generator on them, including the generators for servers.
 
 use super::FULL_RAFT;
 use super::language::draw::Draw;
+use super::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::base::capabilities::{Capabilities, Feature, Shows};
 use crate::base::design::{DeclaredDesign, Design};
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::scenarios::SystemDescription;
 use std::time::Duration;
+
+// Random capabilities.
+const ASSUME_ORDERED_LINKS: Odds = OneIn(3);
+const ASSUME_NO_DUPLICATES: Odds = OneIn(3);
+const HAVE_EACH_FEATURE: Odds = OneIn(2);
+const LACK_EACH_FAULT: Odds = OneIn(8);
+
+// Random designs.
+const CAMPAIGN_AT_BOOT: Odds = OneIn(2);
+const BLOCKING_SYNC: Odds = OneIn(2);
+const FEATURE_IS_ALWAYS_ON: Odds = OneIn(2);
+const FIXED_CLUSTER_SIZES: Odds = AllButOneIn(4);
+const FIXED_TIMEOUTS: Odds = OneIn(2);
+const REMOVAL_IS_FINAL: Odds = OneIn(2);
+const FLEXIBLE_QUORUMS: Odds = OneIn(2);
 
 pub(super) fn system_with(capabilities: Capabilities) -> SystemDescription {
     let mut system = FULL_RAFT.clone();
@@ -18,37 +34,43 @@ pub(super) fn system_with(capabilities: Capabilities) -> SystemDescription {
 pub fn systems() -> impl Iterator<Item = SystemDescription> {
     let over_tcp =
         Capabilities { assumes_ordered_links: true, assumes_no_duplicates: true, ..Capabilities::FULL_RAFT };
-    let fragile =
+    let many_faults =
         &[FaultKind::Crash, FaultKind::Drop, FaultKind::Partition, FaultKind::SlowDisk, FaultKind::Clog];
-    let large = Capabilities { min_voters: 6, unsupported_faults: fragile, ..Capabilities::BASIC };
+    let large_and_fragile =
+        Capabilities { min_voters: 6, unsupported_faults: many_faults, ..Capabilities::BASIC };
     let without_rules = Capabilities { unsupported_faults: &[FaultKind::Rule], ..Capabilities::FULL_RAFT };
     let features = Capabilities::FULL_RAFT.features;
     let random = (0..200).map(Draw::seeded).map(|mut draw| Capabilities {
         shows: draw.any_of(&[Shows::Answers, Shows::AppliedEntries, Shows::RaftState]),
-        assumes_ordered_links: draw.one_in(3),
-        assumes_no_duplicates: draw.one_in(3),
+        assumes_ordered_links: draw.happens(ASSUME_ORDERED_LINKS),
+        assumes_no_duplicates: draw.happens(ASSUME_NO_DUPLICATES),
         min_voters: draw.any_of(&[1, 1, 2, 2, 3, 3, 4, 5, 6, 8, 15]),
-        features: Vec::from_iter(features.iter().copied().filter(|_| draw.one_in(2))).leak(),
-        unsupported_faults: Vec::from_iter(FAULT_KINDS.iter().copied().filter(|_| draw.one_in(8))).leak(),
+        features: Vec::from_iter(features.iter().copied().filter(|_| draw.happens(HAVE_EACH_FEATURE))).leak(),
+        unsupported_faults: Vec::from_iter(
+            FAULT_KINDS.iter().copied().filter(|_| draw.happens(LACK_EACH_FAULT)),
+        )
+        .leak(),
         ..Capabilities::BASIC
     });
-    [Capabilities::FULL_RAFT, Capabilities::BASIC, over_tcp, large, without_rules]
+    [Capabilities::FULL_RAFT, Capabilities::BASIC, over_tcp, large_and_fragile, without_rules]
         .into_iter()
         .chain(random)
         .map(system_with)
 }
 
-/// A random design. `quorums` says whether it may have others than majorities.
-pub fn any_design(seed: u64, quorums: bool) -> Design {
+/// A random design. With `any_quorums`, its quorums may differ from majorities.
+pub fn any_design(seed: u64, any_quorums: bool) -> Design {
     let mut draw = Draw::seeded(seed);
     let mut design = DeclaredDesign {
-        campaigns_at_boot: draw.one_in(2),
-        blocking_sync: draw.one_in(2),
+        campaigns_at_boot: draw.happens(CAMPAIGN_AT_BOOT),
+        blocking_sync: draw.happens(BLOCKING_SYNC),
         ..Default::default()
     };
-    design.always_on.extend([Feature::PreVote, Feature::CheckQuorum].into_iter().filter(|_| draw.one_in(2)));
+    design.always_on.extend(
+        [Feature::PreVote, Feature::CheckQuorum].into_iter().filter(|_| draw.happens(FEATURE_IS_ALWAYS_ON)),
+    );
     let mut design = design.builder();
-    if !draw.one_in(4) {
+    if draw.happens(FIXED_CLUSTER_SIZES) {
         let sizes: &[u64] = draw.any_of(&[
             &[2][..],
             &[3],
@@ -62,7 +84,7 @@ pub fn any_design(seed: u64, quorums: bool) -> Design {
         ]);
         design = design.cluster_sizes(sizes.iter().copied());
     }
-    if draw.one_in(2) {
+    if draw.happens(FIXED_TIMEOUTS) {
         let millis = draw.any_of(&[
             [1, 10, 20],
             [100, 1_000, 2_000],
@@ -73,8 +95,12 @@ pub fn any_design(seed: u64, quorums: bool) -> Design {
         let [heartbeat, min, max] = millis.map(Duration::from_millis);
         design = design.timeouts(heartbeat, min, max);
     }
-    if draw.one_in(2) {
+    if draw.happens(REMOVAL_IS_FINAL) {
         design = design.removal_is_final();
     }
-    if quorums && draw.one_in(2) { design.quorums(3, 3, 1).quorums(4, 3, 2).quorums(5, 3, 4) } else { design }
+    if any_quorums && draw.happens(FLEXIBLE_QUORUMS) {
+        design.quorums(3, 3, 1).quorums(4, 3, 2).quorums(5, 3, 4)
+    } else {
+        design
+    }
 }

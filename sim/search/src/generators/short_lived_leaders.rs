@@ -1,9 +1,10 @@
-//! A part of the runs of `leader-changes`: dozens of leaders follow each other, and each is lost right after its election. Their
+//! A plot of `leader-changes`, in which dozens of leaders follow each other, and each is lost right after its election. Their
 //! logs then differ over many terms, and the last leader must reconcile them on a network that stays slow.
 //!
 //! The timeline waits for each election instead of arranging it, so it works however a system chooses its leader.
 
-use super::language::draw::Odds::Never;
+use super::language::draw::Odds::{self, Never, OneIn};
+use super::language::draw::Weighted;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
 use crate::base::fault::FaultKind;
@@ -11,23 +12,23 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, Distribution, NodeSituation, Wait, Workload};
 use crate::scenarios::scalar::Target;
 
-/// The numbers of leaders, with their weights.
-const LEADERS: [(u64, u32); 3] = [(8, 1), (16, 4), (32, 3)];
-
-/// How long to wait for each leader, in election timeouts.
-const ELECTION_TIMEOUTS: u64 = 10;
+const ELECTION_TIMEOUT: Span = Span::millis(200);
+const NODES: Weighted<u64> = &[(3, 5), (5, 1)];
+const LEADERS: Weighted<u64> = &[(8, 1), (16, 4), (32, 3)];
 
 /// How many of a run's leaders keep their links for a few round trips, in percent.
-const LINGERING: [(u64, u32); 3] = [(0, 4), (10, 1), (40, 1)];
+const LINGERING_PERCENT: Weighted<u64> = &[(0, 4), (10, 1), (40, 1)];
 
 /// How many of a run's leaders get a write when they are cut off, in percent.
-const WRITTEN_TO: [(u64, u32); 3] = [(0, 4), (20, 1), (100, 1)];
+const WRITTEN_TO_PERCENT: Weighted<u64> = &[(0, 4), (20, 1), (100, 1)];
 
-/// In one of so many runs, the leaders crash instead of being cut off.
-const CRASHES: u64 = 8;
+const CRASH_INSTEAD_OF_ISOLATE: Odds = OneIn(8);
+
+/// How long to wait for each leader, in election timeouts.
+const TIMEOUTS_PER_LEADER: u64 = 10;
 
 /// The most entries that the attempts of one write can add.
-const ATTEMPTS: u64 = 8;
+const ATTEMPTS_PER_WRITE: u64 = 8;
 
 /// The messages and syncs in a row that the recovery may take for each diverged entry.
 const HOPS_PER_ENTRY: u64 = 8;
@@ -35,20 +36,21 @@ const HOPS_PER_ENTRY: u64 = 8;
 pub(super) fn write(script: &mut Script<'_>) {
     // The variations aim at fixed times, but each wait postpones the rest of the timeline.
     script.variations = None;
-    let nodes = script.draw.of(&[(3, 5), (5, 1)]);
-    script.cluster_of(nodes, 200);
+    let nodes = script.draw.of(NODES);
+    script.cluster_of(nodes, ELECTION_TIMEOUT);
     script.choose(&[Learner(Never), Leases(Never), HeartbeatsPerTimeout(&[(4, 1), (10, 2)])]);
     // Mostly the logs stay whole, because a snapshot would spare the last leader its search.
     script.choose(&[BatchEntries(&[(1, 1), (2, 1), (64, 8)]), SnapshotInterval(&[(1_000, 7), (3, 1)])]);
     script.prepare_moves();
     let latency = script.slow_network();
-    let lingering = script.draw.of(&LINGERING);
-    let written_to = script.draw.of(&WRITTEN_TO);
-    let crashes = script.draw.one_in(CRASHES) || !script.system.supports(FaultKind::Isolate);
-    let count = script.draw.count_of(&LEADERS);
+    let lingering_percent = script.draw.of(LINGERING_PERCENT);
+    let written_to_percent = script.draw.of(WRITTEN_TO_PERCENT);
+    let crashes =
+        script.draw.happens(CRASH_INSTEAD_OF_ISOLATE) || !script.system.supports(FaultKind::Isolate);
+    let count = script.draw.count_of(LEADERS);
     for _ in 0..count {
         let leader = script.wait_for_leader();
-        if script.draw.below(100) < lingering {
+        if script.draw.below(100) < lingering_percent {
             let hops = script.draw.between(1, 4);
             script.schedule.wait(latency * hops);
         }
@@ -61,7 +63,7 @@ pub(super) fn write(script: &mut Script<'_>) {
             script.schedule.act(Action::Heal {});
             script.schedule.act(Action::Isolate(leader));
         }
-        if script.draw.below(100) < written_to {
+        if script.draw.below(100) < written_to_percent {
             script.schedule.write_other_key(leader);
             script.schedule.insist();
         }
@@ -72,7 +74,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.schedule.wait(Span::millis(1));
     script.end_at(script.schedule.now);
     // Some leaders go back one entry per round trip, and then send one entry at a time.
-    let entries = count + count * written_to * ATTEMPTS / 100;
+    let entries = count + count * written_to_percent * ATTEMPTS_PER_WRITE / 100;
     script.scenario.liveness.within = Some(script.timeouts(80) + latency * (HOPS_PER_ENTRY * entries));
 }
 
@@ -81,7 +83,7 @@ impl Script<'_> {
     fn wait_for_leader(&mut self) -> Target {
         let wait = Wait {
             name: Some("$leader".into()),
-            ..Wait::new(NodeSituation::Leader, self.timeouts(ELECTION_TIMEOUTS))
+            ..Wait::new(NodeSituation::Leader, self.timeouts(TIMEOUTS_PER_LEADER))
         };
         let leader = wait.named().expect("the name is valid");
         self.schedule.act(Action::WaitUntil(Box::new(wait)));

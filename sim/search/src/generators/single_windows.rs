@@ -2,7 +2,7 @@
 
 use super::Generator;
 
-/// A generator for each window. Each runs only where it is named.
+/// A generator for each window. These are not part of the mix, so each runs only when the user names it.
 pub static SINGLE_WINDOWS: [Generator; 15] = [
     Generator::for_servers(
         "windows/service-outage",

@@ -1,19 +1,105 @@
-//! Runs in stages: impair a node or a link; act; change the leader; write at the new one and read at the old one; release
-//! what was held; act and write again. So messages and unsynced writes of one stage take effect in the next, at a moment at
-//! which a client looks.
+//! Runs in stages: impair a node or a link; let clients and operators act; change the leader; write at the new leader and read at
+//! the old one; release what was held; act and write again. Messages and unsynced writes of one stage thus take effect in the next,
+//! just when a client is looking.
 //!
-//! With every move drawn freely, the stages rarely fit together. So most scenarios follow one of seven plots, each of which
-//! leads to a situation that every protocol with a leader has to handle.
+//! If every move is drawn freely, the stages rarely fit together. So most scenarios follow one of seven plots, each of which leads
+//! to a situation that every protocol with a leader has to handle.
 
-use super::language::draw::Odds::{Always, Never};
-use super::language::moves::Act;
+use super::language::draw::Odds::{self, AllButOneIn, Always, Never, OneIn};
+use super::language::draw::Weighted;
+use super::language::moves::Activity;
 use super::language::schedule::{Impairment, Messages};
-use super::language::script::{ROUNDS, Script};
+use super::language::script::{SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
+
+const SHORT_TIMEOUT: Span = Span::millis(100);
+const LONG_TIMEOUT: Span = Span::millis(600);
+
+// The start of the run.
+const DIVERGED_LOGS: Odds = OneIn(4);
+const FORGET_FIRST_ELECTION: Odds = OneIn(4);
+const IMPAIR_BEFORE_SETTLING: Odds = OneIn(3);
+
+// The plot. Two further plots are variations, which replace the one that was drawn.
+const PLOTS: Weighted<Plot> = &[
+    (Plot::DeposedLeader, 3),
+    (Plot::LaggingFollower, 5),
+    (Plot::MinorityWrite, 4),
+    (Plot::ForgottenWrite, 4),
+    (Plot::TransferUnderFaults, 3),
+    (Plot::Free, 3),
+];
+const LATE_MESSAGE_PLOT: Odds = OneIn(12);
+const RETURNING_LEADER_PLOT: Odds = OneIn(20);
+const LEASES_DURING_TRANSFER: Odds = OneIn(2);
+
+// A deposed leader.
+const DELAY_REPLIES_OF_VICTIM: Odds = AllButOneIn(8);
+const DELAY_ALL_REPLIES: Odds = OneIn(2);
+const EACH_REQUEST_BEFORE_DEPOSITION: Odds = AllButOneIn(4);
+const RECOVER_AFTER_DEPOSITION: Odds = OneIn(3);
+
+// A lagging follower.
+const CHANGE_LEADER_BEFORE_RETURN: Odds = OneIn(4);
+const DISTURB_CATCH_UP: Odds = OneIn(2);
+const CATCH_UP_FAULTS: Weighted<CatchUpFault> =
+    &[(CatchUpFault::Any, 1), (CatchUpFault::Disk, 1), (CatchUpFault::LateEntries, 2)];
+
+// A write that reaches a minority.
+const MINORITY_WRITES: RangeInclusive<u64> = 1..=3;
+const IMPAIR_DISK_INSTEAD_OF_REPLIES: Odds = OneIn(2);
+const VICTIM_MISSES_NEW_LEADER: Odds = OneIn(2);
+const OLD_LEADER_MISSES_ELECTION: Odds = OneIn(3);
+const WRITE_AT_NEW_LEADER: Odds = OneIn(2);
+const OLD_LEADER_LEADS_AGAIN: Odds = OneIn(2);
+const LEADERS_TAKE_TURNS: Odds = OneIn(2);
+const LIMIT_REACH_IN_SECOND_TERM: Odds = OneIn(2);
+const CHANGE_LEADER_AFTER_LATE_REPLIES: Odds = OneIn(2);
+
+// A forgotten write.
+const KEEP_CURRENT_LEADER: Odds = OneIn(2);
+const VICTIM_MISSES_EARLIER_WRITE: Odds = OneIn(2);
+const CUT_OFF_OUTSIDERS: Odds = AllButOneIn(4);
+const STALL_DISK_BEFORE_CAMPAIGN: Odds = OneIn(2);
+const LIMIT_REACH_OF_FORGETFUL_LEADER: Odds = OneIn(2);
+const CUT_OFF_FIRST_MAJORITY: Odds = AllButOneIn(4);
+
+// A transfer under faults.
+const BEFORE_TRANSFER: Weighted<BeforeTransfer> = &[
+    (BeforeTransfer::Target, 1),
+    (BeforeTransfer::MessagesToTarget, 2),
+    (BeforeTransfer::Replies, 2),
+    (BeforeTransfer::Nothing, 2),
+];
+const WRITE_BEFORE_TRANSFER: Odds = OneIn(2);
+/// Merging the two entries for a rival would change the scenarios of existing seeds.
+const DURING_TRANSFER: Weighted<DuringTransfer> = &[
+    (DuringTransfer::RivalCampaign, 1),
+    (DuringTransfer::SecondTransfer, 1),
+    (DuringTransfer::AnyActivity, 1),
+    (DuringTransfer::Nothing, 1),
+    (DuringTransfer::RivalCampaign, 1),
+];
+const HOLD_MESSAGES_OF_CANDIDATES: Odds = AllButOneIn(3);
+const LEAD_AGAIN_AFTER_TRANSFER: Odds = OneIn(2);
+const THIRD_LEADER_IN_BETWEEN: Odds = OneIn(2);
+const PROBE_AFTER_LATE_MESSAGES: Odds = OneIn(2);
+
+// A late message.
+const HELD_PERIOD_MILLIS: RangeInclusive<u64> = 2..=20;
+const RESTART_RECEIVER: Odds = OneIn(2);
+
+// Free stages.
+const IMPAIR_TWICE: Odds = OneIn(4);
+const RELEASED_PERCENT: u64 = 70;
+const CHANGE_LEADER: Odds = AllButOneIn(3);
+const ELECT_VICTIM: Odds = OneIn(5);
+const LONG_WAIT_BEFORE_RECOVERY: Odds = OneIn(6);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Plot {
@@ -27,19 +113,80 @@ enum Plot {
     Free,
 }
 
+/// What goes wrong while a lagging follower catches up.
+#[derive(Clone, Copy)]
+enum CatchUpFault {
+    Any,
+    Disk,
+    LateEntries,
+}
+
+/// What is impaired before a transfer begins.
+#[derive(Clone, Copy)]
+enum BeforeTransfer {
+    Target,
+    MessagesToTarget,
+    Replies,
+    Nothing,
+}
+
+/// What happens while a transfer is under way.
+#[derive(Clone, Copy)]
+enum DuringTransfer {
+    RivalCampaign,
+    SecondTransfer,
+    AnyActivity,
+    Nothing,
+}
+
 pub(super) fn write(script: &mut Script<'_>) {
+    let plot = choose_plot(script);
+    choose_cluster(script, plot);
+    let is_diverged =
+        matches!(plot, Plot::LaggingFollower | Plot::Free) && script.draw.happens(DIVERGED_LOGS);
+    if is_diverged {
+        script.diverge_logs();
+    }
+    if plot == Plot::ForgottenWrite && script.draw.happens(FORGET_FIRST_ELECTION) {
+        return script.forgotten_write(script.leader);
+    }
+    script.start();
+    // The first impairment hits the election, the first entry, or a settled cluster.
+    let must_settle = matches!(plot, Plot::DeposedLeader | Plot::ForgottenWrite | Plot::ReturningLeader);
+    if !must_settle && (is_diverged || script.draw.happens(IMPAIR_BEFORE_SETTLING)) {
+        script.wait_up_to_hops(3);
+    } else {
+        script.settle();
+    }
+    match plot {
+        Plot::DeposedLeader => script.deposed_leader(),
+        Plot::LaggingFollower => script.lagging_follower(),
+        Plot::MinorityWrite => script.minority_write(),
+        Plot::ForgottenWrite => script.forgotten_write_in_settled_cluster(),
+        Plot::TransferUnderFaults => script.transfer_under_faults(),
+        Plot::LateMessage => script.late_message(),
+        Plot::ReturningLeader => script.returning_leader(),
+        Plot::Free => script.free_stages(),
+    }
+}
+
+fn choose_plot(script: &mut Script<'_>) -> Plot {
+    let mut plots = PLOTS.to_vec();
+    plots.retain(|(plot, _)| {
+        *plot != Plot::TransferUnderFaults || script.system.has(Feature::LeadershipTransfer)
+    });
+    let mut plot = script.draw.of(&plots);
+    if script.varies(LATE_MESSAGE_PLOT) {
+        plot = Plot::LateMessage;
+    }
+    if script.varies(RETURNING_LEADER_PLOT) {
+        plot = Plot::ReturningLeader;
+    }
+    plot
+}
+
+fn choose_cluster(script: &mut Script<'_>, plot: Plot) {
     let system = script.system;
-    let transfers = if system.has(Feature::LeadershipTransfer) { 3 } else { 0 };
-    let plot = script.draw.of(&[
-        (Plot::DeposedLeader, 3),
-        (Plot::LaggingFollower, 5),
-        (Plot::MinorityWrite, 4),
-        (Plot::ForgottenWrite, 4),
-        (Plot::TransferUnderFaults, transfers),
-        (Plot::Free, 3),
-    ]);
-    let plot = if script.varies(12) { Plot::LateMessage } else { plot };
-    let plot = if script.varies(20) { Plot::ReturningLeader } else { plot };
     let nodes = script.draw.of(match plot {
         // A minority of two needs five nodes.
         Plot::MinorityWrite => &[(3, 2), (5, 3)],
@@ -50,10 +197,14 @@ pub(super) fn write(script: &mut Script<'_>) {
         Plot::TransferUnderFaults | Plot::Free => &[(2, 2), (3, 5), (4, 3), (5, 1)],
     });
     // With the longer timeout, the leader mostly changes when the schedule says so.
-    let timeout = script.draw.of(&[(100, if plot == Plot::Free { 4 } else { 1 }), (600, 4)]);
+    let timeout =
+        script.draw.of(&[(SHORT_TIMEOUT, if plot == Plot::Free { 4 } else { 1 }), (LONG_TIMEOUT, 4)]);
     script.cluster_of(nodes, timeout);
     // A transfer is the one way to a new leader that does not wait for a lease to end.
-    if plot == Plot::TransferUnderFaults && system.has(Feature::Leases) && script.draw.one_in(2) {
+    if plot == Plot::TransferUnderFaults
+        && system.has(Feature::Leases)
+        && script.draw.happens(LEASES_DURING_TRANSFER)
+    {
         script.choose(&[CheckQuorum(Always), Leases(Always)]);
     }
     if plot == Plot::ReturningLeader {
@@ -61,72 +212,34 @@ pub(super) fn write(script: &mut Script<'_>) {
         script.choose(&[Learner(Never), Leases(Never)]);
     }
     script.prepare_moves();
-    let is_diverged = matches!(plot, Plot::LaggingFollower | Plot::Free) && script.draw.one_in(4);
-    if is_diverged {
-        script.diverge_logs();
-    }
-    if plot == Plot::ForgottenWrite && script.draw.one_in(4) {
-        // Even the first election may be forgotten.
-        script.forgotten_write(script.leader);
-        return;
-    }
-    script.start();
-    // The first impairment hits the election, the first entry, or a settled cluster.
-    if !matches!(plot, Plot::DeposedLeader | Plot::ForgottenWrite | Plot::ReturningLeader)
-        && (is_diverged || script.draw.one_in(3))
-    {
-        script.wait_up_to(3);
-    } else {
-        script.settle();
-    }
-    match plot {
-        Plot::DeposedLeader => script.deposed_leader(),
-        Plot::LaggingFollower => script.lagging_follower(),
-        Plot::MinorityWrite => script.minority_write(),
-        Plot::ForgottenWrite => {
-            let next = if script.draw.one_in(2) { script.leader } else { script.bystander() };
-            if script.draw.one_in(2) {
-                // The victim has something to catch up with.
-                script.reach_only(next);
-                script.write();
-                script.schedule.wait(ROUNDS);
-                script.release(100);
-            }
-            script.forgotten_write(next);
-        }
-        Plot::TransferUnderFaults => script.transfer_under_faults(),
-        Plot::LateMessage => script.late_message(),
-        Plot::ReturningLeader => script.returning_leader(),
-        Plot::Free => script.free_stages(),
-    }
 }
 
 impl Script<'_> {
-    /// A leader is replaced without learning of it. While clients still ask it, it hears what was sent in its own time.
+    /// A leader is replaced without learning of it. While clients still ask it, it receives messages from its own term.
     pub(crate) fn deposed_leader(&mut self) {
-        if !self.draw.one_in(8) {
-            if self.draw.one_in(2) {
+        if self.draw.happens(DELAY_REPLIES_OF_VICTIM) {
+            if self.draw.happens(DELAY_ALL_REPLIES) {
                 self.delay(Messages::to(self.leader), self.victim);
             }
             self.delay(Messages::of_link(self.victim, self.leader), self.victim);
         }
-        for act in [Act::Read, Act::Write] {
-            if !self.draw.one_in(4) {
-                self.act(act);
+        for activity in [Activity::Read, Activity::Write] {
+            if self.draw.happens(EACH_REQUEST_BEFORE_DEPOSITION) {
+                self.perform(activity);
             }
         }
-        self.wait_one_of(&[Span(ROUNDS.0 / 4), ROUNDS, ROUNDS, self.heartbeat()]);
+        self.wait_one_of(&[SETTLE_TIME / 4, SETTLE_TIME, SETTLE_TIME, self.heartbeat_round()]);
         let old = self.leader;
         let next = self.bystander();
         self.depose(next);
-        self.probe(old);
+        self.probe_for_stale_reads(old);
         // The leader reacts to the other replies before it gets those of the victim.
         self.schedule
             .release(&mut |impairment| matches!(impairment, Impairment::Hold(Messages { from: None, .. })));
-        self.wait_up_to(2);
+        self.wait_up_to_hops(2);
         self.schedule.release_messages();
         self.schedule.wait_for_released();
-        if self.draw.one_in(3) {
+        if self.draw.happens(RECOVER_AFTER_DEPOSITION) {
             self.recover();
         }
     }
@@ -135,55 +248,58 @@ impl Script<'_> {
     /// disturbed while it catches up.
     pub(crate) fn lagging_follower(&mut self) {
         self.fall_behind();
-        self.schedule.wait(ROUNDS);
+        self.schedule.wait(SETTLE_TIME);
         self.write();
-        self.wait_one_of(&[ROUNDS, self.heartbeat()]);
-        self.act(Act::Snapshot);
-        self.wait_up_to(2);
-        self.acts(0, 1);
-        if self.draw.one_in(4) {
+        self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round()]);
+        self.perform(Activity::Snapshot);
+        self.wait_up_to_hops(2);
+        self.random_activities(0..=1);
+        if self.draw.happens(CHANGE_LEADER_BEFORE_RETURN) {
             let next = self.bystander();
             self.change_leader(next);
         }
-        self.release(100);
-        if self.draw.one_in(2) {
-            self.wait_up_to(3);
-            match self.draw.below(4) {
-                0 => self.impair(),
-                1 => self.impair_disk(self.victim),
-                _ => self.delay(
-                    Messages {
-                        within: Some(self.heartbeat()),
-                        ..Messages::of_link(self.leader, self.victim)
-                    },
-                    self.victim,
-                ),
+        self.release_all();
+        if self.draw.happens(DISTURB_CATCH_UP) {
+            self.wait_up_to_hops(3);
+            match self.draw.of(CATCH_UP_FAULTS) {
+                CatchUpFault::Any => self.impair(),
+                CatchUpFault::Disk => self.impair_disk(self.victim),
+                CatchUpFault::LateEntries => {
+                    let within = Some(self.heartbeat_round());
+                    self.delay(
+                        Messages { within, ..Messages::of_link(self.leader, self.victim) },
+                        self.victim,
+                    );
+                }
             }
-            // Perhaps long enough for retries.
-            self.wait_one_of(&[ROUNDS, self.heartbeat(), self.timeouts(2), self.timeouts(4)]);
+            // The longer waits leave time for retries.
+            self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round(), self.timeouts(2), self.timeouts(4)]);
             self.write();
-            self.wait_one_of(&[ROUNDS, self.heartbeat()]);
+            self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round()]);
         }
         self.recover();
     }
 
-    /// An entry reaches only one follower, whose write or acknowledgement ends under a later leader.
+    /// An entry reaches only one follower, whose write or acknowledgement completes under a later leader.
     pub(crate) fn minority_write(&mut self) {
-        let (old, victim) = (self.leader, self.victim);
+        let old = self.leader;
+        let victim = self.victim;
         self.reach_only(victim);
-        if self.draw.one_in(2) {
+        if self.draw.happens(IMPAIR_DISK_INSTEAD_OF_REPLIES) {
             self.impair_disk(victim);
         } else {
             self.delay(Messages::of_link(victim, old), victim);
         }
-        (0..self.draw.count(1, 3)).for_each(|_| self.write());
-        self.wait_up_to(2);
-        self.schedule.wait(Span(ROUNDS.0 / 5));
+        for _ in 0..self.draw.count(MINORITY_WRITES) {
+            self.write();
+        }
+        self.wait_up_to_hops(2);
+        self.schedule.wait(SETTLE_TIME / 5);
         let next = self.bystander();
-        if self.draw.one_in(2) {
+        if self.draw.happens(VICTIM_MISSES_NEW_LEADER) {
             self.schedule.impair(&[Impairment::Drop(Messages::of_link(next, victim))]);
         }
-        if self.draw.one_in(3) {
+        if self.draw.happens(OLD_LEADER_MISSES_ELECTION) {
             // The old leader goes on with the victim, unaware of the election.
             self.schedule.impair(&[Impairment::Drop(Messages::of_link(next, old))]);
             self.wait_for_election(next);
@@ -191,32 +307,32 @@ impl Script<'_> {
         }
         self.schedule.release_drops_from(old);
         self.elect(next);
-        if self.draw.one_in(2) {
+        if self.draw.happens(WRITE_AT_NEW_LEADER) {
             self.write();
-            self.wait_up_to(6);
+            self.wait_up_to_hops(6);
         }
-        self.act(Act::Read);
-        if self.draw.one_in(2) {
+        self.perform(Activity::Read);
+        if self.draw.happens(OLD_LEADER_LEADS_AGAIN) {
             // The same node leads again, with another log.
-            self.schedule.wait(ROUNDS);
-            if !self.system.shows_raft_state() && self.draw.one_in(2) {
-                // Where leaders take turns, all others come first.
+            self.schedule.wait(SETTLE_TIME);
+            if !self.system.shows_raft_state() && self.draw.happens(LEADERS_TAKE_TURNS) {
+                // If the nodes take turns at leading, all others must lead first.
                 for _ in 2..self.voters.len() {
                     let next = self.bystander();
                     self.elect(next);
                 }
             }
             self.elect(old);
-            if self.draw.one_in(2) {
+            if self.draw.happens(LIMIT_REACH_IN_SECOND_TERM) {
                 let reached = self.draw.any_of(&[old, victim, next]);
                 self.reach_only(reached);
             }
             self.write();
-            self.wait_up_to(3);
-            if self.draw.one_in(2) {
+            self.wait_up_to_hops(3);
+            if self.draw.happens(CHANGE_LEADER_AFTER_LATE_REPLIES) {
                 self.schedule.release_messages();
                 self.schedule.wait_for_released();
-                self.schedule.wait(ROUNDS);
+                self.schedule.wait(SETTLE_TIME);
                 let next = self.bystander();
                 self.change_leader(next);
             }
@@ -224,99 +340,113 @@ impl Script<'_> {
         self.recover();
     }
 
-    /// `first` is elected and takes a write, with a bare majority. A member of that crashes before its writes are durable. It
-    /// is the only member that the next majority has in common with this one.
+    /// Plays [`Self::forgotten_write`] with the current leader or a new one.
+    fn forgotten_write_in_settled_cluster(&mut self) {
+        let leader = if self.draw.happens(KEEP_CURRENT_LEADER) { self.leader } else { self.bystander() };
+        if self.draw.happens(VICTIM_MISSES_EARLIER_WRITE) {
+            self.reach_only(leader);
+            self.write();
+            self.schedule.wait(SETTLE_TIME);
+            self.release_all();
+        }
+        self.forgotten_write(leader);
+    }
+
+    /// `first` is elected and commits a write with a bare majority. One member of that majority crashes before its writes are
+    /// durable, and it is the only member that the next majority has in common with this one.
     pub(crate) fn forgotten_write(&mut self, first: u64) {
-        let is_new = first != self.leader || self.schedule.now == Span::ZERO;
+        let needs_election = first != self.leader || self.schedule.now == Span::ZERO;
         self.make_leader(first);
         let forgetful = self.draw.of(&[(self.victim, 3), (first, 2)]);
         let (mut others, mut majority) = self.outsiders_and_partners();
         majority.extend([first, self.victim]);
-        if !self.draw.one_in(4) {
+        if self.draw.happens(CUT_OFF_OUTSIDERS) {
             self.schedule.cut_off(&others);
         }
         // The disk stalls before the election, during it, or after it.
-        let stalls_first = self.draw.one_in(2);
-        if is_new && !stalls_first {
+        let stalls_first = self.draw.happens(STALL_DISK_BEFORE_CAMPAIGN);
+        if needs_election && !stalls_first {
             self.schedule.act(Action::Campaign(Target::Node(first)));
-            self.wait_up_to(6);
+            self.wait_up_to_hops(6);
         }
         self.schedule.impair(&[Impairment::LoseWrites(forgetful), Impairment::Down(forgetful)]);
-        if is_new && stalls_first {
+        if needs_election && stalls_first {
             self.campaign(first);
         }
-        self.schedule.wait(ROUNDS);
-        if forgetful == first && self.draw.one_in(2) {
+        self.schedule.wait(SETTLE_TIME);
+        if forgetful == first && self.draw.happens(LIMIT_REACH_OF_FORGETFUL_LEADER) {
             self.limit_reach();
         }
         self.write();
-        self.wait_one_of(&[Span(ROUNDS.0 / 4), ROUNDS, ROUNDS]);
-        self.release(100);
+        self.wait_one_of(&[SETTLE_TIME / 4, SETTLE_TIME, SETTLE_TIME]);
+        self.release_all();
         majority.retain(|node| *node != forgetful);
-        if !self.draw.one_in(4) {
+        if self.draw.happens(CUT_OFF_FIRST_MAJORITY) {
             self.schedule.cut_off(&majority);
         }
         others.push(forgetful);
         let next = self.draw.any_of(&others);
         self.wait_for_election(next);
-        self.probe(first);
+        self.probe_for_stale_reads(first);
         self.recover();
     }
 
     /// A transfer of leadership meets a slow target, a rival, or another transfer. Later the first leader may lead again.
     pub(crate) fn transfer_under_faults(&mut self) {
         let old = self.leader;
-        match self.draw.below(7) {
-            0 => self.impair_victim(),
-            1 | 2 => self
-                .delay(Messages { within: Some(ROUNDS), ..Messages::of_link(old, self.victim) }, self.victim),
-            3 | 4 => self.impair_replies(),
-            _ => {}
+        match self.draw.of(BEFORE_TRANSFER) {
+            BeforeTransfer::Target => self.impair_victim(),
+            BeforeTransfer::MessagesToTarget => {
+                let messages = Messages { within: Some(SETTLE_TIME), ..Messages::of_link(old, self.victim) };
+                self.delay(messages, self.victim);
+            }
+            BeforeTransfer::Replies => self.impair_replies(),
+            BeforeTransfer::Nothing => {}
         }
-        if self.draw.one_in(2) {
+        if self.draw.happens(WRITE_BEFORE_TRANSFER) {
             self.write();
-            self.wait_up_to(5);
+            self.wait_up_to_hops(5);
         }
-        self.act(Act::Transfer);
-        match self.draw.below(5) {
-            0 | 4 => {
+        self.perform(Activity::Transfer);
+        match self.draw.of(DURING_TRANSFER) {
+            DuringTransfer::RivalCampaign => {
                 let rival = self.bystander();
                 self.schedule.act(Action::Campaign(Target::Node(rival)));
-                if !self.draw.one_in(3) {
+                if self.draw.happens(HOLD_MESSAGES_OF_CANDIDATES) {
                     // The old leader hears the candidates only when their election is over.
                     for candidate in [rival, self.victim] {
                         self.schedule.impair(&[Impairment::Hold(Messages::of_link(candidate, old))]);
                     }
-                    self.schedule.wait(self.heartbeat());
+                    self.schedule.wait(self.heartbeat_round());
                     self.schedule.release_messages();
                 }
             }
-            1 => {
-                self.wait_one_of(&[ROUNDS, Span(self.timeouts(1).0 + ROUNDS.0)]);
-                self.act(Act::Transfer);
+            DuringTransfer::SecondTransfer => {
+                self.wait_one_of(&[SETTLE_TIME, self.timeouts(1) + SETTLE_TIME]);
+                self.perform(Activity::Transfer);
             }
-            2 => {
-                self.wait_up_to(2);
-                self.acts(1, 1);
+            DuringTransfer::AnyActivity => {
+                self.wait_up_to_hops(2);
+                self.random_activities(1..=1);
             }
-            _ => {}
+            DuringTransfer::Nothing => {}
         }
-        self.wait_one_of(&[Span::ZERO, ROUNDS, self.timeouts(2)]);
-        if self.draw.one_in(2) {
-            if self.draw.one_in(2) {
+        self.wait_one_of(&[Span::ZERO, SETTLE_TIME, self.timeouts(2)]);
+        if self.draw.happens(LEAD_AGAIN_AFTER_TRANSFER) {
+            if self.draw.happens(THIRD_LEADER_IN_BETWEEN) {
                 let next = self.bystander();
                 self.change_leader(next);
             }
             self.schedule.release_all_but_messages();
-            self.wait_one_of(&[ROUNDS, self.heartbeat()]);
+            self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round()]);
             self.elect(old);
-            self.schedule.wait(ROUNDS);
+            self.schedule.wait(SETTLE_TIME);
             self.schedule.release_messages();
-            if self.draw.one_in(2) {
+            if self.draw.happens(PROBE_AFTER_LATE_MESSAGES) {
                 self.schedule.impair(&[Impairment::Drop(Messages::to(old))]);
                 self.schedule.wait_for_released();
                 self.make_leader(self.victim);
-                self.probe(old);
+                self.probe_for_stale_reads(old);
             }
         }
     }
@@ -324,90 +454,93 @@ impl Script<'_> {
     /// A leader and a bare majority commit entries, while an earlier message of the same leader is held. It arrives, and its
     /// sender is lost at once, so that nothing repairs what it has done. The next majority depends on its receiver.
     fn late_message(&mut self) {
-        let (old, victim) = (self.leader, self.victim);
+        let old = self.leader;
+        let victim = self.victim;
         let (mut outsiders, partners) = self.outsiders_and_partners();
         self.schedule.cut_off(&outsiders);
-        let within = Span::millis(self.draw.between(2, 20));
+        let within = Span::millis(self.draw.in_range(HELD_PERIOD_MILLIS));
         self.delay(Messages { within: Some(within), ..Messages::of_link(old, victim) }, victim);
         self.write();
-        self.schedule.wait(ROUNDS);
-        self.acts(0, 1);
+        self.schedule.wait(SETTLE_TIME);
+        self.random_activities(0..=1);
         self.write();
-        self.wait_one_of(&[ROUNDS, self.heartbeat()]);
-        self.release(100);
-        self.schedule.cut_off(&[&[old], &partners[..]].concat());
+        self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round()]);
+        self.release_all();
+        self.schedule.cut_off(&[old]);
+        self.schedule.cut_off(&partners);
         self.schedule.wait_for_released();
-        if self.draw.one_in(2) {
+        if self.draw.happens(RESTART_RECEIVER) {
             self.restart(Target::Node(victim));
         }
         outsiders.push(victim);
         let next = self.draw.any_of(&outsiders);
         self.wait_for_election(next);
-        self.probe(old);
+        self.probe_for_stale_reads(old);
     }
 
     /// A node leads twice, and another leader replaces its entries in between. In its second term it gets the replies of its
     /// first, from a follower that has noticed nothing.
     fn returning_leader(&mut self) {
-        let (old, victim) = (self.leader, self.victim);
+        let old = self.leader;
+        let victim = self.victim;
         self.choose(&[HeartbeatMillis(&[(30, 1)])]);
         self.reach_only(victim);
         self.delay(Messages::of_link(victim, old), victim);
         self.write();
         // Some leaders send entries only with a heartbeat.
-        self.schedule.wait(self.heartbeat());
+        self.schedule.wait(self.heartbeat_round());
         self.schedule.impair(&[Impairment::Drop(Messages::to(victim))]);
-        // Where leaders take turns, all others come first.
-        let in_turn = !self.system.shows_raft_state() && self.draw.one_in(2);
+        // If the nodes take turns at leading, all others must lead first.
+        let in_turn = !self.system.shows_raft_state() && self.draw.happens(LEADERS_TAKE_TURNS);
         let others = if in_turn {
             Vec::from_iter(old + 1..=self.scenario.cluster.nodes)
         } else {
             vec![self.bystander()]
         };
         for next in others {
-            self.overthrow(next);
+            self.force_election(next);
             self.victim = victim;
             self.schedule.release_drops_from(old);
         }
         self.write();
-        self.schedule.wait(Span(2 * self.heartbeat().0));
-        self.appoint(old);
+        self.schedule.wait(self.heartbeat_round() * 2);
+        self.elect_reliably(old);
         // With the old reply, one more follower may seem to make a majority.
         let reached = self.bystander();
         self.reach_only(reached);
         self.write();
-        self.wait_up_to(3);
+        self.wait_up_to_hops(3);
         self.schedule.release_messages();
-        self.schedule.wait(self.heartbeat());
+        self.schedule.wait(self.heartbeat_round());
         self.schedule.release_all_but_messages();
         self.schedule.cut_off(&[old, reached]);
         let next = self.bystander();
         self.wait_for_election(next);
-        self.probe(old);
+        self.probe_for_stale_reads(old);
     }
 
-    /// The stages with every move drawn freely.
+    /// Goes through the stages with every move drawn freely.
     pub(crate) fn free_stages(&mut self) {
         self.impair();
-        self.wait_one_of(&[Span::ZERO, Span::ZERO, ROUNDS]);
-        self.acts(1, 3);
-        if self.draw.one_in(4) {
+        self.wait_one_of(&[Span::ZERO, Span::ZERO, SETTLE_TIME]);
+        self.random_activities(1..=3);
+        if self.draw.happens(IMPAIR_TWICE) {
             // The victim is impaired again while it recovers.
-            self.release(70);
-            self.wait_up_to(3);
+            self.release_percent(RELEASED_PERCENT);
+            self.wait_up_to_hops(3);
             self.impair();
-            self.acts(1, 2);
+            self.random_activities(1..=2);
         }
-        if !self.draw.one_in(3) {
+        if self.draw.happens(CHANGE_LEADER) {
             let old = self.leader;
-            let next = if self.draw.one_in(5) { self.victim } else { self.bystander() };
+            let next = if self.draw.happens(ELECT_VICTIM) { self.victim } else { self.bystander() };
             self.change_leader(next);
-            self.probe(old);
+            self.probe_for_stale_reads(old);
         }
-        if self.draw.one_in(6) {
-            // Long enough for timeouts and retries.
+        if self.draw.happens(LONG_WAIT_BEFORE_RECOVERY) {
+            // This leaves time for timeouts and retries.
             self.wait_one_of(&[self.timeouts(2), self.timeouts(4)]);
-            self.acts(1, 1);
+            self.random_activities(1..=1);
         }
         self.recover();
     }

@@ -1,10 +1,10 @@
 //! Small clusters under heavy loss, with partitions and crashes that overlap for many election timeouts.
 //!
-//! No recovery has the time to finish, so that each one begins with what the one before has left half done. Half of
-//! the runs have only some loss, and many clients.
+//! No recovery has the time to finish, so that each one begins with what the one before has left half done. In half of
+//! the runs, there is only some loss instead, and many clients.
 
-use super::language::draw::Odds::{Never, OneIn};
-use super::language::schedule::millis;
+use super::language::draw::Odds::{self, AllButOneIn, Never, OneIn};
+use super::language::draw::Weighted;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
@@ -15,34 +15,55 @@ use crate::scenarios::model::{
     Action, CommandName, Distribution, Fault, Link, Nemesis, ReadModeName, Workload,
 };
 use crate::scenarios::scalar::{Ppm, Target};
+use std::ops::RangeInclusive;
 
 const TIMEOUT: Span = Span::millis(150);
 
-const OF_LINKS: [(Fault, u32); 5] = [
+const LINK_FAULTS: Weighted<Fault> = &[
     (Fault::Partition, 4),
     (Fault::IsolateLeader, 1),
     (Fault::OneWay, 2),
     (Fault::Sever, 1),
     (Fault::Clog, 2),
 ];
+const HOST_FAULTS: Weighted<Fault> =
+    &[(Fault::Crash, 4), (Fault::CrashMidStep, 1), (Fault::CrashLeader, 1), (Fault::CrashMajority, 1)];
+const FILE_FAULTS: Weighted<Fault> = &[(Fault::CrashAt, 1), (Fault::KillAt, 1)];
 
-const OF_HOSTS: [(Fault, u32); 4] =
-    [(Fault::Crash, 4), (Fault::CrashMidStep, 1), (Fault::CrashLeader, 1), (Fault::CrashMajority, 1)];
+const BUSY_CLIENTS_PLOT: Odds = OneIn(2);
 
-const OF_FILES: [(Fault, u32); 2] = [(Fault::CrashAt, 1), (Fault::KillAt, 1)];
+// A storm. Its unit of time is the election timeout, or a quarter of that in a fast storm.
+const STORM_NODES: Weighted<u64> = &[(3, 8), (4, 1), (5, 1)];
+const FAST_STORM: Odds = OneIn(2);
+const LENGTHS_IN_UNITS: RangeInclusive<u64> = 40..=120;
+const HEAVY_LOSS_PERCENT: RangeInclusive<u64> = 10..=40;
+
+// Busy clients with some loss.
+const BUSY_NODES: Weighted<u64> = &[(3, 8), (5, 1)];
+const BUSY_CLIENTS: RangeInclusive<u64> = 6..=9;
+const LOSS_ON_ALL_LINKS: Odds = OneIn(8);
+const LIGHT_LOSS_PERCENT: RangeInclusive<u64> = 3..=12;
+const ONE_NODE_LOSS_PERCENT: RangeInclusive<u64> = 20..=40;
+const LOSE_INCOMING_MESSAGES: Odds = AllButOneIn(4);
+
+// The clients and the environment of a storm.
+const ONLY_SET_AND_GET: Odds = OneIn(2);
+const STRAGGLERS: Odds = OneIn(2);
+const DUPLICATES: Odds = OneIn(4);
+const SLOW_DISKS: Odds = OneIn(4);
 
 pub(super) fn write(script: &mut Script<'_>) {
-    if script.system.supports(FaultKind::Drop) && script.varies(2) {
+    if script.system.supports(FaultKind::Drop) && script.varies(BUSY_CLIENTS_PLOT) {
         return busy_clients_and_some_loss(script);
     }
-    let nodes = script.draw.of(&[(3, 8), (4, 1), (5, 1)]);
-    script.cluster_of(nodes, millis(TIMEOUT));
+    let nodes = script.draw.of(STORM_NODES);
+    script.cluster_of(nodes, TIMEOUT);
     // In a fast storm, faults follow each other within a few round trips, and campaigns do not wait for timeouts.
-    let is_fast = script.draw.one_in(2);
-    let unit = if is_fast { Span(TIMEOUT.0 / 4) } else { TIMEOUT };
-    let units = script.draw.count(40, 120);
-    script.end_at(Span(units * unit.0));
-    let loss = Ppm::new(script.draw.between(10, 40) as u32 * 10_000);
+    let is_fast = script.draw.happens(FAST_STORM);
+    let unit = if is_fast { TIMEOUT / 4 } else { TIMEOUT };
+    let units = script.draw.count(LENGTHS_IN_UNITS);
+    script.end_at(unit * units);
+    let loss = percent(script.draw.in_range(HEAVY_LOSS_PERCENT));
     if script.system.supports(FaultKind::Drop) {
         script.scenario.network.loss = loss;
     }
@@ -51,10 +72,10 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.scenario.disk.segment_size = 300;
     script.two_busy_clients(unit);
     script.choose(&[Leases(Never), Files(OneIn(2).only_if(script.system.has(Feature::Files)))]);
-    script.overlapping(&OF_LINKS, unit);
-    script.overlapping(if script.scenario.disk.files { &OF_FILES } else { &OF_HOSTS }, unit);
+    script.add_recurring_fault(LINK_FAULTS, unit);
+    script.add_recurring_fault(if script.scenario.disk.files { FILE_FAULTS } else { HOST_FAULTS }, unit);
     if is_fast {
-        script.overlapping(&[(Fault::Campaign, 1)], unit);
+        script.add_recurring_fault(&[(Fault::Campaign, 1)], unit);
     }
     script.slow_environment();
     script.allow_long_recovery();
@@ -62,29 +83,28 @@ pub(super) fn write(script: &mut Script<'_>) {
 
 /// Most requests succeed at once. So while one waits for its retry, other clients change and read the same key several times.
 fn busy_clients_and_some_loss(script: &mut Script<'_>) {
-    let nodes = script.draw.of(&[(3, 8), (5, 1)]);
-    script.cluster_of(nodes, millis(TIMEOUT));
+    let nodes = script.draw.of(BUSY_NODES);
+    script.cluster_of(nodes, TIMEOUT);
     let timeouts = script.draw.stretched(7);
     script.end_at(TIMEOUT * timeouts);
-    if script.draw.one_in(8) {
-        script.scenario.network.loss = Ppm::new(script.draw.between(3, 12) as u32 * 10_000);
+    if script.draw.happens(LOSS_ON_ALL_LINKS) {
+        script.scenario.network.loss = percent(script.draw.in_range(LIGHT_LOSS_PERCENT));
     } else {
         // The requests of one node arrive and their replies do not, or the other way round.
-        let (victim, is_receiver) = (script.any_node(), !script.draw.one_in(4));
-        let loss = Some(Ppm::new(script.draw.between(20, 40) as u32 * 10_000));
-        let link = |other| {
-            let (from, to) = if is_receiver { (other, victim) } else { (victim, other) };
-            Link { from, to, loss, latency: None, duplicate: None }
-        };
+        let victim = script.any_node();
+        let is_receiver = script.draw.happens(LOSE_INCOMING_MESSAGES);
+        let loss = Some(percent(script.draw.in_range(ONE_NODE_LOSS_PERCENT)));
+        let lossy = |from, to| Link { from, to, loss, latency: None, duplicate: None };
+        let link = |other| if is_receiver { lossy(other, victim) } else { lossy(victim, other) };
         let others = (1..=script.scenario.cluster.nodes).filter(|node| *node != victim);
         script.scenario.network.links = others.map(link).collect();
     }
     script.choose(&[Leases(Never)]);
     script.scenario.workload = Some(Workload {
-        clients: script.draw.between(6, 9) as u32,
+        clients: script.draw.in_range(BUSY_CLIENTS) as u32,
         keys: 1,
-        think_time: up_to(Span(TIMEOUT.0 / 4)),
-        attempt_timeout: Span(script.draw.any_of(&[2, 4]) * TIMEOUT.0),
+        think_time: up_to(TIMEOUT / 4),
+        attempt_timeout: TIMEOUT * script.draw.any_of(&[2, 4]),
         commands: tree_of([(CommandName::Set, 1), (CommandName::Get, 2)]),
         ..Workload::default()
     });
@@ -93,11 +113,12 @@ fn busy_clients_and_some_loss(script: &mut Script<'_>) {
 
 impl Script<'_> {
     fn two_busy_clients(&mut self, unit: Span) {
-        let (think_time, attempt_timeout) = (up_to(Span(unit.0 / 2)), Span(2 * unit.0));
+        let think_time = up_to(unit / 2);
+        let attempt_timeout = unit * 2;
         let mut workload =
             Workload { clients: 2, keys: 1, think_time, attempt_timeout, ..Workload::default() };
         // With a single value, each read can be stale.
-        if self.draw.one_in(2) {
+        if self.draw.happens(ONLY_SET_AND_GET) {
             workload.commands = tree_of([(CommandName::Set, 1), (CommandName::Get, 1)]);
             workload.reads.insert(ReadModeName::Follower, 1);
             workload.sticky_readers = self.draw.any_of(&[0, 1]);
@@ -105,35 +126,40 @@ impl Script<'_> {
         self.scenario.workload = Some(workload);
     }
 
-    /// One of the faults that the system supports, for up to more than half of the time.
-    fn overlapping(&mut self, faults: &[(Fault, u32)], unit: Span) {
+    /// Adds one of these faults that the system supports. It recurs at random, and may be in force for more than half of the time.
+    fn add_recurring_fault(&mut self, faults: &[(Fault, u32)], unit: Span) {
         let mut supported = faults.to_vec();
         supported.retain(|(fault, _)| self.system.declaration.supports_nemesis(*fault));
         if !supported.is_empty() {
             let fault = self.draw.of(&supported);
-            let duration = up_to(Span(self.draw.any_of(&[1, 4, 6]) * unit.0));
-            let every = up_to(Span(self.draw.between(2, 4) * unit.0));
+            let duration = up_to(unit * self.draw.any_of(&[1, 4, 6]));
+            let every = up_to(unit * self.draw.between(2, 4));
             self.add_nemesis(Nemesis { fault, every, duration });
         }
     }
 
     /// Until the faults end, some messages may take several timeouts or arrive twice, and disks may be slower than the network.
     fn slow_environment(&mut self) {
-        if self.allows_stragglers() && self.draw.one_in(2) {
-            let (min, max, tail) =
-                (Span::millis(1), Span::millis(10), Span(self.draw.between(1, 8) * TIMEOUT.0));
+        if self.allows_stragglers() && self.draw.happens(STRAGGLERS) {
+            let min = Span::millis(1);
+            let max = Span::millis(10);
+            let tail = TIMEOUT * self.draw.between(1, 8);
             let probability = Ppm::new(self.draw.any_of(&[50_000, 200_000]));
             self.schedule.act(Action::Latency(Distribution::HeavyTail { min, max, tail, probability }));
         }
-        if self.draw.one_in(4) {
+        if self.draw.happens(DUPLICATES) {
             self.schedule.act(Action::Duplicate(Ppm::new(200_000)));
         }
-        if self.draw.one_in(4) {
-            self.schedule.act(Action::SlowDisk { node: Target::All, sync: up_to(Span(TIMEOUT.0 / 2)) });
+        if self.draw.happens(SLOW_DISKS) {
+            self.schedule.act(Action::SlowDisk { node: Target::All, sync: up_to(TIMEOUT / 2) });
         }
     }
 }
 
+fn percent(percent: u64) -> Ppm {
+    Ppm::new(percent as u32 * 10_000)
+}
+
 fn up_to(max: Span) -> Distribution {
-    Distribution::Uniform { min: Span(max.0 / 20), max }
+    Distribution::Uniform { min: max / 20, max }
 }

@@ -5,7 +5,7 @@
 
 mod rollout;
 
-use super::language::draw::Odds::OneIn;
+use super::language::draw::Odds::{self, AllButOneIn, OneIn};
 use super::language::draw::whole_micros;
 use super::language::schedule::millis;
 use super::language::script::Script;
@@ -20,7 +20,7 @@ use crate::scenarios::scalar::Target;
 pub use rollout::HUNG_SYNC_TIME;
 use rollout::Rollout;
 
-/// The faults of which a run may have one.
+/// A run may have one of these faults beside its upgrades.
 const FAULTS: [Fault; 8] = [
     Fault::Partition,
     Fault::IsolateLeader,
@@ -32,8 +32,14 @@ const FAULTS: [Fault; 8] = [
     Fault::ResetConnections,
 ];
 
+const PLOT_OF_OTHER_GENERATOR: Odds = OneIn(4);
+const EXTRA_FAULT: Odds = OneIn(4);
+const OPERATION_COUNTS: [u64; 3] = [25, 60, 150];
+const KEY_COUNTS: [u32; 4] = [1, 2, 4, 12];
+const UPGRADE_EACH_NODE_DURING_PLOT: Odds = AllButOneIn(3);
+
 pub(super) fn write(script: &mut Script<'_>) {
-    if script.draw.one_in(4) {
+    if script.draw.happens(PLOT_OF_OTHER_GENERATOR) {
         return script.other_plot_with_two_versions();
     }
     let unit = script.cluster_to_upgrade();
@@ -48,9 +54,9 @@ pub fn write_rollout<'a>(script: &mut Script<'a>, unit: Span, add_clients: fn(&m
     if let Some(workload) = &mut script.scenario.workload {
         workload.stop = stop;
     }
-    if script.draw.one_in(4) {
+    if script.draw.happens(EXTRA_FAULT) {
         let fault = script.draw.any_of(&FAULTS);
-        let between = |min, max| Distribution::Uniform { min: Span(min * unit.0), max: Span(max * unit.0) };
+        let between = |min, max| Distribution::Uniform { min: unit * min, max: unit * max };
         script.add_nemesis(Nemesis { fault, every: between(2, 6), duration: between(0, 2) });
     }
 }
@@ -73,7 +79,7 @@ impl Script<'_> {
             TrailingEntries(&[(0, 3), (3, 1)]),
             ChunkBytes(&[(65_536, 3), (200, 1)]),
         ]);
-        self.prompt_network();
+        self.fast_network();
         self.small_disks();
         self.scenario.cluster.election_timeout_max
     }
@@ -82,14 +88,16 @@ impl Script<'_> {
     /// between the versions.
     fn clients_with_varied_data(&mut self) {
         self.few_clients(Operations::Many);
-        let (operations, keys) = (self.draw.any_of(&[25, 60, 150]), self.draw.any_of(&[1, 2, 4, 12]));
+        let operations = self.draw.any_of(&OPERATION_COUNTS);
+        let keys = self.draw.any_of(&KEY_COUNTS);
         let duration = self.scenario.duration;
         let workload = self.workload();
-        let max = whole_micros(Span(2 * duration.0 * u64::from(workload.clients) / operations));
-        (workload.think_time, workload.keys) = (Distribution::Uniform { min: Span::ZERO, max }, keys);
+        let max = whole_micros(duration * 2 * u64::from(workload.clients) / operations);
+        workload.think_time = Distribution::Uniform { min: Span::ZERO, max };
+        workload.keys = keys;
     }
 
-    /// The moves of another generator, during which all nodes but one may be upgraded. They reach the rare paths of a protocol.
+    /// Makes the moves of another generator, which reach the rare paths of a protocol. Meanwhile, all nodes but one may be upgraded.
     fn other_plot_with_two_versions(&mut self) {
         let changes_members = u32::from(self.system.has(Feature::MembershipChanges));
         let write: fn(&mut Script<'_>) = self.draw.of(&[
@@ -100,9 +108,13 @@ impl Script<'_> {
             (reconfigurations::write, changes_members),
         ]);
         write(self);
-        let (end, spared) = (self.schedule.now, self.any_node());
-        for node in (1..=self.scenario.cluster.nodes).filter(|_| self.system.declaration.design.upgrades) {
-            let is_upgraded = node != spared && !self.draw.one_in(3);
+        let end = self.schedule.now;
+        let spared = self.any_node();
+        if !self.system.declaration.design.upgrades {
+            return;
+        }
+        for node in 1..=self.scenario.cluster.nodes {
+            let is_upgraded = node != spared && self.draw.happens(UPGRADE_EACH_NODE_DURING_PLOT);
             if !is_upgraded || self.system.supports(FaultKind::Upgrade) {
                 self.scenario.old_nodes.push(Target::Node(node));
             }

@@ -13,7 +13,7 @@ use seaworthy_core::types::NodeId;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-/// The counters of a function are adjacent, so a new branch of the system is mostly within so many words of a known one.
+/// The counters of a function are adjacent, so a new branch of the system is mostly within this many words of a known one.
 const NEAR_WORDS: usize = 8;
 
 /// A run that takes this many unknown branches is worth watching, even if none is near a known one.
@@ -22,13 +22,14 @@ const MANY_UNKNOWN: usize = 64;
 /// The most steps that a watch notes for a branch.
 const STEPS_MAX: usize = 16;
 
-/// The fuzzer's counters, with one byte for each branch. A branch is known by the position of its byte.
+/// The fuzzer's counters, with one byte for each branch. A branch is identified by the position of its byte.
 pub(super) struct Branches {
     counters: &'static [AtomicU64],
-    /// In the place of each counter: all bits if its branch is the system's.
+    /// A mask for `counters`, in which the byte of each of the system's branches has all bits set.
     own: Vec<u64>,
-    /// The same for the branches that are not.
+    /// A mask for the branches that are known not to be the system's.
     foreign: Vec<u64>,
+    /// Whether the branches of our key-value store have been marked as foreign.
     knows_store: bool,
 }
 
@@ -39,9 +40,10 @@ pub(super) struct Watch {
     branches: Mutex<Vec<(usize, Steps)>>,
 }
 
-/// The time and the node of each.
+/// The time and the node of each step that took a branch.
 type Steps = Vec<(Time, NodeId)>;
 
+/// Selects a branch's byte within its word.
 fn mask(branch: usize) -> u64 {
     0xff << (branch % 8 * 8)
 }
@@ -77,13 +79,13 @@ impl Branches {
         self.drain(|_, _| {});
     }
 
-    /// Sets all counters to zero. Calls `visit` with the position and the value of each word that may have been another.
+    /// Sets all counters to zero. Calls `visit` with the position and the old value of at least each word that was not zero.
     fn drain(&self, mut visit: impl FnMut(usize, u64)) {
-        // Most counters are zero, and each pass through a loop is counted, too.
+        // Most counters are zero, and the fuzzer's instrumentation makes each pass through a loop slow. So whole blocks are skipped.
+        let is_zero =
+            |block: &[AtomicU64; 8]| block.iter().fold(0, |all, word| all | word.load(Relaxed)) == 0;
         for (number, block) in self.counters.chunks(8).enumerate() {
-            if block.try_into().is_ok_and(|block: &[AtomicU64; 8]| {
-                block.iter().fold(0, |all, word| all | word.load(Relaxed)) == 0
-            }) {
+            if block.try_into().is_ok_and(is_zero) {
                 continue;
             }
             for (word, counters) in (8 * number..).zip(block) {
@@ -105,9 +107,12 @@ impl Branches {
 
     /// Returns the unknown branches among `taken`, if some of them may belong to the system.
     pub(super) fn worth_watching(&mut self, taken: &[usize]) -> Option<Vec<usize>> {
-        if !taken.is_empty() && !std::mem::replace(&mut self.knows_store, true) {
+        if !taken.is_empty() && !self.knows_store {
+            self.knows_store = true;
             use_store();
-            self.take().into_iter().for_each(|branch| self.set_own(branch, false));
+            for branch in self.take() {
+                self.set_own(branch, false);
+            }
         }
         let is_unknown =
             |branch: &usize| (self.own[branch / 8] | self.foreign[branch / 8]) & mask(*branch) == 0;
@@ -119,36 +124,47 @@ impl Branches {
         (MANY_UNKNOWN <= unknown.len() || unknown.iter().any(is_near)).then_some(unknown)
     }
 
-    /// Calls `run`, which must take all these `branches`, and notes whose they are. Returns its result, and the steps in which
-    /// the system has taken its own.
+    /// Calls `run`, which must take all these `branches`, and notes which of them are the system's. Returns the result of `run`,
+    /// and the steps in which the system took its branches.
     pub(super) fn watch<T>(&mut self, branches: &[usize], run: impl FnOnce(&Watch) -> T) -> (T, Steps) {
         let watched = branches.iter().map(|branch| (*branch, Vec::new())).collect();
         let watch = Watch { counters: self.counters, branches: Mutex::new(watched) };
         self.clear();
         let result = run(&watch);
+        // This discards the branches that were taken after the system's last step.
         watch.before_call();
         let mut own = watch.branches.into_inner().expect("a watch does not panic");
         own.retain(|(_, steps)| !steps.is_empty());
-        branches.iter().for_each(|branch| self.set_own(*branch, false));
-        own.iter().for_each(|(branch, _)| self.set_own(*branch, true));
+        for &branch in branches {
+            self.set_own(branch, false);
+        }
+        for (branch, _) in &own {
+            self.set_own(*branch, true);
+        }
         (result, own.into_iter().flat_map(|(_, steps)| steps).collect())
     }
 
     fn set_own(&mut self, branch: usize, is_own: bool) {
-        let (set, other) =
-            if is_own { (&mut self.own, &mut self.foreign) } else { (&mut self.foreign, &mut self.own) };
-        set[branch / 8] |= mask(branch);
-        other[branch / 8] &= !mask(branch);
+        let word = branch / 8;
+        if is_own {
+            self.own[word] |= mask(branch);
+            self.foreign[word] &= !mask(branch);
+        } else {
+            self.foreign[word] |= mask(branch);
+            self.own[word] &= !mask(branch);
+        }
     }
 }
 
-/// Takes the branches of our key-value store. Nodes call it, and it has more rare branches than a small protocol.
+/// Takes the branches of our key-value store, so that they can be marked as foreign. Nodes call the store, and its many rare
+/// branches would distract the search from a small protocol.
 fn use_store() {
-    let (mut store, mut draw) = (Store::default(), Draw::seeded(0));
+    let mut store = Store::default();
+    let mut draw = Draw::seeded(0);
     for _ in 0..4_000 {
         let keys = draw.any_of(&[2, 400]);
         let command = Command::parse(&any_command(&mut draw, keys)).expect("the command is valid");
-        // A copy makes the store copy what it changes.
+        // While a clone is alive, the store takes its copy-on-write paths.
         let copy = draw.one_in(4).then(|| store.clone());
         std::hint::black_box((
             store.read(&command),
@@ -160,7 +176,7 @@ fn use_store() {
 }
 
 impl Watch {
-    /// Whether a branch was taken since the last look. Sets its counter to zero.
+    /// Returns whether a branch was taken since the last call, and sets its counter to zero.
     fn take(&self, branch: usize) -> bool {
         let counters = &self.counters[branch / 8];
         let counts = counters.load(Relaxed);
@@ -195,7 +211,8 @@ mod tests {
                 .iter()
                 .for_each(|branch| _ = counters[branch / 8].fetch_add(3 << (branch % 8 * 8), Relaxed));
         };
-        let (node, [own, shared, of_simulator, after_end]) = (NodeId::new(2), [9, 10, 11, 799]);
+        let node = NodeId::new(2);
+        let [own, shared, of_simulator, after_end] = [9, 10, 11, 799];
         let run = |watch: &Watch| {
             pass(&[of_simulator]);
             for (at, taken) in [(1, vec![shared]), (2, vec![own]), (3, vec![own, after_end])] {

@@ -1,16 +1,18 @@
-//! Moves that begin in the middle of a run, and aim at the leader and at one other node of that moment.
+//! Moves that begin in the middle of a run. They target the leader and one other node of that moment.
 
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::generators::language::amendments::AT_ONCE;
-use crate::generators::language::draw::Draw;
-use crate::generators::language::moves::Act;
+use crate::generators::language::amendments::JUST_AFTER;
+use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
+use crate::generators::language::draw::{Draw, Weighted};
+use crate::generators::language::moves::Activity;
 use crate::generators::language::schedule::{Impairment, Messages};
-use crate::generators::language::script::{ROUNDS, Script};
+use crate::generators::language::script::{SETTLE_TIME, Script};
 use crate::generators::leader_changes::BY_CAMPAIGN;
 use crate::scenarios::model::{Action, CRASH_POINTS};
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{Scenario, SystemDescription};
+use std::ops::RangeInclusive;
 
 /// The commands of the key-value store, each with the number of arguments after its key.
 const COMMANDS: [(&str, usize); 14] = [
@@ -30,11 +32,82 @@ const COMMANDS: [(&str, usize); 14] = [
     ("SMEMBERS s", 0),
 ];
 
-/// A cluster that elects a leader and takes a write, without any fault.
-pub(crate) fn calm(seed: u64, system: &SystemDescription) -> Scenario {
+// A scenario without faults.
+const NODES: Weighted<u64> = &[(2, 1), (3, 6), (4, 1), (5, 2)];
+const ELECTION_TIMEOUTS: [Span; 2] = [Span::millis(100), Span::millis(600)];
+
+// Commands.
+const LONG_ARGUMENT: Odds = OneIn(3);
+
+// The start of a continuation.
+const RESTARTS: Weighted<Restart> = &[(Restart::OneNode, 2), (Restart::AllNodes, 1), (Restart::Nothing, 5)];
+const REPAIR_EARLIER_FAULTS: Odds = AllButOneIn(8);
+
+// Its moves.
+const WHOLE_PLOT: Odds = OneIn(4);
+const ROUND_COUNTS: RangeInclusive<u64> = 1..=3;
+const MOVE_COUNTS: Weighted<u64> = &[(1, 4), (2, 2), (3, 1)];
+const MOVES: Weighted<Move> = &[
+    (Move::AnyImpairment, 2),
+    (Move::ImpairedMessages, 1),
+    (Move::ImpairedDisk, 1),
+    (Move::Restart, 2),
+    (Move::Interruption, 1),
+    (Move::Outage, 1),
+    (Move::LeaderChange, 2),
+    (Move::ManyWrites, 2),
+    (Move::AnyCommand, 1),
+    (Move::Read, 1),
+    (Move::Activities, 2),
+];
+const GAPS: Weighted<Gap> = &[(Gap::FewHops, 3), (Gap::UntilSettled, 4), (Gap::Timeouts, 1)];
+
+#[derive(Clone, Copy)]
+enum Restart {
+    OneNode,
+    AllNodes,
+    Nothing,
+}
+
+#[derive(Clone, Copy)]
+enum Plot {
+    DeposedLeader,
+    LaggingFollower,
+    MinorityWrite,
+    ForgottenWrite,
+    TransferUnderFaults,
+    Rounds,
+    FreeStages,
+}
+
+#[derive(Clone, Copy)]
+enum Move {
+    AnyImpairment,
+    ImpairedMessages,
+    ImpairedDisk,
+    Restart,
+    Interruption,
+    Outage,
+    LeaderChange,
+    ManyWrites,
+    AnyCommand,
+    Read,
+    Activities,
+}
+
+/// How long to wait after a move.
+#[derive(Clone, Copy)]
+enum Gap {
+    FewHops,
+    UntilSettled,
+    Timeouts,
+}
+
+/// A scenario in which a cluster elects a leader and commits a write, without any fault.
+pub(crate) fn fault_free(seed: u64, system: &SystemDescription) -> Scenario {
     let mut script = Script::new(seed, system);
-    let (nodes, timeout) =
-        (script.draw.of(&[(2, 1), (3, 6), (4, 1), (5, 2)]), script.draw.any_of(&[100, 600]));
+    let nodes = script.draw.of(NODES);
+    let timeout = script.draw.any_of(&ELECTION_TIMEOUTS);
     script.cluster_of(nodes, timeout);
     script.prepare_moves();
     script.start();
@@ -42,52 +115,47 @@ pub(crate) fn calm(seed: u64, system: &SystemDescription) -> Scenario {
     script.finish("calm")
 }
 
-/// A command of the key-value store, for one of so many `keys` of its type.
+/// Draws a command of the key-value store. Each data type has this many `keys`.
 pub(super) fn any_command(draw: &mut Draw, keys: u64) -> String {
     let (beginning, arguments) = draw.any_of(&COMMANDS);
     let mut command = format!("{beginning}{}", draw.below(keys));
     for _ in 0..arguments {
-        let length = if draw.one_in(3) { draw.any_magnitude(10) } else { 1 };
+        let length = if draw.happens(LONG_ARGUMENT) { draw.any_magnitude(10) } else { 1 };
         command = format!("{command} {}", draw.any_of(&["x", "y"]).repeat(length as usize));
     }
     command
 }
 
 impl Script<'_> {
-    /// Mostly `node`; else the leader, or any node.
+    /// Usually returns `node`, and otherwise the leader or any node.
     fn mostly(&mut self, node: u64) -> u64 {
         let any = self.any_node();
         self.draw.of(&[(node, 4), (self.leader, 1), (any, 1)])
     }
 
-    /// Lets `node` take its step. If its disk `stalls`, no write becomes durable until the next release.
-    fn pass_step_of(&mut self, node: u64, stalls: bool) {
+    /// Lets `node` take its step, and may restart it afterwards. If its disk `stalls`, it is not restarted, and no write becomes
+    /// durable until the next release. The earlier faults mostly end, so that they don't mask the next moves.
+    pub(super) fn begin_after(&mut self, node: u64, stalls: bool) {
         if stalls {
             self.schedule.impair(&[Impairment::LoseWrites(node)]);
         }
-        self.schedule.wait(AT_ONCE);
-    }
-
-    /// The `node` may restart, unless its disk `stalls`.
-    /// The earlier faults mostly end, so that the next moves have their effect.
-    pub(super) fn begin_after(&mut self, node: u64, stalls: bool) {
-        self.pass_step_of(node, stalls);
-        match self.draw.below(8) {
-            0 | 1 if !stalls => self.restart(Target::Node(node)),
-            2 if !stalls => self.restart(Target::All),
+        self.schedule.wait(JUST_AFTER);
+        match self.draw.of(RESTARTS) {
+            Restart::OneNode if !stalls => self.restart(Target::Node(node)),
+            Restart::AllNodes if !stalls => self.restart(Target::All),
             _ => {}
         }
-        if !self.draw.one_in(8) {
+        if self.draw.happens(REPAIR_EARLIER_FAULTS) {
             self.repair_earlier_faults(stalls.then_some(node));
         }
     }
 
-    /// A plot, or a few moves that mostly aim at `node`.
+    /// Adds a plot, or a few single moves that mostly target `node`.
     pub(super) fn plot_or_moves(&mut self, node: u64, has_files: bool) {
-        if self.draw.one_in(4) {
+        if self.draw.happens(WHOLE_PLOT) {
             self.plot();
         } else {
-            for _ in 0..self.draw.of(&[(1, 4), (2, 2), (3, 1)]) {
+            for _ in 0..self.draw.of(MOVE_COUNTS) {
                 self.single_move(node, has_files);
             }
         }
@@ -95,53 +163,66 @@ impl Script<'_> {
 
     fn plot(&mut self) {
         let next = self.bystander();
-        match self.draw.below(7) {
-            0 => self.deposed_leader(),
-            1 => self.lagging_follower(),
-            2 => self.minority_write(),
-            3 => {
+        use Plot::*;
+        match self.draw.any_of(&[
+            DeposedLeader,
+            LaggingFollower,
+            MinorityWrite,
+            ForgottenWrite,
+            TransferUnderFaults,
+            Rounds,
+            FreeStages,
+        ]) {
+            DeposedLeader => self.deposed_leader(),
+            LaggingFollower => self.lagging_follower(),
+            MinorityWrite => self.minority_write(),
+            ForgottenWrite => {
                 let first = self.draw.any_of(&[self.leader, next]);
                 self.forgotten_write(first);
             }
-            4 if self.system.has(Feature::LeadershipTransfer) => self.transfer_under_faults(),
-            4 | 5 => {
-                let count = self.draw.between(1, 3);
+            TransferUnderFaults if self.system.has(Feature::LeadershipTransfer) => {
+                self.transfer_under_faults()
+            }
+            Rounds | TransferUnderFaults => {
+                let count = self.draw.in_range(ROUND_COUNTS);
                 self.rounds(next, count, BY_CAMPAIGN);
             }
-            _ => self.free_stages(),
+            FreeStages => self.free_stages(),
         }
     }
 
-    /// One move, mostly at `node`, and a wait.
+    /// Makes one move that mostly targets `node`, and waits.
     fn single_move(&mut self, node: u64, has_files: bool) {
         let node = self.mostly(node);
-        match self.draw.below(16) {
-            0 | 1 => self.impair(),
-            2 => {
+        match self.draw.of(MOVES) {
+            Move::AnyImpairment => self.impair(),
+            Move::ImpairedMessages => {
                 let messages = self.draw.any_of(&[Messages::to(node), Messages::from(node)]);
                 self.impair_messages(messages, node);
             }
-            3 => self.impair_disk(node),
-            4 | 5 => self.restart(Target::Node(node)),
-            6 => self.interrupt(node, has_files),
-            7 => {
-                self.schedule.impair(&[self.draw.any_of(&[Impairment::Down(node), Impairment::Pause(node)])])
+            Move::ImpairedDisk => self.impair_disk(node),
+            Move::Restart => self.restart(Target::Node(node)),
+            Move::Interruption => self.interrupt(node, has_files),
+            Move::Outage => {
+                let outage = self.draw.any_of(&[Impairment::Down(node), Impairment::Pause(node)]);
+                self.schedule.impair(&[outage]);
             }
-            8 | 9 => {
-                let (old, bystander) = (self.leader, self.bystander());
+            Move::LeaderChange => {
+                let old = self.leader;
+                let bystander = self.bystander();
                 let next = self.draw.any_of(&[self.victim, bystander]);
                 self.change_leader(next);
-                self.probe(old);
+                self.probe_for_stale_reads(old);
             }
-            10 | 11 => self.many_writes(),
-            12 => self.ask_anything(),
-            13 => self.act(Act::Read),
-            _ => self.acts(1, 2),
+            Move::ManyWrites => self.many_writes(),
+            Move::AnyCommand => self.ask_anything(),
+            Move::Read => self.perform(Activity::Read),
+            Move::Activities => self.random_activities(1..=2),
         }
-        match self.draw.below(8) {
-            0..3 => self.wait_up_to(2),
-            3..7 => self.wait_one_of(&[ROUNDS, self.heartbeat()]),
-            _ => {
+        match self.draw.of(GAPS) {
+            Gap::FewHops => self.wait_up_to_hops(2),
+            Gap::UntilSettled => self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round()]),
+            Gap::Timeouts => {
                 let timeouts = self.draw.between(1, 3);
                 self.schedule.wait(self.timeouts(timeouts));
             }
@@ -150,28 +231,33 @@ impl Script<'_> {
 
     /// A node crashes inside its next step or operation on a file, and restarts.
     fn interrupt(&mut self, node: u64, has_files: bool) {
-        let (node, point) = (Target::Node(node), self.draw.any_of(&CRASH_POINTS));
-        let crashes =
-            [Action::CrashMidStep(node), Action::CrashAt { node, point }, Action::KillAt { node, point }];
-        self.schedule.act(crashes[self.draw.below(if has_files { 3 } else { 1 }) as usize].clone());
-        self.wait_one_of(&[Span::millis(1), ROUNDS]);
+        let node = Target::Node(node);
+        let point = self.draw.any_of(&CRASH_POINTS);
+        let mut crashes = vec![Action::CrashMidStep(node)];
+        if has_files {
+            crashes.extend([Action::CrashAt { node, point }, Action::KillAt { node, point }]);
+        }
+        let choice = self.draw.below(crashes.len() as u64) as usize;
+        self.schedule.act(crashes.swap_remove(choice));
+        self.wait_one_of(&[Span::millis(1), SETTLE_TIME]);
         self.schedule.act(Action::Restart(vec![node]));
     }
 
-    /// Up to 64 writes at the leader: all at once, one per millisecond or two, or each after the answer to the last.
+    /// Adds up to 64 writes at the leader. They come all at once, a millisecond or two apart, or each after the answer to the last.
     fn many_writes(&mut self) {
-        let (count, leader) = (self.draw.any_magnitude(6), Target::Node(self.leader));
+        let count = self.draw.any_magnitude(6);
+        let leader = Target::Node(self.leader);
         let pause = self.draw.any_of(&[Some(0), Some(0), Some(1), Some(2), None]);
         for number in 0..count {
             match pause {
                 Some(pause) => {
-                    // The search for an order of the writes to one key takes time that is exponential in their number.
+                    // Each key gets only four writes, because checking their order takes time that is exponential in their number.
                     self.schedule.ask(format!("SET a{} w{number}", number / 4), leader);
                     self.schedule.wait(Span::millis(pause));
                 }
                 None => {
                     self.schedule.write_as(0, leader);
-                    self.schedule.wait(Span(ROUNDS.0 / 2));
+                    self.schedule.wait(SETTLE_TIME / 2);
                 }
             }
         }

@@ -1,13 +1,14 @@
 //! The search of a coverage-guided fuzzer. It runs the scenarios of a long sweep, most of which are mutants, and notes the [goals]
-//! that each reaches: branches of the system's code, and counts of its marks. In between, it [returns](turn) to the moment of a rare
-//! goal, and tries more mutants from there.
+//! that each reaches: branches of the system's code, and counts of its marks. In between, it spends an [iteration] on a rare goal:
+//! it returns to the moment at which a run reached that goal, and tries more mutants from there.
 //!
-//! The fuzzer only stores the inputs that reach something new. Running them teaches this search their goals again.
+//! The fuzzer stores only the inputs that reach something new. This search stores nothing, and learns the goals of those inputs
+//! again when it runs them.
 
 mod branches;
 mod goals;
-mod turn;
-mod danger;
+mod iteration;
+mod cluster_summary;
 mod continuation;
 mod splits;
 mod mutation;
@@ -21,6 +22,7 @@ use crate::engine::call_watcher::CallWatcher;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Record;
 use crate::generators::language::draw::Draw;
+use crate::generators::language::draw::Odds::{self, OneIn};
 use crate::generators::mutants;
 use crate::injected_bug_search::{MAX_STEPS, run_within_limit};
 use crate::output::artifact::FuzzInput;
@@ -28,33 +30,33 @@ use crate::scenarios::Diagnostics;
 use crate::simulator::{RunRequest, Simulator};
 use crate::sweep::{Mix, Origin};
 use branches::Branches;
-use continuation::calm;
-use goals::{Goals, Passed};
+use continuation::fault_free;
+use goals::{Goals, PassedRun};
+use iteration::FuzzIteration;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use turn::Turn;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// How many goals other than branches are told apart. Each is known by a hash below this number.
+/// How many goals other than branches can be told apart. Each is identified by a hash below this number.
 pub const OTHER_GOALS: usize = 1 << 15;
 
-/// The counts of a mark up to this one are goals of their own. Of larger ones, only the order of magnitude matters.
+/// Each count of a mark up to this one is a goal of its own. Larger counts are grouped by their order of magnitude.
 const EXACT_COUNTS: u64 = 8;
 
 /// The work of making an input and of judging its coverage, in steps.
 const STEPS_PER_INPUT: u64 = 100;
 
-/// How many steps of new scenarios we learn goals from before the first turn.
+/// How many steps of new scenarios the search learns goals from before its first iteration.
 const FIRST_STEPS: u64 = 300_000;
 
-/// The steps of new scenarios for each step of a turn. Per step, turns have found fewer bugs than the mutants of a sweep.
+/// How many steps go to new scenarios for each step of an iteration. Per step, iterations find fewer bugs than a sweep's mutants.
 const NEW_STEPS_PER_STEP: u64 = 9;
 
-/// After this many steps, the plain scenarios have found the simple bugs, and only one in [`PLAIN_SCENARIOS_PER_RUN`] is still run.
+/// After this many steps, the scenarios that are not mutants have found the simple bugs, so most of them are skipped.
 const STEPS_WITH_ALL_PLAIN: u64 = 1_000_000;
-const PLAIN_SCENARIOS_PER_RUN: u64 = 4;
+const STILL_RUN_PLAIN_SCENARIO: Odds = OneIn(4);
 
-/// How often an input is drawn until it is valid and short enough.
+/// How many times an input is drawn in search of one that is valid and short enough.
 const ATTEMPTS: u64 = 20;
 
 /// What a user can choose.
@@ -70,23 +72,25 @@ pub struct GuidedSearch {
     pub simulator: Simulator,
     options: Options,
     mix: Mix,
-    /// The first seed of the mix, from the fuzzer's first random number, and the number of scenarios drawn since.
-    drawn: Option<(u64, u64)>,
+    /// The seed at which the mix starts. It comes from the fuzzer's first random number.
+    first_seed: Option<u64>,
+    scenarios_drawn: u64,
     branches: Branches,
     branch_goals: Goals,
-    /// The counts of marks, and each stored input, so that it is mutated even where no branches are counted.
+    /// The counts of marks. Each stored input is also such a goal, so that it is mutated even where no branches are counted.
     other_goals: Goals,
     /// The number of runs that have passed.
     runs: u64,
     /// `None` while new scenarios are made.
-    turn: Option<Turn>,
+    iteration: Option<FuzzIteration>,
     /// The input that was made last, with its bytes.
-    made: Option<(Vec<u8>, Arc<FuzzInput>)>,
+    last_made: Option<(Vec<u8>, Arc<FuzzInput>)>,
     /// Where that input came from.
     pub origin: Origin,
+    /// The steps that new scenarios have taken.
     steps_of_new: u64,
-    /// With those of the runs that are repeated to learn something.
-    steps_of_turns: u64,
+    /// The steps that iterations have taken, including those of runs that were repeated to learn about branches.
+    steps_of_iterations: u64,
 }
 
 impl GuidedSearch {
@@ -97,22 +101,23 @@ impl GuidedSearch {
             mix: Mix::with_mutants(simulator.system()),
             simulator,
             options,
-            drawn: None,
+            first_seed: None,
+            scenarios_drawn: 0,
             branch_goals: Goals::new(branches.count()),
             other_goals: Goals::new(OTHER_GOALS),
             branches,
             runs: 0,
-            turn: None,
-            made: None,
+            iteration: None,
+            last_made: None,
             origin: Origin::Fresh,
             steps_of_new: 0,
-            steps_of_turns: 0,
+            steps_of_iterations: 0,
         }
     }
 
-    /// The run that these bytes stand for.
+    /// Returns the input that these bytes encode.
     pub fn decode(&self, bytes: &[u8]) -> Result<Arc<FuzzInput>, Diagnostics> {
-        match &self.made {
+        match &self.last_made {
             Some((made, input)) if made == bytes => Ok(Arc::clone(input)),
             _ => FuzzInput::decode("input", bytes, self.simulator.system()).map(Arc::new),
         }
@@ -121,27 +126,39 @@ impl GuidedSearch {
     /// Runs an input. If it passes, calls `reach` with the goal of each of its marks, and leaves only the system's branches in the
     /// counters.
     pub fn run(&mut self, input: &Arc<FuzzInput>, reach: &mut dyn FnMut(usize)) -> RunReport {
-        let is_made = self.made.as_ref().is_some_and(|(_, made)| Arc::ptr_eq(made, input));
+        let is_made = self.last_made.as_ref().is_some_and(|(_, made)| Arc::ptr_eq(made, input));
         let report = run_within_limit(&self.simulator, &input.scenario, input.seed);
         let mut taken = self.branches.take();
-        let turn = self.turn.as_ref().filter(|_| is_made).map(|turn| turn.number);
+        let iteration =
+            if is_made { self.iteration.as_ref().map(|iteration| iteration.number) } else { None };
         let steps = report.steps + STEPS_PER_INPUT;
-        *if turn.is_some() { &mut self.steps_of_turns } else { &mut self.steps_of_new } += steps;
+        if iteration.is_some() {
+            self.steps_of_iterations += steps;
+        } else {
+            self.steps_of_new += steps;
+        }
         if report.verdict != Verdict::Ok {
             return report;
         }
-        // The coverage of a stored input decides whether `cargo fuzz cmin` keeps it.
+        // A stored input is always watched, because its coverage decides whether `cargo fuzz cmin` keeps it.
         if (!is_made || FIRST_STEPS < self.steps_of_new)
             && let Some(unknown) = self.branches.worth_watching(&taken)
         {
             self.branches.watch(&unknown, |watch| run_with_records(&self.simulator, input, Some(watch)));
-            self.steps_of_turns += steps;
+            self.steps_of_iterations += steps;
         }
         taken.retain(|branch| self.branches.is_own(*branch));
         self.runs += 1;
-        let run = Passed { number: self.runs, input, steps, turn };
-        taken.iter().for_each(|branch| _ = self.branch_goals.reach(*branch, &run));
-        mark_goals(&report).filter(|mark| self.other_goals.reach(*mark, &run)).for_each(reach);
+        let run = PassedRun { number: self.runs, input, steps, iteration };
+        for &branch in &taken {
+            self.branch_goals.reach(branch, &run);
+        }
+        for mark in mark_goals(&report) {
+            let is_first_in_run = self.other_goals.reach(mark, &run);
+            if is_first_in_run {
+                reach(mark);
+            }
+        }
         if !is_made {
             self.other_goals.reach(report.fingerprint as usize % OTHER_GOALS, &run);
         }
@@ -149,59 +166,70 @@ impl GuidedSearch {
         report
     }
 
-    /// A run that leaves the counters of branches as they are.
-    pub fn repeat(&self, FuzzInput { scenario, seed }: &FuzzInput) -> RunReport {
-        let shown =
-            Vec::from_iter(self.branches.take().into_iter().filter(|branch| self.branches.is_own(*branch)));
-        let report = run_within_limit(&self.simulator, scenario, *seed);
+    /// Runs an input again, and leaves the counters of the system's branches as they are.
+    pub fn repeat(&self, input: &FuzzInput) -> RunReport {
+        let mut shown = self.branches.take();
+        shown.retain(|branch| self.branches.is_own(*branch));
+        let report = run_within_limit(&self.simulator, &input.scenario, input.seed);
         self.branches.show(&shown);
         report
     }
 
-    /// The bytes of the next input, at most `length_max` of them; `None` if there is none so short. `seed` is a random number.
+    /// Returns the bytes of the next input, or `None` if it finds none with at most `length_max` bytes. `seed` is a random number.
     pub fn next_input(&mut self, length_max: usize, seed: u64) -> Option<&[u8]> {
         let mut draw = Draw::seeded(seed);
-        if self.turn.as_ref().is_none_or(|turn| turn.end <= self.steps_of_turns) {
-            let is_due = FIRST_STEPS + NEW_STEPS_PER_STEP * self.steps_of_turns < self.steps_of_new;
-            self.turn = if is_due { self.begin_turn(&mut draw) } else { None };
+        if self.iteration.as_ref().is_none_or(|iteration| iteration.end <= self.steps_of_iterations) {
+            let is_due = FIRST_STEPS + NEW_STEPS_PER_STEP * self.steps_of_iterations < self.steps_of_new;
+            self.iteration = if is_due { self.begin_iteration(&mut draw) } else { None };
         }
-        self.made = (0..2 * ATTEMPTS).find_map(|attempt| {
-            self.turn.take_if(|_| ATTEMPTS <= attempt);
+        self.last_made = self.make_input(length_max, &mut draw);
+        self.last_made.as_ref().map(|(bytes, _)| &bytes[..])
+    }
+
+    fn make_input(&mut self, length_max: usize, draw: &mut Draw) -> Option<(Vec<u8>, Arc<FuzzInput>)> {
+        for attempt in 0..2 * ATTEMPTS {
+            if attempt == ATTEMPTS {
+                // The iteration gives no usable mutant, so the other attempts go to new scenarios.
+                self.iteration = None;
+            }
             self.origin = Origin::Guided;
-            let mut input = match &self.turn {
-                Some(turn) => turn.mutant(self.simulator.system(), &mut draw)?,
-                None => self.new_input(&mut draw),
+            let input = match &self.iteration {
+                Some(iteration) => iteration.mutant(self.simulator.system(), draw),
+                None => Some(self.new_input(draw)),
             };
+            let Some(mut input) = input else { continue };
             input.scenario.injected.clone_from(&self.options.injected);
             let bytes = input.encode();
-            (bytes.len() <= length_max).then(|| (bytes, Arc::new(input)))
-        });
-        self.made.as_ref().map(|(bytes, _)| &bytes[..])
+            if bytes.len() <= length_max {
+                return Some((bytes, Arc::new(input)));
+            }
+        }
+        None
     }
 
     fn new_input(&mut self, draw: &mut Draw) -> FuzzInput {
         let seed = draw.below(1 << 32);
         let system = self.simulator.system();
         if self.options.starts_calm {
-            let mut scenario = calm(seed, system);
+            let mut scenario = fault_free(seed, system);
             mutants::mutate(&mut scenario, seed, system);
             self.origin = Origin::Mutant;
             return FuzzInput { scenario, seed };
         }
-        let (first_seed, number) = self.drawn.get_or_insert((seed, 0));
+        let first_seed = *self.first_seed.get_or_insert(seed);
         loop {
-            let (source, seed) = self.mix.locate(*first_seed, *number);
-            *number += 1;
+            let (source, seed) = self.mix.locate(first_seed, self.scenarios_drawn);
+            self.scenarios_drawn += 1;
             self.origin = source.origin();
             let may_skip = self.origin == Origin::Fresh && STEPS_WITH_ALL_PLAIN < self.steps_of_new;
-            if !may_skip || draw.one_in(PLAIN_SCENARIOS_PER_RUN) {
+            if !may_skip || draw.happens(STILL_RUN_PLAIN_SCENARIO) {
                 return FuzzInput { scenario: source.scenario(seed).into_owned(), seed };
             }
         }
     }
 }
 
-/// The goal of each mark that a run has reached. A count may be the way to a bug, so small ones are told apart.
+/// The goal of each mark that a run has reached. A bug may need a mark to be reached several times, so small counts are told apart.
 fn mark_goals(report: &RunReport) -> impl Iterator<Item = usize> {
     report.reached.marks.iter().map(|(name, &count)| {
         let class = if count <= EXACT_COUNTS { count } else { EXACT_COUNTS + u64::from(count.ilog2()) };
@@ -211,10 +239,10 @@ fn mark_goals(report: &RunReport) -> impl Iterator<Item = usize> {
 
 fn run_with_records(
     simulator: &Simulator,
-    FuzzInput { scenario, seed }: &FuzzInput,
+    input: &FuzzInput,
     watcher: Option<&dyn CallWatcher>,
 ) -> (RunReport, Vec<(Time, Record)>) {
     let (report, mut recording) =
-        simulator.execute(RunRequest::new(scenario, *seed).with_records(MAX_STEPS, watcher));
+        simulator.execute(RunRequest::new(&input.scenario, input.seed).with_records(MAX_STEPS, watcher));
     (report, std::mem::take(&mut recording.records))
 }

@@ -4,17 +4,76 @@
 //! mostly with a bare quorum on one side. Its members may restart, one of them campaigns, and clients ask both sides. The
 //! first split comes at once, before any message or sync can repair what the node has done.
 
-use super::danger::Danger;
+use super::cluster_summary::ClusterSummary;
 use crate::base::capabilities::Feature;
 use crate::base::quorums::Quorum;
 use crate::base::time::Span;
-use crate::generators::language::moves::Act;
+use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
+use crate::generators::language::draw::Weighted;
+use crate::generators::language::moves::Activity;
+/// Any of the generators' usual impairments.
 use crate::generators::language::schedule::{Impairment, Messages};
-use crate::generators::language::script::{LATENCY, ROUNDS, Script};
+use crate::generators::language::script::{LATENCY, SETTLE_TIME, Script};
 use crate::interface::replica::MessageKind;
 use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::{Target, targets};
 use crate::scenarios::{Scenario, SystemDescription};
+use std::ops::RangeInclusive;
+
+// The whole continuation.
+const STALL_DISK_AT_START: Odds = OneIn(4);
+const OTHER_MOVES_INSTEAD_OF_SPLITS: Odds = OneIn(6);
+const SPLIT_COUNTS: Weighted<u64> = &[(1, 2), (2, 4), (3, 4), (4, 2)];
+const FAULTS: Weighted<SplitFault> = &[
+    (SplitFault::LostEntries, 3),
+    (SplitFault::ForgetfulLeader, 1),
+    (SplitFault::ForgetfulPartner, 1),
+    (SplitFault::Contest, 2),
+    (SplitFault::LateOutsiders, 2),
+    (SplitFault::Reads, 1),
+    (SplitFault::Impairment, 1),
+    (SplitFault::None, 3),
+];
+
+// Each split.
+const MAIN_FAULT_IN_EARLIER_SPLIT: Odds = AllButOneIn(3);
+const OTHER_FAULT: Odds = OneIn(4);
+const RIVAL: Odds = OneIn(3);
+const FORMER_LEADER_SKIPS_ELECTION: Odds = OneIn(2);
+const STALE_LEADER_CHANGES_MEMBERS: Odds = OneIn(2);
+const STALL_DURING_LAST_CAMPAIGN: Odds = OneIn(2);
+const RELEASED_PERCENT: u64 = 90;
+
+// The leader's partners.
+const SHUFFLE_PARTNERS: Odds = OneIn(2);
+const PREFER_UNAWARE_PARTNERS: Odds = AllButOneIn(4);
+const PREFER_VOTERS_AS_PARTNERS: Odds = AllButOneIn(3);
+
+// Elections.
+const VOTERS_LOSE_WRITES_IN_CONTEST: Odds = OneIn(2);
+const RESTART_VOTERS: Odds = OneIn(2);
+const RESTART_VOTERS_WITH_CHECK_QUORUM: Odds = AllButOneIn(4);
+const RESTART_FORMER_LEADER: Odds = AllButOneIn(6);
+const WAIT_FOR_TIMEOUTS: Odds = AllButOneIn(3);
+const CAMPAIGN_COUNTS: Weighted<u64> = &[(1, 2), (2, 3), (3, 1)];
+
+// Changes of the membership. They are more likely if the scenario already has some.
+const CHANGE_MEMBERS: Odds = OneIn(12);
+const CHANGE_MEMBERS_AGAIN: Odds = OneIn(2);
+const CHANGES_PER_SIDE: RangeInclusive<u64> = 0..=2;
+const CHANGE_ANY_ROLES: Odds = OneIn(3);
+const KEEP_ONLY_LEADER: Odds = OneIn(3);
+const CHANGE_ONLY_SOME_NODES: Odds = OneIn(3);
+const INCLUDE_EACH_NODE: Odds = OneIn(2);
+const DEMOTE_INSTEAD_OF_REMOVE: Odds = OneIn(3);
+
+// Clients.
+const WRITE_AT_STALE_LEADER: Odds = AllButOneIn(3);
+const REQUESTS: Weighted<Requests> =
+    &[(Requests::NoWrite, 1), (Requests::UnfinishedWrite, 1), (Requests::WritesAndReads, 6)];
+const PROBE_COUNTS: Weighted<u64> = &[(1, 2), (2, 1)];
+const SNAPSHOT_AFTER_WRITES: Odds = OneIn(6);
+const FINAL_READ_AT_EACH_NODE: Odds = OneIn(2);
 
 /// What goes wrong on the side of the leader. A continuation mostly has one kind, but may have it in several splits.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -35,23 +94,20 @@ enum SplitFault {
     None,
 }
 
-const FAULTS: [(SplitFault, u32); 8] = [
-    (SplitFault::LostEntries, 3),
-    (SplitFault::ForgetfulLeader, 1),
-    (SplitFault::ForgetfulPartner, 1),
-    (SplitFault::Contest, 2),
-    (SplitFault::LateOutsiders, 2),
-    (SplitFault::Reads, 1),
-    (SplitFault::Impairment, 1),
-    (SplitFault::None, 3),
-];
+/// How far the clients get before the next split.
+#[derive(Clone, Copy)]
+enum Requests {
+    NoWrite,
+    UnfinishedWrite,
+    WritesAndReads,
+}
 
-/// What the splits of one continuation share.
+/// The state that carries over from one split to the next.
 struct Splits<'a> {
-    danger: &'a Danger,
-    /// The nodes that may take themselves for leaders, the latest last.
+    summary: &'a ClusterSummary,
+    /// The nodes that may believe they lead, with the latest at the end.
     leaders: Vec<u64>,
-    /// The side of the last split; empty before the first.
+    /// The nodes on the leader's side of the last split. It is empty before the first split.
     side: Vec<u64>,
     /// The node that loses its writes at the end of this split.
     forgetful: Option<u64>,
@@ -60,52 +116,68 @@ struct Splits<'a> {
     changes_members: bool,
 }
 
-/// Moves for a run of `scenario`, from the moment of the `danger` on.
+/// Makes the moves that continue a run of `scenario` from the moment of the `summary`.
 pub(super) fn splits<'a>(
     seed: u64,
     system: &'a SystemDescription,
     scenario: &Scenario,
-    danger: &Danger,
+    summary: &ClusterSummary,
 ) -> Script<'a> {
-    let mut script = Script::within(seed, system, scenario, danger.aim);
-    let stalls = script.draw.one_in(4);
-    script.begin_after(danger.aim.node, stalls);
-    if script.draw.one_in(6) {
-        script.plot_or_moves(danger.aim.node, scenario.disk.files);
+    let mut script = Script::resuming(seed, system, scenario, summary.starting_point);
+    let stalls = script.draw.happens(STALL_DISK_AT_START);
+    script.begin_after(summary.starting_point.node, stalls);
+    if script.draw.happens(OTHER_MOVES_INSTEAD_OF_SPLITS) {
+        script.plot_or_moves(summary.starting_point.node, scenario.disk.files);
     } else {
-        let has_changed =
-            scenario.timeline.iter().any(|event| matches!(event.action, Action::ChangeMembership { .. }));
-        let changes_members =
-            system.has(Feature::MembershipChanges) && script.draw.one_in(if has_changed { 2 } else { 12 });
-        let (leaders, forgetful) = (danger.contenders.clone(), stalls.then_some(danger.aim.node));
-        let mut splits =
-            Splits { danger, leaders, side: Vec::new(), forgetful, has_forgotten: None, changes_members };
-        let (fault, count) = (script.draw.of(&FAULTS), script.draw.of(&[(1, 2), (2, 4), (3, 4), (4, 2)]));
-        // The splits without a fault show what it has done.
-        let faulty = script.draw.between(1, (count - 1).max(1));
-        for number in 0..count {
-            let has_fault = number < faulty && (number + 1 == faulty || !script.draw.one_in(3));
-            let other = if script.draw.one_in(4) { script.draw.of(&FAULTS) } else { SplitFault::None };
-            script.split(&mut splits, if has_fault { fault } else { other });
-        }
+        script.split_repeatedly(scenario, summary, stalls);
     }
     script.reunite();
     script
 }
 
 impl Script<'_> {
+    fn split_repeatedly(&mut self, scenario: &Scenario, summary: &ClusterSummary, stalls: bool) {
+        let has_changed =
+            scenario.timeline.iter().any(|event| matches!(event.action, Action::ChangeMembership { .. }));
+        let odds = if has_changed { CHANGE_MEMBERS_AGAIN } else { CHANGE_MEMBERS };
+        let changes_members = self.system.has(Feature::MembershipChanges) && self.draw.happens(odds);
+        let mut splits = Splits {
+            summary,
+            leaders: summary.contenders.clone(),
+            side: Vec::new(),
+            forgetful: stalls.then_some(summary.starting_point.node),
+            has_forgotten: None,
+            changes_members,
+        };
+        let main_fault = self.draw.of(FAULTS);
+        let count = self.draw.of(SPLIT_COUNTS);
+        // The later splits don't have the main fault, so that they can show what it has done.
+        let last_faulty = self.draw.between(1, (count - 1).max(1));
+        for number in 1..=count {
+            let has_main_fault = number == last_faulty
+                || (number < last_faulty && self.draw.happens(MAIN_FAULT_IN_EARLIER_SPLIT));
+            let other_fault =
+                if self.draw.happens(OTHER_FAULT) { self.draw.of(FAULTS) } else { SplitFault::None };
+            self.split(&mut splits, if has_main_fault { main_fault } else { other_fault });
+        }
+    }
+
     fn split(&mut self, splits: &mut Splits<'_>, fault: SplitFault) {
-        let (old, leader) = (self.leader, self.next_leader(splits));
+        let old = self.leader;
+        let leader = self.next_leader(splits);
         let (side, outsiders) = self.side_of(leader, splits);
         splits.has_forgotten = None;
         self.make_leader(leader);
         self.victim = side.iter().copied().find(|node| *node != leader).unwrap_or(self.victim);
         self.schedule.act(Action::Heal {});
-        let has_rival = fault == SplitFault::Contest || self.draw.one_in(3);
+
+        let is_contest = fault == SplitFault::Contest;
+        let has_led = splits.leaders.contains(&leader);
+        let has_rival = is_contest || self.draw.happens(RIVAL);
         let rival =
             has_rival.then(|| if outsiders.is_empty() { self.victim } else { self.draw.any_of(&outsiders) });
-        if let Some(rival) = rival.filter(|_| fault == SplitFault::Contest) {
-            self.contest(rival, splits.leaders.contains(&leader) || splits.leaders.contains(&rival));
+        if is_contest && let Some(rival) = rival {
+            self.contest(rival, has_led || splits.leaders.contains(&rival));
         }
         if fault == SplitFault::LateOutsiders {
             for node in &outsiders {
@@ -114,104 +186,119 @@ impl Script<'_> {
         } else if !outsiders.is_empty() {
             self.schedule.act(Action::Partition { groups: vec![targets(&side)] });
         }
-        let has_led = splits.leaders.contains(&leader);
-        let is_elected = fault == SplitFault::Contest
-            || has_led && fault != SplitFault::LostEntries && self.draw.one_in(2);
-        if !is_elected {
+        let is_elected = is_contest
+            || (has_led
+                && fault != SplitFault::LostEntries
+                && self.draw.happens(FORMER_LEADER_SKIPS_ELECTION));
+        if is_elected {
+            // The fault's own moves don't delay the rest of the split.
+            let now = self.schedule.now;
+            self.begin_fault(fault);
+            self.schedule.now = now;
+        } else {
             self.forget_leaders(&side, has_led);
+            self.campaign_under_fault(fault, rival);
         }
-        let begin = self.schedule.now;
-        if !is_elected {
-            self.campaigns_with(rival);
-        }
-        let end = std::mem::replace(&mut self.schedule.now, begin);
-        if !is_elected
-            && matches!(fault, SplitFault::ForgetfulLeader | SplitFault::ForgetfulPartner)
-            && self.draw.one_in(2)
-        {
-            // The disk stalls in the middle of the last campaign.
-            self.schedule.now = Span(end.0 - self.election_time().0);
-            self.wait_up_to(2);
-        }
-        self.begin_fault(fault);
-        self.schedule.now = end;
+
         splits.leaders.retain(|node| *node != leader && Some(*node) != rival);
         splits.leaders.extend(rival);
         let stale = Vec::from_iter(splits.leaders.iter().copied().filter(|node| outsiders.contains(node)));
         splits.leaders.push(leader);
         if splits.changes_members {
             self.change_members_of(leader, &side);
-            if let Some(node) = stale.last().filter(|_| self.draw.one_in(2)) {
+            if let Some(node) = stale.last()
+                && self.draw.happens(STALE_LEADER_CHANGES_MEMBERS)
+            {
                 self.change_members_of(*node, &outsiders);
             }
         }
         self.ask_both_sides(old, &stale);
-        self.release(90);
+        self.release_percent(RELEASED_PERCENT);
         if matches!(fault, SplitFault::LateOutsiders | SplitFault::Impairment) {
-            self.wait_up_to(2);
+            self.wait_up_to_hops(2);
         }
         splits.side = side;
-        if let Some(node) =
-            splits.forgetful.take().or((fault == SplitFault::ForgetfulLeader).then_some(leader))
-        {
+        let forgetful_leader = (fault == SplitFault::ForgetfulLeader).then_some(leader);
+        if let Some(node) = splits.forgetful.take().or(forgetful_leader) {
             splits.leaders.retain(|other| *other != node);
             splits.has_forgotten = Some(node);
         }
     }
 
-    /// Mostly a node that has not heard the last leader, one that has led, or the one that has broken the rule.
-    fn next_leader(&mut self, splits: &Splits<'_>) -> u64 {
-        let weight = |node: &u64| {
-            let is_involved = *node == splits.danger.aim.node || splits.leaders.contains(node);
-            let is_member = is_involved || self.voters.contains(node);
-            let is_unaware =
-                !splits.side.is_empty() && !splits.side.contains(node) || splits.has_forgotten == Some(*node);
-            (
-                *node,
-                (if is_member { 4 } else { 1 } + 2 * u32::from(is_involved)) * if is_unaware { 4 } else { 1 },
-            )
-        };
-        self.draw.of(&Vec::from_iter(splits.danger.by_log.iter().map(weight)))
+    /// Lets the leader campaign against a possible `rival`. The `fault` begins with the first campaign, or during the last one.
+    fn campaign_under_fault(&mut self, fault: SplitFault, rival: Option<u64>) {
+        let begin = self.schedule.now;
+        self.campaigns_with(rival);
+        let end = self.schedule.now;
+        let stalls_disk = matches!(fault, SplitFault::ForgetfulLeader | SplitFault::ForgetfulPartner);
+        if stalls_disk && self.draw.happens(STALL_DURING_LAST_CAMPAIGN) {
+            self.schedule.now = end - self.election_time();
+            self.wait_up_to_hops(2);
+        } else {
+            self.schedule.now = begin;
+        }
+        self.begin_fault(fault);
+        self.schedule.now = end;
     }
 
-    /// The nodes that `leader` reaches, with itself, and the others. Its partners mostly know as little as possible.
+    /// Mostly draws a node that has not heard the last leader, one that has led, or the one that has broken the rule.
+    fn next_leader(&mut self, splits: &Splits<'_>) -> u64 {
+        let weight = |node: u64| {
+            let is_involved = node == splits.summary.starting_point.node || splits.leaders.contains(&node);
+            let was_outside = !splits.side.is_empty() && !splits.side.contains(&node);
+            let is_unaware = was_outside || splits.has_forgotten == Some(node);
+            let weight = if is_involved {
+                6
+            } else if self.voters.contains(&node) {
+                4
+            } else {
+                1
+            };
+            if is_unaware { 4 * weight } else { weight }
+        };
+        self.draw.of(&Vec::from_iter(splits.summary.by_log.iter().map(|&node| (node, weight(node)))))
+    }
+
+    /// Returns the side of `leader`, including itself, and the other side. The leader's partners mostly know as little as possible.
     fn side_of(&mut self, leader: u64, splits: &Splits<'_>) -> (Vec<u64>, Vec<u64>) {
-        let mut others = Vec::from_iter(splits.danger.by_log.iter().copied().filter(|node| *node != leader));
-        if self.draw.one_in(2) {
+        let mut others = Vec::from_iter(splits.summary.by_log.iter().copied().filter(|node| *node != leader));
+        if self.draw.happens(SHUFFLE_PARTNERS) {
             for position in 1..others.len() {
                 others.swap(position, self.draw.below(position as u64 + 1) as usize);
             }
         }
-        let mut move_back = |is_behind: &dyn Fn(&u64) -> bool| {
-            let (back, front): (Vec<_>, Vec<_>) = others.iter().partition(|node| is_behind(node));
+        let mut move_back = |is_moved: &dyn Fn(&u64) -> bool| {
+            let (back, front): (Vec<_>, Vec<_>) = others.iter().partition(|node| is_moved(node));
             others = [front, back].concat();
         };
-        if !self.draw.one_in(4) {
+        if self.draw.happens(PREFER_UNAWARE_PARTNERS) {
             move_back(&|node| splits.side.contains(node));
             move_back(&|node| splits.leaders.contains(node));
         }
-        if !self.draw.one_in(3) {
+        if self.draw.happens(PREFER_VOTERS_AS_PARTNERS) {
             move_back(&|node| !self.voters.contains(node));
         }
-        let bare =
-            self.system.declaration.design.quorums.size(Quorum::Both, self.voters.len()).saturating_sub(1);
+        let quorum = self.system.declaration.design.quorums.size(Quorum::Both, self.voters.len());
+        let just_enough = quorum.saturating_sub(1);
+        let too_few = just_enough.saturating_sub(1);
         let any = self.draw.below(others.len() as u64 + 1) as usize;
-        let of_any = if splits.changes_members { 6 } else { 1 };
-        let partners = self.draw.of(&[(bare, 6), (bare.saturating_sub(1), 1), (any, of_any)]);
+        let weight_of_any = if splits.changes_members { 6 } else { 1 };
+        let partners = self.draw.of(&[(just_enough, 6), (too_few, 1), (any, weight_of_any)]);
         let outsiders = others.split_off(partners.min(others.len()));
         others.push(leader);
         (others, outsiders)
     }
 
     fn begin_fault(&mut self, fault: SplitFault) {
-        let (leader, partner) = (self.leader, self.victim);
+        let leader = self.leader;
+        let partner = self.victim;
         match fault {
             SplitFault::LostEntries => self.drop_entries_of(leader),
             SplitFault::ForgetfulLeader => self.schedule.impair(&[Impairment::LoseWrites(leader)]),
             SplitFault::ForgetfulPartner => self.schedule.impair(&[Impairment::LoseWrites(partner)]),
             SplitFault::Reads => {
                 for _ in 0..6 {
-                    self.wait_up_to(3);
+                    self.wait_up_to_hops(3);
                     self.schedule.read(Target::Node(partner), ReadModeName::Follower);
                 }
             }
@@ -220,7 +307,7 @@ impl Script<'_> {
         }
     }
 
-    /// Only a Raft says which messages have entries.
+    /// Drops the entries that `node` sends. This only works for a Raft, because other systems don't say which messages have entries.
     fn drop_entries_of(&mut self, node: u64) {
         if self.system.shows_raft_state() {
             let entries = Messages { kind: Some(MessageKind::AppendEntries), ..Messages::from(node) };
@@ -230,7 +317,8 @@ impl Script<'_> {
 
     /// The leader and a `rival` campaign at once. The voters hear the rival later, perhaps after a restart.
     fn contest(&mut self, rival: u64, has_led: bool) {
-        let (leader, nodes) = (self.leader, Vec::from_iter(1..=self.scenario.cluster.servers()));
+        let leader = self.leader;
+        let nodes = Vec::from_iter(1..=self.scenario.cluster.servers());
         if has_led {
             self.restart(Target::Node(rival));
         }
@@ -243,48 +331,58 @@ impl Script<'_> {
         let requests = Messages { within: Some(wait), ..Messages::from(rival) };
         let of_kind =
             Messages { kind: self.system.shows_raft_state().then_some(MessageKind::RequestVote), ..requests };
-        self.schedule.impair_for(
-            &[Impairment::Hold(of_kind), Impairment::Hold(requests)],
-            Span(wait.0 + abstention.0),
-        );
+        self.schedule.impair_for(&[Impairment::Hold(of_kind), Impairment::Hold(requests)], wait + abstention);
         let voters = Vec::from_iter(nodes.into_iter().filter(|node| ![leader, rival].contains(node)));
-        let is_forgetful = self.draw.one_in(2);
-        for node in voters.iter().filter(|_| is_forgetful) {
-            self.schedule.impair_for(&[Impairment::LoseWrites(*node)], wait);
+        let voters_lose_writes = self.draw.happens(VOTERS_LOSE_WRITES_IN_CONTEST);
+        if voters_lose_writes {
+            for &node in &voters {
+                self.schedule.impair_for(&[Impairment::LoseWrites(node)], wait);
+            }
         }
-        [leader, rival].into_iter().for_each(|node| self.schedule.act(Action::Campaign(Target::Node(node))));
+        self.schedule.act(Action::Campaign(Target::Node(leader)));
+        self.schedule.act(Action::Campaign(Target::Node(rival)));
         self.schedule.wait(wait);
-        voters.iter().filter(|_| !is_forgetful).for_each(|node| self.restart(Target::Node(*node)));
+        if !voters_lose_writes {
+            for &node in &voters {
+                self.restart(Target::Node(node));
+            }
+        }
         self.schedule.act(Action::Sever { between: targets(&[leader]), and: targets(&[rival]) });
         // Both may win, and take a write.
         self.schedule.write(Target::Node(leader));
-        self.schedule.wait(Span(abstention.0 + wait.0));
+        self.schedule.wait(abstention + wait);
         self.schedule.write(Target::Node(rival));
-        self.schedule.wait(ROUNDS);
-        self.release(100);
+        self.schedule.wait(SETTLE_TIME);
+        self.release_all();
     }
 
-    /// Prepares an election among these `nodes`. After a restart or a timeout, a voter is loyal to no leader. A leader that
-    /// `has_led` restarts, because it would not campaign.
+    /// Prepares an election among these `nodes`. A voter that has restarted or timed out knows no leader, so it is free to vote. A
+    /// leader that `has_led` mostly restarts too, because it would not campaign otherwise.
     fn forget_leaders(&mut self, nodes: &[u64], has_led: bool) {
-        let cluster = &self.scenario.cluster;
-        let (are_loyal, has_leases) =
-            (cluster.uses_check_quorum(&self.system.declaration.capabilities), cluster.lease_drift.is_some());
-        let voters_restart = self.draw.one_in(2) || are_loyal && !self.draw.one_in(4);
-        for node in nodes {
-            if if *node == self.leader { has_led && !self.draw.one_in(6) } else { voters_restart } {
-                self.restart(Target::Node(*node));
+        let voters_ignore_campaigns = self.followers_ignore_campaigns();
+        let has_leases = self.scenario.cluster.lease_drift.is_some();
+        let voters_restart = self.draw.happens(RESTART_VOTERS)
+            || (voters_ignore_campaigns && self.draw.happens(RESTART_VOTERS_WITH_CHECK_QUORUM));
+        for &node in nodes {
+            let restarts = if node == self.leader {
+                has_led && self.draw.happens(RESTART_FORMER_LEADER)
+            } else {
+                voters_restart
+            };
+            if restarts {
+                self.restart(Target::Node(node));
             }
         }
-        let must_wait = has_leases || are_loyal && !voters_restart || !self.system.shows_raft_state();
-        if must_wait && !self.draw.one_in(3) {
+        let must_wait =
+            has_leases || (voters_ignore_campaigns && !voters_restart) || !self.system.shows_raft_state();
+        if must_wait && self.draw.happens(WAIT_FOR_TIMEOUTS) {
             self.wait_one_of(&[self.timeouts(1), self.timeouts(1), self.timeouts(2)]);
         }
     }
 
     /// The leader campaigns, and a `rival` at the same times. The first attempts may only tell it how far behind its term is.
     fn campaigns_with(&mut self, rival: Option<u64>) {
-        for _ in 0..self.draw.of(&[(1, 2), (2, 3), (3, 1)]) {
+        for _ in 0..self.draw.of(CAMPAIGN_COUNTS) {
             for node in [self.leader].into_iter().chain(rival) {
                 self.schedule.act(Action::Campaign(Target::Node(node)));
             }
@@ -294,71 +392,75 @@ impl Script<'_> {
 
     fn election_time(&self) -> Span {
         let has_pre_vote = self.scenario.cluster.uses_pre_vote(&self.system.declaration.capabilities);
-        Span(if has_pre_vote { 5 } else { 3 } * LATENCY.0)
+        if has_pre_vote { LATENCY * 5 } else { LATENCY * 3 }
     }
 
     /// Asks `leader` for changes that make it independent of the other side, or for any others.
     fn change_members_of(&mut self, leader: u64, side: &[u64]) {
-        for _ in 0..self.draw.below(3) {
-            self.wait_one_of(&[Span::ZERO, Span(3 * LATENCY.0)]);
-            if self.draw.one_in(3) {
+        for _ in 0..self.draw.in_range(CHANGES_PER_SIDE) {
+            self.wait_one_of(&[Span::ZERO, LATENCY * 3]);
+            if self.draw.happens(CHANGE_ANY_ROLES) {
                 self.change_roles(Target::Node(leader));
                 continue;
             }
-            let is_alone = self.draw.one_in(3);
-            let (mut add, mut out): (Vec<_>, Vec<_>) = (1..=self.scenario.cluster.servers())
-                .partition(|node| *node == leader || !is_alone && side.contains(node));
-            let has_few = self.draw.one_in(3);
-            for nodes in [&mut add, &mut out] {
-                nodes.retain(|_| !has_few || self.draw.one_in(2));
+            let keeps_only_leader = self.draw.happens(KEEP_ONLY_LEADER);
+            let is_kept = |node: &u64| *node == leader || (!keeps_only_leader && side.contains(node));
+            let (mut kept, mut others): (Vec<_>, Vec<_>) =
+                (1..=self.scenario.cluster.servers()).partition(is_kept);
+            if self.draw.happens(CHANGE_ONLY_SOME_NODES) {
+                for nodes in [&mut kept, &mut others] {
+                    nodes.retain(|_| self.draw.happens(INCLUDE_EACH_NODE));
+                }
             }
-            let stay = self.system.has(Feature::Learners) && self.draw.one_in(3);
-            let (learn, remove) =
-                if stay { (targets(&out), Vec::new()) } else { (Vec::new(), targets(&out)) };
-            if !add.is_empty() || !out.is_empty() {
-                let (add, node) = (targets(&add), Some(Target::Node(leader)));
-                self.schedule.act(Action::ChangeMembership { add, learn, remove, node });
+            let demotes = self.system.has(Feature::Learners) && self.draw.happens(DEMOTE_INSTEAD_OF_REMOVE);
+            if !kept.is_empty() || !others.is_empty() {
+                self.schedule.act(Action::ChangeMembership {
+                    add: targets(&kept),
+                    learn: if demotes { targets(&others) } else { Vec::new() },
+                    remove: if demotes { Vec::new() } else { targets(&others) },
+                    node: Some(Target::Node(leader)),
+                });
             }
         }
     }
 
-    /// Clients write at the leader, and ask the `stale` ones. The next split may come in the middle of a write.
+    /// Clients write at the leader, and ask the `stale` leaders too. The next split may come in the middle of a write.
     fn ask_both_sides(&mut self, old: u64, stale: &[u64]) {
         for node in stale {
-            if !self.draw.one_in(3) {
+            if self.draw.happens(WRITE_AT_STALE_LEADER) {
                 self.schedule.write(Target::Node(*node));
             }
         }
-        match self.draw.below(8) {
-            0 => self.wait_up_to(4),
-            1 => {
+        match self.draw.of(REQUESTS) {
+            Requests::NoWrite => self.wait_up_to_hops(4),
+            Requests::UnfinishedWrite => {
                 self.write();
-                self.wait_up_to(6);
+                self.wait_up_to_hops(6);
             }
-            _ => {
-                for _ in 0..self.draw.of(&[(1, 2), (2, 1)]) {
+            Requests::WritesAndReads => {
+                for _ in 0..self.draw.of(PROBE_COUNTS) {
                     let reader = if stale.is_empty() { old } else { self.draw.any_of(stale) };
-                    self.probe(reader);
+                    self.probe_for_stale_reads(reader);
                 }
-                if self.system.has(Feature::Snapshots) && self.draw.one_in(6) {
-                    self.act(Act::Snapshot);
+                if self.system.has(Feature::Snapshots) && self.draw.happens(SNAPSHOT_AFTER_WRITES) {
+                    self.perform(Activity::Snapshot);
                 }
-                self.wait_one_of(&[Span::ZERO, Span::ZERO, ROUNDS, self.heartbeat()]);
+                self.wait_one_of(&[Span::ZERO, Span::ZERO, SETTLE_TIME, self.heartbeat_round()]);
             }
         }
     }
 
     /// All nodes reach each other, and clients read at some of them.
     fn reunite(&mut self) {
-        self.release(100);
+        self.release_all();
         self.schedule.act(Action::Heal {});
         self.schedule.write(Target::Node(self.leader));
-        self.schedule.wait(self.heartbeat());
+        self.schedule.wait(self.heartbeat_round());
         for node in 1..=self.scenario.cluster.nodes {
-            if self.draw.one_in(2) {
+            if self.draw.happens(FINAL_READ_AT_EACH_NODE) {
                 self.schedule.read(Target::Node(node), ReadModeName::Follower);
             }
         }
-        self.schedule.wait(ROUNDS);
+        self.schedule.wait(SETTLE_TIME);
     }
 }

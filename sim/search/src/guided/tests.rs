@@ -1,5 +1,5 @@
-use super::danger::DangerReader;
-use super::mutation::{Change, Start};
+use super::cluster_summary::SummaryReader;
+use super::mutation::{Change, Parent};
 use super::*;
 use crate::base::capabilities::Capabilities;
 use crate::base::declaration::Declaration;
@@ -8,7 +8,7 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::{Scenario, SystemDescription};
 
-const CHANGES: [Change; 3] = [Change::Commotion, Change::Splits, Change::FaultPoint];
+const CHANGES: [Change; 3] = [Change::FaultBurst, Change::Splits, Change::FaultPoint];
 
 fn search(injected: Option<&str>, starts_calm: bool) -> GuidedSearch {
     GuidedSearch::new(
@@ -40,11 +40,11 @@ fn records(scenario: &Scenario, seed: u64) -> Vec<(Time, Record)> {
 }
 
 /// The last step in the first half of the time with faults, and its time.
-fn start(scenario: &Scenario, seed: u64) -> (Start, Time) {
+fn start(scenario: &Scenario, seed: u64) -> (Parent, Time) {
     let (records, middle) = (records(scenario, seed), Time(scenario.duration.0 / 2));
     let at = records.iter().map(|(at, _)| *at).rfind(|at| *at <= middle).unwrap();
-    let danger = DangerReader::new(&records, scenario.cluster.servers()).danger(at, None);
-    (Start::new(scenario.clone(), danger), at)
+    let summary = SummaryReader::new(&records, scenario.cluster.servers()).summary_at(at, None);
+    (Parent::new(scenario.clone(), summary), at)
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn a_mutant_of_a_run_that_loses_a_disk_loses_no_other_and_need_not_recover() {
     let system = SystemDescription::default();
     let is_loss = |event: &&TimelineEvent| matches!(event.action, Action::Wipe(_));
     let losses = |scenario: &Scenario| Vec::from_iter(scenario.timeline.iter().filter(is_loss).cloned());
-    let mut parent = calm(1, &system);
+    let mut parent = fault_free(1, &system);
     let wipe = Action::Wipe(crate::scenarios::scalar::Target::Node(2));
     parent.timeline.insert(1, TimelineEvent { at: parent.timeline[0].at, action: wipe });
     let (start, _) = start(&parent, 1);
@@ -98,7 +98,7 @@ fn most_mutations_suit_a_system_that_supports_little() {
     };
     let system =
         SystemDescription { declaration: Declaration::new(capabilities), ..SystemDescription::default() };
-    let (start, _) = start(&calm(1, &system), 1);
+    let (start, _) = start(&fault_free(1, &system), 1);
     let mutants = (0..320).filter_map(|seed| start.mutant(CHANGES[seed % 2], &system, seed as u64)).count();
     assert!(300 < mutants, "{mutants}");
 }
@@ -124,16 +124,16 @@ fn a_bug_that_only_stops_progress_is_found() {
 
 #[test]
 fn correct_code_passes_and_the_same_random_numbers_give_the_same_inputs() {
-    let with_turns = |runs| {
+    let with_iterations = |runs| {
         let mut search = search(None, false);
         search.steps_of_new = 2 * FIRST_STEPS;
         let (corpus, failure) = fuzz(&mut search, runs);
         assert_eq!(failure, None);
-        (corpus, search.steps_of_turns)
+        (corpus, search.steps_of_iterations)
     };
-    let (corpus, steps_of_turns) = with_turns(300);
-    assert!(20 < corpus.len() && 30_000 < steps_of_turns, "{} {steps_of_turns}", corpus.len());
-    assert!(corpus.starts_with(&with_turns(40).0));
+    let (corpus, steps_of_iterations) = with_iterations(300);
+    assert!(20 < corpus.len() && 30_000 < steps_of_iterations, "{} {steps_of_iterations}", corpus.len());
+    assert!(corpus.starts_with(&with_iterations(40).0));
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn a_stored_input_is_mutated_even_if_it_reaches_no_goal() {
         (seaworthy_engine::testing::sample(0, Verdict::Ok), Default::default())
     });
     let mut search = GuidedSearch::new(simulator, Options::default(), &[]);
-    let stored = FuzzInput { scenario: calm(1, search.simulator.system()), seed: 77 };
+    let stored = FuzzInput { scenario: fault_free(1, search.simulator.system()), seed: 77 };
     search.run(&Arc::new(stored.clone()), &mut |_| {});
     search.steps_of_new = 2 * FIRST_STEPS;
     let bytes = search.next_input(4_096, 1).unwrap().to_vec();

@@ -1,13 +1,27 @@
 //! The moves by which a node falls behind, and returns.
 
-use super::moves::Act;
+use super::draw::Odds::{self, OneIn};
+use super::draw::Weighted;
+use super::moves::Activity;
 use super::schedule::{Impairment, Messages};
-use super::script::{ROUNDS, Script};
+use super::script::{SETTLE_TIME, Script};
 use crate::base::capabilities::Feature;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
 
-/// When a follower is away in a timed run, in milliseconds.
+const MISSED_WRITES: RangeInclusive<u64> = 1..=4;
+const SNAPSHOT_DURING_ABSENCE: Odds = OneIn(2);
+const REASONS_TO_LAG: Weighted<ReasonToLag> = &[
+    (ReasonToLag::CutOffAsLeader, 2),
+    (ReasonToLag::ImpairedReplies, 2),
+    (ReasonToLag::ImpairedDisk, 1),
+    (ReasonToLag::MissedMessages, 3),
+];
+const UNCOMMITTED_WRITES: Weighted<u64> = &[(1, 1), (3, 1), (10, 2)];
+const OUTAGES: Weighted<Outage> = &[(Outage::Crash, 1), (Outage::Clog, 1), (Outage::Isolation, 3)];
+
+/// The period in which a follower is away in a [timed run](super::timed_runs). All times are in milliseconds.
 #[derive(Clone, Copy)]
 pub(crate) struct Absence {
     pub(crate) node: Target,
@@ -17,30 +31,49 @@ pub(crate) struct Absence {
     pub(crate) catch_up_time: u64,
 }
 
+#[derive(Clone, Copy)]
+enum ReasonToLag {
+    /// The leader is cut off, keeps accepting writes, and becomes the victim.
+    CutOffAsLeader,
+    /// The victim is up to date, but the leader doesn't learn that.
+    ImpairedReplies,
+    ImpairedDisk,
+    MissedMessages,
+}
+
+#[derive(Clone, Copy)]
+enum Outage {
+    Crash,
+    Clog,
+    Isolation,
+}
+
 impl Script<'_> {
     /// The victim misses a write, and perhaps a change of the membership or a snapshot. Then it returns.
     pub(crate) fn absence(&mut self) {
         self.isolate_victim();
-        (0..self.draw.count(1, 4)).for_each(|_| self.write());
-        self.schedule.wait(ROUNDS);
+        for _ in 0..self.draw.count(MISSED_WRITES) {
+            self.write();
+        }
+        self.schedule.wait(SETTLE_TIME);
         let cluster = &self.scenario.cluster;
         if self.system.has(Feature::MembershipChanges) && (self.voters.len() as u64) < cluster.servers() {
             self.change_membership(false);
             self.schedule.wait(self.timeouts(2));
         }
-        if self.draw.one_in(2) {
-            self.act(Act::Snapshot);
-            self.schedule.wait(ROUNDS);
+        if self.draw.happens(SNAPSHOT_DURING_ABSENCE) {
+            self.perform(Activity::Snapshot);
+            self.schedule.wait(SETTLE_TIME);
         }
-        self.release(100);
+        self.release_all();
     }
 
     /// Another node takes over while the victim hears nothing, for less than an election timeout.
     pub(crate) fn miss_change_of_leader(&mut self) {
         let next = self.bystander();
         self.schedule.impair(&[Impairment::Drop(Messages::to(self.victim))]);
-        self.appoint(next);
-        self.release(100);
+        self.elect_reliably(next);
+        self.release_all();
     }
 
     /// The victim reaches no node until the next release.
@@ -51,31 +84,32 @@ impl Script<'_> {
 
     /// Until the next release, the victim falls behind in any way, or keeps entries that no other node has.
     pub(crate) fn fall_behind(&mut self) {
-        match self.draw.below(8) {
-            0 | 1 => {
-                // It has led, and taken writes to the last.
+        match self.draw.of(REASONS_TO_LAG) {
+            ReasonToLag::CutOffAsLeader => {
                 let old = self.leader;
                 let next = self.bystander();
-                self.schedule.wait(ROUNDS);
+                self.schedule.wait(SETTLE_TIME);
                 self.schedule.impair(&[Impairment::Separate(old, old)]);
-                (0..self.draw.count_of(&[(1, 1), (3, 1), (10, 2)]))
-                    .for_each(|_| self.schedule.write(Target::Node(old)));
+                for _ in 0..self.draw.count_of(UNCOMMITTED_WRITES) {
+                    self.schedule.write(Target::Node(old));
+                }
                 self.wait_for_election(next);
                 self.victim = old;
             }
-            // The leader only takes it to be behind.
-            2 | 3 => self.impair_messages(Messages::of_link(self.victim, self.leader), self.victim),
-            4 => self.impair_disk(self.victim),
-            _ => self.impair_victim(),
+            ReasonToLag::ImpairedReplies => {
+                self.impair_messages(Messages::of_link(self.victim, self.leader), self.victim)
+            }
+            ReasonToLag::ImpairedDisk => self.impair_disk(self.victim),
+            ReasonToLag::MissedMessages => self.impair_victim(),
         }
     }
 
-    /// Until a given time, a node is down or cut off, or its messages are held back.
+    /// Until the time `until`, in milliseconds, a node is down or isolated, or its messages are held back.
     pub(crate) fn outage(&mut self, node: Target, until: u64) {
-        let fault = match self.draw.below(5) {
-            0 => Action::Crash(vec![node]),
-            1 => Action::Clog(node),
-            _ => Action::Isolate(node),
+        let fault = match self.draw.of(OUTAGES) {
+            Outage::Crash => Action::Crash(vec![node]),
+            Outage::Clog => Action::Clog(node),
+            Outage::Isolation => Action::Isolate(node),
         };
         self.schedule.act_until(fault, until);
     }

@@ -9,32 +9,36 @@ use crate::scenarios::model::{Action, Distribution, Rule, TimelineEvent, Verdict
 use crate::scenarios::scalar::{MAX_SPAN, Ppm, Target};
 use crate::scenarios::{Scenario, SystemDescription};
 
-/// An action comes before a step at the same time, so it follows a step only after this.
-pub(crate) const AT_ONCE: Span = Span::micros(1);
+/// At equal times, an action comes before a node's step. To follow a step, an action must be this much later.
+pub(crate) const JUST_AFTER: Span = Span::micros(1);
 
-/// The fewest sessions with which no client of the moves closes that of another.
+/// With fewer sessions than this, an added client could evict the session of another.
 const SESSIONS_MIN: u32 = 200;
 
-/// Where moves begin.
+/// The moment of a run at which the added moves begin, and the nodes that they target.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Aim {
+pub(crate) struct StartingPoint {
     pub(crate) at: Span,
     pub(crate) leader: u64,
-    /// The node at which most moves aim.
+    /// The node that becomes the victim. If it is the leader, another node is drawn.
     pub(crate) node: u64,
 }
 
 impl<'a> Script<'a> {
-    /// A script without moves, in the middle of a run of `scenario`.
-    pub(crate) fn within(seed: u64, system: &'a SystemDescription, scenario: &Scenario, aim: Aim) -> Self {
+    /// A script without moves, which continues a run of `scenario` from `start`.
+    pub(crate) fn resuming(
+        seed: u64,
+        system: &'a SystemDescription,
+        scenario: &Scenario,
+        start: StartingPoint,
+    ) -> Self {
         let mut script = Script::new(seed, system);
-        let nodes = scenario.cluster.nodes;
-        let other = (aim.leader + script.draw.below(nodes.max(2) - 1)) % nodes + 1;
+        let follower = script.draw.other_node(start.leader, scenario.cluster.nodes);
         script.scenario.cluster = scenario.cluster.clone();
-        script.schedule = Schedule::within(&system.declaration, &scenario.timeline, aim.at);
-        script.leader = aim.leader;
-        script.victim = if aim.node == aim.leader { other } else { aim.node };
-        script.voters = voters_at(scenario, aim.at);
+        script.schedule = Schedule::within(&system.declaration, &scenario.timeline, start.at);
+        script.leader = start.leader;
+        script.victim = if start.node == start.leader { follower } else { start.node };
+        script.voters = voters_at(scenario, start.at);
         script
     }
 
@@ -48,21 +52,23 @@ impl<'a> Script<'a> {
             Action::Loss(Ppm::ZERO),
             Action::Latency(Distribution::Constant(LATENCY)),
         ];
-        repairs.into_iter().for_each(|repair| self.schedule.act(repair));
+        for repair in repairs {
+            self.schedule.act(repair);
+        }
         for node in (1..=self.scenario.cluster.servers()).filter(|node| Some(*node) != spared) {
             self.schedule
                 .act(Action::SlowDisk { node: Target::Node(node), sync: Distribution::Constant(SYNC) });
         }
     }
 
-    /// Adds the moves, which begin `at` a time, to `scenario`, and leaves out those that don't suit it. Its faults then last at
-    /// least until the moves have ended. No moves suit it if that would be longer than a run may be.
+    /// Adds the moves, which begin at the time `at`, to `scenario`, and leaves out those that don't suit it. The scenario's faults
+    /// then last at least until the moves have ended. Nothing is added if that would make the run too long.
     pub(crate) fn add_to(self, scenario: &mut Scenario, at: Span) {
         let (mut timeline, rules, end) = self.schedule.finish();
         if MAX_SPAN < end {
             return;
         }
-        fit_to(scenario, at, &mut timeline);
+        adapt_events_to(scenario, at, &mut timeline);
         self.system.adapt_commands(&mut timeline, &scenario.operations, self.seed);
         add_rules(scenario, rules);
         add_events(scenario, timeline);
@@ -75,8 +81,8 @@ impl<'a> Script<'a> {
     }
 }
 
-/// Removes all that begins after `at`. Faults that have begun last until the end.
-pub(crate) fn cut(scenario: &mut Scenario, at: Span) {
+/// Removes everything that begins after `at`. Faults that have already begun last until the end.
+pub(crate) fn truncate(scenario: &mut Scenario, at: Span) {
     scenario.timeline.retain(|event| event.at <= at);
     scenario.rules.retain(|rule| rule.after.is_none_or(|after| after <= at));
     scenario.fault_points.retain(|rule| rule.after.is_none_or(|after| after <= at));
@@ -84,7 +90,8 @@ pub(crate) fn cut(scenario: &mut Scenario, at: Span) {
 }
 
 /// The voters at a time, if all changes on the timeline have succeeded by then.
-fn voters_at(Scenario { cluster, timeline, .. }: &Scenario, at: Span) -> Vec<u64> {
+fn voters_at(scenario: &Scenario, at: Span) -> Vec<u64> {
+    let Scenario { cluster, timeline, .. } = scenario;
     let mut voters = Vec::from_iter((1..=cluster.nodes).filter(|node| !cluster.learners.contains(node)));
     for event in timeline.iter().filter(|event| event.at <= at) {
         if let Action::ChangeMembership { add, learn, remove, .. } = &event.action {
@@ -104,7 +111,8 @@ fn loses_disk(scenario: &Scenario) -> bool {
         .any(|kind| faults.contains(kind))
 }
 
-fn fit_to(scenario: &Scenario, at: Span, added: &mut Vec<TimelineEvent>) {
+/// Removes the `added` events that would conflict with the scenario, and numbers their clients after those of its workload.
+fn adapt_events_to(scenario: &Scenario, at: Span, added: &mut Vec<TimelineEvent>) {
     // The moves know nothing of other changes of the membership that are still to come.
     let changes_later =
         |event: &TimelineEvent| at <= event.at && matches!(event.action, Action::ChangeMembership { .. });
@@ -115,10 +123,10 @@ fn fit_to(scenario: &Scenario, at: Span, added: &mut Vec<TimelineEvent>) {
         Action::Invoke { .. } => may_add_clients,
         _ => true,
     });
-    let of_workload = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
+    let workload_clients = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
     for event in added {
         if let Action::Invoke { client, .. } = &mut event.action {
-            *client += (of_workload + 1).saturating_sub(FIRST_CLIENT);
+            *client += (workload_clients + 1).saturating_sub(FIRST_CLIENT);
         }
     }
 }
@@ -142,7 +150,7 @@ fn add_events(scenario: &mut Scenario, events: Vec<TimelineEvent>) {
         if client_of(&event).is_some()
             && scenario.timeline.iter().any(|other| client_of(other) == client_of(&event))
         {
-            extend_recovery(scenario, Span(attempt.0 * scenario.cluster.servers()));
+            extend_recovery(scenario, attempt * scenario.cluster.servers());
         }
         let position =
             scenario.timeline.iter().rposition(|other| other.at <= event.at).map_or(0, |last| last + 1);
@@ -150,14 +158,14 @@ fn add_events(scenario: &mut Scenario, events: Vec<TimelineEvent>) {
     }
 }
 
-/// Clients that start or stop when the faults end still do so. A cluster gets as much more time to catch up as it has had to fall
-/// behind.
+/// Moves the end of the faults. Clients that start or stop at that end still do so. If the faults get longer, so does the time to
+/// recover, because a node can fall further behind.
 fn set_duration(scenario: &mut Scenario, duration: Span) {
-    let before = std::mem::replace(&mut scenario.duration, duration);
-    extend_recovery(scenario, Span(duration.0.saturating_sub(before.0)));
+    let old_duration = std::mem::replace(&mut scenario.duration, duration);
+    extend_recovery(scenario, duration - old_duration);
     if let Some(workload) = &mut scenario.workload {
         for time in [Some(&mut workload.start), workload.stop.as_mut()].into_iter().flatten() {
-            *time = if *time == before { duration } else { duration.min(*time) };
+            *time = if *time == old_duration { duration } else { duration.min(*time) };
         }
     }
 }

@@ -95,7 +95,7 @@ pub(crate) fn describe(scenario: &Scenario) -> String {
     features.join(", ")
 }
 
-/// The same, without the settings of a Raft that mean nothing to `system`.
+/// Like [`describe`], but without the settings of a Raft that mean nothing to `system`.
 pub fn describe_for(system: &SystemDescription, scenario: &Scenario) -> String {
     let capabilities = &system.declaration.capabilities;
     if system.declaration.server.is_some() {
@@ -104,32 +104,39 @@ pub fn describe_for(system: &SystemDescription, scenario: &Scenario) -> String {
     if capabilities.shows_raft_state() {
         return describe(scenario);
     }
-    let (mut scenario, usual) = (scenario.clone(), Cluster::default());
+    // A setting with its default value is not mentioned.
+    let mut scenario = scenario.clone();
+    let defaults = Cluster::default();
     let cluster = &mut scenario.cluster;
     cluster.pre_vote |= !capabilities.has(Feature::PreVote);
     cluster.check_quorum |= !capabilities.has(Feature::CheckQuorum);
     if !capabilities.has(Feature::Snapshots) {
-        (cluster.snapshot_interval, cluster.max_chunk_bytes) =
-            (usual.snapshot_interval, usual.max_chunk_bytes);
+        cluster.snapshot_interval = defaults.snapshot_interval;
+        cluster.max_chunk_bytes = defaults.max_chunk_bytes;
     }
     if !system.declaration.has_sessions() {
-        (cluster.max_sessions, cluster.session_lifetime) = (usual.max_sessions, usual.session_lifetime);
+        cluster.max_sessions = defaults.max_sessions;
+        cluster.session_lifetime = defaults.session_lifetime;
     }
-    if let Some(workload) = scenario.workload.as_mut().filter(|_| !capabilities.has(Feature::FollowerReads)) {
+    if !capabilities.has(Feature::FollowerReads)
+        && let Some(workload) = &mut scenario.workload
+    {
         workload.reads.remove(&ReadModeName::Follower);
     }
     describe(&scenario)
 }
 
+/// The most settings of a server that a claim lists, so that it stays short.
 const SETTINGS_MAX: usize = 6;
 
-/// A server always has files, and obeys no setting of a Raft. What tells its runs apart are their faults.
+/// A server always has files and ignores the settings of a Raft, so its runs differ mostly in their faults.
 fn describe_for_server(scenario: &Scenario) -> String {
     let mut features = vec![count(scenario.cluster.nodes, "node")];
     features.extend(scenario.workload.iter().map(|workload| count(workload.clients.into(), "client")));
     features.extend(scenario.operations.workloads.iter().map(|kind| kind.name().to_owned()));
-    features.extend((0 < scenario.operations.value_size).then(|| "large values".to_owned()));
-    // The values of many settings would not fit into a claim.
+    if 0 < scenario.operations.value_size {
+        features.push("large values".to_owned());
+    }
     features.extend(scenario.named_settings().into_iter().take(SETTINGS_MAX));
     let random = scenario.nemesis.iter().map(|nemesis| serialized_name(&nemesis.fault));
     let scheduled = scenario.timeline.iter().filter_map(|event| event.action.fault_kind());

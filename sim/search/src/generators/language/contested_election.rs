@@ -4,7 +4,8 @@
 //! being elected. Events at independent times hardly ever meet there. So here a leader loses its links one after the
 //! other, a rival campaigns again and again, and operations and faults are drawn close to that moment.
 
-use super::draw::Odds::{Always, Never, OneIn};
+use super::draw::Odds::{self, AllButOneIn, Always, Never, OneIn};
+use super::draw::Weighted;
 use super::schedule::{FIRST_CLIENT, millis};
 use super::script::Script;
 use super::settings::Setting::*;
@@ -12,26 +13,80 @@ use super::timed_runs::Operations;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
 
-/// In milliseconds: from when the leader is established, when it loses its last link, and when the faults end.
+// The times of the run, in milliseconds.
+/// From this time on, the leader is established.
 const ESTABLISHED: u64 = 250;
+/// The leader loses its last link.
 const CHANGE: u64 = 600;
 const END: u64 = 1_000;
 
-/// All nodes are alike at first, so fixed numbers leave out no schedule.
+// All nodes are alike at first, so fixed roles exclude no schedule.
 const LEADER: Target = Target::Node(1);
 const LAST_FOLLOWER: Target = Target::Node(2);
 const FIRST_CUT_OFF: Target = Target::Node(3);
 const NODES: u64 = 3;
+
+// The run.
+const SHORT_TIMEOUT_WITH_CHECK_QUORUM: Odds = OneIn(2);
+const LATENCY_MILLIS: Weighted<u64> = &[(4, 2), (12, 2), (30, 2)];
+const FIRST_LEADERS: Weighted<Target> = &[(LEADER, 1), (LAST_FOLLOWER, 2)];
+const REPEAT_EARLY_MESSAGES: Odds = AllButOneIn(3);
+
+// The contest.
+const LEADER_KEEPS_LAST_LINK_LONGER: Odds = OneIn(4);
+const TRANSFER_TO_RIVAL: Odds = OneIn(3);
+const CUT_ONE_DIRECTION: Odds = OneIn(3);
+const FAST_LINKS_FOR_ELECTION: Odds = AllButOneIn(3);
+
+// What happens around the change.
+const OPERATION_COUNTS: RangeInclusive<u64> = 4..=12;
+const OPERATIONS: Weighted<Operation> = &[
+    (Operation::EarlyWriteAtLeader, 2),
+    (Operation::WriteAtRival, 1),
+    (Operation::ReadAnywhere, 1),
+    (Operation::ReadAtRival, 2),
+    (Operation::LateWriteAtLeader, 1),
+];
+const DISTURBANCE_COUNTS: RangeInclusive<u64> = 0..=2;
+const DISTURBANCES: Weighted<Disturbance> = &[
+    (Disturbance::ShortCrash, 2),
+    (Disturbance::LostDisk, 1),
+    (Disturbance::Healing, 1),
+    (Disturbance::OperatorRequest, 2),
+    (Disturbance::LeaderReturns, 2),
+];
+const DISTURBED_NODES: Weighted<Target> = &[(LEADER, 1), (LAST_FOLLOWER, 2), (FIRST_CUT_OFF, 1)];
+
+#[derive(Clone, Copy)]
+enum Operation {
+    /// A write at the leader, which comes before the change if the rival can still receive it.
+    EarlyWriteAtLeader,
+    LateWriteAtLeader,
+    WriteAtRival,
+    ReadAtRival,
+    ReadAnywhere,
+}
+
+#[derive(Clone, Copy)]
+enum Disturbance {
+    ShortCrash,
+    LostDisk,
+    Healing,
+    OperatorRequest,
+    /// The former leader returns as a candidate, with the entries that only it holds.
+    LeaderReturns,
+}
 
 impl Script<'_> {
     pub(crate) fn allows_contested_election(&self) -> bool {
         self.system.declaration.supports_voters(NODES)
     }
 
-    /// The whole run, with its settings.
+    /// Writes the whole run, with its settings.
     pub(crate) fn contested_election(&mut self) {
-        if self.draw.one_in(2) {
+        if self.draw.happens(SHORT_TIMEOUT_WITH_CHECK_QUORUM) {
             self.choose(&[TimeoutMillis(120), HeartbeatMillis(&[(20, 1), (50, 2)]), CheckQuorum(Always)]);
         } else {
             self.choose(&[TimeoutMillis(3_000), HeartbeatMillis(&[(50, 1), (200, 1)]), CheckQuorum(Never)]);
@@ -41,30 +96,31 @@ impl Script<'_> {
         self.end_at(Span::millis(END));
         self.start_from_any_logs(OneIn(3));
         self.few_clients(Operations::One);
-        let latency = self.draw.of(&[(4, 2), (12, 2), (30, 2)]);
+        let latency = self.draw.of(LATENCY_MILLIS);
         self.establish_leader(latency);
         let rival = self.contest_leader(latency);
         // A rival that has missed a write cannot win. With CheckQuorum it has to wait, and would miss every write.
         if rival == LAST_FOLLOWER || !self.scenario.cluster.check_quorum {
             self.operations_around_change(latency, rival);
         }
-        for _ in 0..self.draw.below(3) {
+        for _ in 0..self.draw.in_range(DISTURBANCE_COUNTS) {
             self.fault_around_change(latency);
         }
         // The first messages of the last follower, which may have led then, arrive again around the change.
         let delay = self.draw.between(CHANGE - ESTABLISHED, CHANGE - 50);
-        if !self.draw.one_in(3) {
+        if self.draw.happens(REPEAT_EARLY_MESSAGES) {
             self.at(ESTABLISHED).repeat_earlier_messages(Some(2), delay);
         }
         self.choose(&[SurvivingQuorum(OneIn(3))]);
-        self.prompt_network();
+        self.fast_network();
         self.small_disks();
     }
 
     fn establish_leader(&mut self, latency: u64) {
-        // No node votes before the lease grant of its start has ended.
+        // A node that starts may have granted a lease before, so it doesn't vote until that lease would have expired.
         let start = if self.scenario.cluster.check_quorum { millis(self.timeouts(1)) } else { 0 };
-        self.schedule.at(start).act(Action::Campaign(self.draw.of(&[(LEADER, 1), (LAST_FOLLOWER, 2)])));
+        let first_leader = self.draw.of(FIRST_LEADERS);
+        self.schedule.at(start).act(Action::Campaign(first_leader));
         self.schedule.at(ESTABLISHED - 50).act(Action::TransferLeadership(LEADER));
         self.at(ESTABLISHED).reorder_messages(latency);
     }
@@ -74,11 +130,12 @@ impl Script<'_> {
         self.at_any(ESTABLISHED, CHANGE).lose_link(FIRST_CUT_OFF);
         let rival = self.draw.any_of(&[FIRST_CUT_OFF, LAST_FOLLOWER]);
         // Without CheckQuorum a follower votes for the rival while it still hears the leader.
-        let keeps_link = rival == FIRST_CUT_OFF && !self.scenario.cluster.check_quorum || self.draw.one_in(4);
+        let votes_anyway = rival == FIRST_CUT_OFF && !self.scenario.cluster.check_quorum;
+        let keeps_link = votes_anyway || self.draw.happens(LEADER_KEEPS_LAST_LINK_LONGER);
         let later = if keeps_link { self.draw.below(300) } else { 0 };
         self.at(CHANGE + later).lose_link(LAST_FOLLOWER);
         self.campaign_repeatedly(rival, latency);
-        if self.draw.one_in(3) {
+        if self.draw.happens(TRANSFER_TO_RIVAL) {
             self.schedule
                 .at(CHANGE - self.draw.between(1, latency / 2))
                 .act(Action::TransferLeadership(rival));
@@ -87,8 +144,9 @@ impl Script<'_> {
     }
 
     fn lose_link(&mut self, follower: Target) {
-        let (leader, follower) = (vec![LEADER], vec![follower]);
-        if self.draw.one_in(3) {
+        let leader = vec![LEADER];
+        let follower = vec![follower];
+        if self.draw.happens(CUT_ONE_DIRECTION) {
             self.schedule.act(Action::Cut { from: leader, to: follower });
         } else {
             self.schedule.act(Action::Sever { between: leader, and: follower });
@@ -97,7 +155,7 @@ impl Script<'_> {
 
     fn campaign_repeatedly(&mut self, rival: Target, mut latency: u64) {
         // A lease is most at risk if it was granted over slow links, and the election uses fast ones.
-        if self.wanted.leases && !self.draw.one_in(3) {
+        if self.wanted.leases && self.draw.happens(FAST_LINKS_FOR_ELECTION) {
             self.at(CHANGE).set_latency(1);
             latency = 3;
         }
@@ -114,18 +172,24 @@ impl Script<'_> {
         }
     }
 
-    /// Writes to the leader and to the rival, and reads at any node.
+    /// Adds writes at the leader and at the rival, and reads at any node.
     fn operations_around_change(&mut self, latency: u64, rival: Target) {
-        for number in 0..self.draw.between(4, 12) as u32 {
+        use Operation::*;
+        for number in 0..self.draw.in_range(OPERATION_COUNTS) as u32 {
             let after = CHANGE + self.draw.below(8 * latency);
-            let (at, node, read) = match self.draw.below(7) {
-                0 | 1 if rival == LAST_FOLLOWER => (CHANGE - self.draw.below(6 * latency), LEADER, None),
-                0 | 1 | 6 => (CHANGE + self.draw.below(4 * latency), LEADER, None),
-                2 => (after, rival, None),
-                3 => (after, Target::Any, Some(ReadModeName::Follower)),
-                _ => (after, rival, Some(ReadModeName::Leader)),
+            let (at, node, read) = match self.draw.of(OPERATIONS) {
+                EarlyWriteAtLeader if rival == LAST_FOLLOWER => {
+                    (CHANGE - self.draw.below(6 * latency), LEADER, None)
+                }
+                EarlyWriteAtLeader | LateWriteAtLeader => {
+                    (CHANGE + self.draw.below(4 * latency), LEADER, None)
+                }
+                WriteAtRival => (after, rival, None),
+                ReadAnywhere => (after, Target::Any, Some(ReadModeName::Follower)),
+                ReadAtRival => (after, rival, Some(ReadModeName::Leader)),
             };
-            let (client, stay) = (FIRST_CLIENT + number, node == LEADER);
+            let client = FIRST_CLIENT + number;
+            let stay = node == LEADER;
             // Too many open writes to one key would leave linearizability undecided.
             let key = if number < 8 { 0 } else { client };
             let command = if read.is_some() { "GET a0".into() } else { format!("SET a{key} {client}") };
@@ -135,20 +199,20 @@ impl Script<'_> {
 
     fn fault_around_change(&mut self, latency: u64) {
         let at = CHANGE - 2 * latency + self.draw.below(6 * latency);
-        let node = self.draw.of(&[(LEADER, 1), (LAST_FOLLOWER, 2), (FIRST_CUT_OFF, 1)]);
-        match self.draw.below(8) {
-            0 | 1 => {
-                self.schedule.at(at).act_until(Action::Crash(vec![node]), at + self.draw.below(2 * latency))
+        let node = self.draw.of(DISTURBED_NODES);
+        match self.draw.of(DISTURBANCES) {
+            Disturbance::ShortCrash => {
+                let restart = at + self.draw.below(2 * latency);
+                self.schedule.at(at).act_until(Action::Crash(vec![node]), restart);
             }
-            2 if self.may_lose_disk() => self.at(at).lose_disk(node),
-            3 => self.schedule.at(CHANGE + self.draw.below(300)).act(Action::Heal {}),
-            6 | 7 => {
-                // The former leader returns as a candidate, with the entries that only it holds.
+            Disturbance::LostDisk if self.may_lose_disk() => self.at(at).lose_disk(node),
+            Disturbance::Healing => self.schedule.at(CHANGE + self.draw.below(300)).act(Action::Heal {}),
+            Disturbance::LeaderReturns => {
                 self.at_any(CHANGE + 100, CHANGE + 299).restart(LEADER);
                 self.schedule.act(Action::Heal {});
                 self.campaigns(LEADER, 4, latency);
             }
-            _ => self.at(at).operator_request(),
+            Disturbance::OperatorRequest | Disturbance::LostDisk => self.at(at).operator_request(),
         }
     }
 }

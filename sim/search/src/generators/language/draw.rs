@@ -4,8 +4,12 @@ use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
 use crate::scenarios::scalar::Ppm;
 use std::iter::repeat_n;
+use std::ops::RangeInclusive;
 
-/// How likely a choice is. A certain one takes no random number.
+/// Values with their weights. A value is drawn with a probability in proportion to its weight.
+pub(crate) type Weighted<'a, T> = &'a [(T, u32)];
+
+/// How likely a choice is. `Never` and `Always` use no random number.
 #[derive(Clone, Copy)]
 pub enum Odds {
     Never,
@@ -23,10 +27,17 @@ impl Odds {
 /// The random numbers of a scenario. A run draws from other streams, so the same seed can be used for both.
 pub struct Draw {
     random: Randomness,
-    /// For [`Self::in_turn`]: the digits of the turn that are not used yet, and the sum of the others.
-    turn: Option<(u64, u64)>,
+    /// `None` unless [`Self::take_turn`] was called.
+    turn: Option<Turn>,
     /// `None` if the scenario keeps to its generator's usual bounds.
     pub(super) extremes: Option<Box<Extremes>>,
+}
+
+/// The state of [`Draw::in_turn`], which reads the number of the turn as one digit for each choice.
+struct Turn {
+    unused_digits: u64,
+    /// Each choice uses the sum of all digits so far, so that it also changes when an earlier digit does.
+    sum_of_used_digits: u64,
 }
 
 /// The choices of [extremes](super::extremes). They have their own random numbers, so they don't affect a run that has none.
@@ -40,16 +51,19 @@ impl Draw {
         Self { random: Randomness::seeded(seed), turn: None, extremes: None }
     }
 
+    /// Sets the number from which [`Self::in_turn`] makes its choices.
     pub fn take_turn(&mut self, turn: u64) {
-        self.turn = Some((turn, 0));
+        self.turn = Some(Turn { unused_digits: turn, sum_of_used_digits: 0 });
     }
 
-    /// Turns in a row go through all combinations of these choices, and neighbours mostly differ in each. Without a turn, it is random.
+    /// Chooses by the number of the turn. Consecutive turns go through all combinations of such choices, and two neighbouring
+    /// turns mostly differ in every choice. Without a turn, the choice is random.
     pub fn in_turn<T: Copy>(&mut self, values: &[T]) -> T {
-        let Some((rest, sum)) = &mut self.turn else { return self.any_of(values) };
+        let Some(turn) = &mut self.turn else { return self.any_of(values) };
         let count = values.len() as u64;
-        (*sum, *rest) = (*sum + *rest % count, *rest / count);
-        values[(*sum % count) as usize]
+        turn.sum_of_used_digits += turn.unused_digits % count;
+        turn.unused_digits /= count;
+        values[(turn.sum_of_used_digits % count) as usize]
     }
 
     pub fn below(&mut self, bound: u64) -> u64 {
@@ -58,6 +72,10 @@ impl Draw {
 
     pub fn between(&mut self, min: u64, max: u64) -> u64 {
         self.random.between(Stream::Swarm, min, max)
+    }
+
+    pub(crate) fn in_range(&mut self, range: RangeInclusive<u64>) -> u64 {
+        self.between(*range.start(), *range.end())
     }
 
     /// `true` with a probability of 1 in `count`.
@@ -80,17 +98,20 @@ impl Draw {
         weighted[self.random.weighted(Stream::Swarm, &weights)].0
     }
 
-    /// The same among the values that are allowed; `None` if none is. It agrees with [`Self::of`] wherever that gives an
-    /// allowed value, so that systems with different limits get the same scenario for most seeds.
+    /// Like [`Self::of`], but only among the allowed values. Returns `None` if none is allowed.
+    ///
+    /// The first attempt includes all values, so that systems with different limits get the same scenario for most seeds.
     pub(crate) fn of_allowed(
         &mut self,
         weighted: &[(u64, u32)],
         is_allowed: impl Fn(u64) -> bool,
     ) -> Option<u64> {
-        Some(self.of(weighted)).filter(|value| is_allowed(*value)).or_else(|| {
-            let allowed = Vec::from_iter(weighted.iter().copied().filter(|(value, _)| is_allowed(*value)));
-            (!allowed.is_empty()).then(|| self.of(&allowed))
-        })
+        let first_attempt = self.of(weighted);
+        if is_allowed(first_attempt) {
+            return Some(first_attempt);
+        }
+        let allowed = Vec::from_iter(weighted.iter().copied().filter(|(value, _)| is_allowed(*value)));
+        if allowed.is_empty() { None } else { Some(self.of(&allowed)) }
     }
 
     /// Like [`Self::of`], but not random: any series of consecutive turns gets the values about in proportion to their weights.
@@ -105,6 +126,11 @@ impl Draw {
 
     pub fn any_of<T: Copy>(&mut self, values: &[T]) -> T {
         values[self.below(values.len() as u64) as usize]
+    }
+
+    /// Draws a node from 1 to `nodes` that is not `node`, unless there is only one.
+    pub(crate) fn other_node(&mut self, node: u64, nodes: u64) -> u64 {
+        (node + self.below(nodes.max(2) - 1)) % nodes + 1
     }
 
     /// A number from 1 to 2 to the power of `bits`. Each order of magnitude is equally likely.

@@ -2,9 +2,11 @@
 //!
 //! An episode begins and ends with a leader that reaches all nodes, so episodes can follow each other in any order.
 
-use super::moves::Act;
+use super::draw::Odds::{self, AllButOneIn, OneIn};
+use super::draw::Weighted;
+use super::moves::Activity;
 use super::schedule::{Impairment, Messages, millis};
-use super::script::{ROUNDS, Script};
+use super::script::{SETTLE_TIME, Script};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
@@ -12,9 +14,55 @@ use crate::interface::replica::MessageKind;
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
 
 /// The clients of an episode use the keys `a0` to `a2`. With more than one key, some values are old enough to be in a snapshot.
 pub(super) const KEYS: u64 = 3;
+
+// Any episode.
+const OVERLAP_NEXT_EPISODE: Odds = OneIn(5);
+const DISTURBANCES: Weighted<Disturbance> =
+    &[(Disturbance::Impairment, 1), (Disturbance::HeldKind, 1), (Disturbance::Nothing, 2)];
+const RELEASED_PERCENT: u64 = 80;
+const ACTIVITY_AFTER_EPISODE: Odds = OneIn(3);
+
+// Traffic.
+const REQUESTS_IN_TRAFFIC: RangeInclusive<u64> = 2..=8;
+const REPEAT_FAVOURITE_REQUEST: Odds = OneIn(2);
+
+// Changes of leader.
+const CHOOSE_VICTIM_AS_FOLLOWER: Odds = OneIn(2);
+const WAIT_FOR_LEASES: Odds = AllButOneIn(3);
+const WRITE_BEFORE_HANDOVER: Odds = OneIn(2);
+const HAND_OVER_BY_TRANSFER: Odds = AllButOneIn(4);
+const RESTART_FOLLOWERS_WITH_LEADER: Odds = OneIn(3);
+const RETURN_WITH_STALE_TAIL: Odds = OneIn(2);
+
+// A leader that is cut off.
+const EXTRA_STALE_WRITES: Weighted<u64> = &[(0, 2), (4, 1), (10, 1)];
+const COMPACT_BEFORE_LEADER_RETURNS: Odds = OneIn(2);
+const REQUESTS_TO_CUT_OFF_LEADER: Weighted<Activity> = &[
+    (Activity::Write, 3),
+    (Activity::Read, 1),
+    (Activity::ChangeMembership, 3),
+    (Activity::Snapshot, 2),
+    (Activity::Transfer, 1),
+];
+const LEADER_KEEPS_MINORITY: Odds = AllButOneIn(4);
+const MINORITY_INCLUDES_VICTIM: Odds = OneIn(2);
+
+// Changes of the membership.
+const CHANGES_BEFORE_COMPACTION: Weighted<u64> = &[(0, 4), (1, 2), (2, 1)];
+const LEAVER_MISSES_CHANGE: Odds = OneIn(3);
+const DEMOTE_INSTEAD_OF_REMOVE: Odds = OneIn(3);
+const LEAVE_BEFORE_JOIN: Odds = OneIn(4);
+const COMPACT_BEFORE_JOIN: Odds = OneIn(2);
+
+// Waits.
+const SLOW_DISK_DURING_CATCH_UP: Odds = OneIn(6);
+const SLOW_SYNC_MILLIS: RangeInclusive<u64> = 5..=100;
+const CONTINUE_DURING_CATCH_UP: Odds = OneIn(3);
+const CONTINUE_DURING_CHANGE: Odds = OneIn(4);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Episode {
@@ -65,11 +113,31 @@ impl Episode {
     }
 }
 
+/// What goes wrong during an episode.
+#[derive(Clone, Copy)]
+enum Disturbance {
+    Impairment,
+    /// The messages of one kind are held.
+    HeldKind,
+    Nothing,
+}
+
+#[derive(Clone, Copy)]
+enum Request {
+    Write,
+    ReadAtLeader,
+    ReadAtVictim,
+}
+
+impl Request {
+    const ALL: [Self; 3] = [Self::Write, Self::ReadAtLeader, Self::ReadAtVictim];
+}
+
 impl Script<'_> {
     pub(crate) fn episode(&mut self, episode: Episode) {
         let start = self.schedule.now;
         match episode {
-            Episode::Traffic => return self.traffic(2, 8),
+            Episode::Traffic => return self.traffic(REQUESTS_IN_TRAFFIC),
             Episode::LeaderRestarts => self.leader_restarts(),
             Episode::LeaderReturns => self.leader_returns(),
             Episode::Handover => {
@@ -83,47 +151,53 @@ impl Script<'_> {
             Episode::VoterLeaves => self.voter_leaves(),
             Episode::VoterJoins => self.voter_joins(),
         }
-        if self.draw.one_in(5) {
+        if self.draw.happens(OVERLAP_NEXT_EPISODE) {
             // The next episode begins before this one has settled, for example before a new leader's first commit.
-            let saved = Span::millis(self.draw.below(millis(ROUNDS)));
-            self.schedule.hurry(saved.min(Span(self.schedule.now.0 - start.0)));
+            let overlap = Span::millis(self.draw.below(millis(SETTLE_TIME)));
+            self.schedule.rewind(overlap.min(self.schedule.now - start));
         } else {
-            self.traffic(0, 3);
+            self.traffic(0..=3);
         }
     }
 
-    /// Any episode, often while one of the `kinds` of messages stalls, or a link or a disk is impaired.
+    /// Plays a random episode, often while one of the `kinds` of messages is held, or a link or a disk is impaired.
     pub(crate) fn any_episode(&mut self, kinds: &[MessageKind]) {
-        match self.draw.below(4) {
-            0 => self.impair(),
-            1 if !kinds.is_empty() => {
+        match self.draw.of(DISTURBANCES) {
+            Disturbance::Impairment => self.impair(),
+            Disturbance::HeldKind if !kinds.is_empty() => {
                 let kind = Some(self.draw.any_of(kinds));
                 let to = self.draw.any_of(&[None, Some(self.leader), Some(self.victim)]);
                 let messages = Messages { from: None, to, kind, within: None };
                 self.schedule.impair(&[Impairment::Hold(messages), Impairment::Drop(messages)]);
             }
-            _ => {}
+            Disturbance::HeldKind | Disturbance::Nothing => {}
         }
         let episode = self.draw.any_of(&Episode::all_for(self.system));
         self.episode(episode);
-        self.release(80);
-        if self.draw.one_in(3) {
-            self.acts(1, 1);
+        self.release_percent(RELEASED_PERCENT);
+        if self.draw.happens(ACTIVITY_AFTER_EPISODE) {
+            self.random_activities(1..=1);
         }
     }
 
     /// Clients write at the leader, and read there and at the victim. Some of their requests overlap.
-    pub(crate) fn traffic(&mut self, least: u64, most: u64) {
+    pub(crate) fn traffic(&mut self, counts: RangeInclusive<u64>) {
         // Systems number their requests. A late reply is only mistaken for another if there were many of its kind.
-        let favourite = self.draw.below(3);
-        for _ in 0..self.draw.count(least, most) {
+        let favourite = self.draw.any_of(&Request::ALL);
+        for _ in 0..self.draw.count(counts) {
+            // More than half of the requests use the first key.
             let key = self.draw.below(2 * KEYS).saturating_sub(KEYS);
-            match if self.draw.one_in(2) { favourite } else { self.draw.below(3) } {
-                0 => self.write_key(key, self.leader),
-                1 => self.read_key(key, self.leader),
-                _ => self.read_key(key, self.victim),
+            let request = if self.draw.happens(REPEAT_FAVOURITE_REQUEST) {
+                favourite
+            } else {
+                self.draw.any_of(&Request::ALL)
+            };
+            match request {
+                Request::Write => self.write_key(key, self.leader),
+                Request::ReadAtLeader => self.read_key(key, self.leader),
+                Request::ReadAtVictim => self.read_key(key, self.victim),
             }
-            self.wait_one_of(&[Span::millis(2), Span(ROUNDS.0 / 2), ROUNDS]);
+            self.wait_one_of(&[Span::millis(2), SETTLE_TIME / 2, SETTLE_TIME]);
         }
     }
 
@@ -132,7 +206,7 @@ impl Script<'_> {
         self.schedule.ask(command, Target::Node(node));
     }
 
-    /// A follower may answer the read itself, if the system lets it.
+    /// Reads a key at `node`. A follower may answer the read itself, if the system supports that.
     pub(super) fn read_key(&mut self, key: u64, node: u64) {
         let has_leases = self.scenario.cluster.lease_drift.is_some();
         let mode = self.draw.of(&[
@@ -145,44 +219,45 @@ impl Script<'_> {
         self.schedule.read_key(&format!("a{key}"), Target::Node(node), mode);
     }
 
-    /// The victim, if it has a vote, or another voter that does not lead.
+    /// Draws a voter that does not lead, which is often the victim.
     pub(super) fn any_follower(&mut self) -> u64 {
-        if self.voters.contains(&self.victim) && self.draw.one_in(2) { self.victim } else { self.bystander() }
+        if self.voters.contains(&self.victim) && self.draw.happens(CHOOSE_VICTIM_AS_FOLLOWER) {
+            self.victim
+        } else {
+            self.bystander()
+        }
     }
 
     /// Elects `next` while the leader is out of reach.
     pub(super) fn replace_leader(&mut self, next: u64) {
         // Without the wait, a correct system refuses the election.
-        if self.scenario.cluster.lease_drift.is_some() && !self.draw.one_in(3) {
+        if self.scenario.cluster.lease_drift.is_some() && self.draw.happens(WAIT_FOR_LEASES) {
             self.wait_for_leases();
             self.wait_for_election(next);
-        } else if self.has_loyal_followers() {
-            self.overthrow(next);
+        } else if self.followers_ignore_campaigns() {
+            self.force_election(next);
         } else {
             self.wait_for_election(next);
         }
     }
 
-    fn has_loyal_followers(&self) -> bool {
-        self.scenario.cluster.uses_check_quorum(&self.system.declaration.capabilities)
-    }
-
-    /// No node votes while a lease that it may have granted is running.
+    /// Waits until all leases have expired, because no node votes while a lease that it may have granted is running.
     fn wait_for_leases(&mut self) {
         if self.scenario.cluster.lease_drift.is_some() {
             self.schedule.wait(self.timeouts(1));
         }
     }
 
+    /// Makes `next` the leader, mostly by a transfer if the system supports one.
     pub(super) fn hand_over(&mut self, next: u64) {
-        if self.draw.one_in(2) {
+        if self.draw.happens(WRITE_BEFORE_HANDOVER) {
             // The followers may not learn that this write is committed.
             self.write_key(0, self.leader);
-            self.wait_up_to(5);
+            self.wait_up_to_hops(5);
         }
         let transfers = self.system.has(Feature::LeadershipTransfer);
-        if transfers && (self.has_loyal_followers() || !self.draw.one_in(4)) {
-            self.appoint(next);
+        if transfers && (self.followers_ignore_campaigns() || self.draw.happens(HAND_OVER_BY_TRANSFER)) {
+            self.elect_reliably(next);
         } else {
             self.replace_leader(next);
         }
@@ -190,93 +265,89 @@ impl Script<'_> {
 
     fn leader_restarts(&mut self) {
         // A follower that remembers the leader may ignore its campaign.
-        let restarts_all = self.has_loyal_followers() || self.draw.one_in(3);
+        let restarts_all =
+            self.followers_ignore_campaigns() || self.draw.happens(RESTART_FOLLOWERS_WITH_LEADER);
         self.restart(if restarts_all { Target::All } else { Target::Node(self.leader) });
         self.wait_for_leases();
-        self.wait_up_to(1);
+        self.wait_up_to_hops(1);
         self.campaign(self.leader);
-        self.schedule.wait(ROUNDS);
+        self.schedule.wait(SETTLE_TIME);
     }
 
     fn leader_returns(&mut self) {
         let first = self.leader;
         let victim = self.victim;
-        if self.draw.one_in(2) {
+        if self.draw.happens(RETURN_WITH_STALE_TAIL) {
             self.stale_tail();
             self.wait_for_catch_up();
         } else {
             let next = self.any_follower();
             self.hand_over(next);
         }
-        self.traffic(0, 2);
+        self.traffic(0..=2);
         self.hand_over(first);
         self.victim = victim;
     }
 
     /// The episode ends before the transfer can time out.
     fn failed_transfer(&mut self) {
-        let length = self.draw.any_of(&[ROUNDS, self.timeouts(1)]);
+        let length = self.draw.any_of(&[SETTLE_TIME, self.timeouts(1)]);
         let links =
             [Messages::of_link(self.leader, self.victim), Messages::of_link(self.victim, self.leader)];
         let link = self.draw.any_of(&links);
-        self.schedule.impair_for(&[Impairment::Drop(link)], Span(length.0 + 2 * ROUNDS.0));
-        self.writes(1, 1);
+        self.schedule.impair_for(&[Impairment::Drop(link)], length + SETTLE_TIME * 2);
+        self.writes(1..=1);
         self.schedule.act(Action::TransferLeadership(Target::Node(self.victim)));
-        self.wait_up_to(2);
+        self.wait_up_to_hops(2);
     }
 
     fn stale_tail(&mut self) {
         let old = self.leader;
         let minority = self.cut_off_leader();
-        self.futile_requests();
+        self.ask_cut_off_leader();
         // The tail may reach beyond everything that the next leader commits and compacts.
-        for _ in 0..self.draw.count_of(&[(0, 2), (4, 1), (10, 1)]) {
+        for _ in 0..self.draw.count_of(EXTRA_STALE_WRITES) {
             self.schedule.write_other_key(Target::Node(old));
         }
-        self.wait_up_to(2);
+        self.wait_up_to_hops(2);
         self.elect_outside(&minority);
-        self.writes(0, 3);
-        if self.draw.one_in(2) {
+        self.writes(0..=3);
+        if self.draw.happens(COMPACT_BEFORE_LEADER_RETURNS) {
             self.compact();
         }
         self.victim = self.draw.of(&[(old, 2), (minority[minority.len() - 1], 1)]);
-        self.release(100);
+        self.release_all();
         self.wait_for_catch_up();
     }
 
     /// Clients and operators ask a leader that is cut off.
-    pub(super) fn futile_requests(&mut self) {
+    pub(super) fn ask_cut_off_leader(&mut self) {
         let voters = self.voters.clone();
-        for _ in 0..self.draw.count(1, 4) {
-            match self.draw.of(&[
-                (Act::Write, 3),
-                (Act::Read, 1),
-                (Act::ChangeMembership, 3),
-                (Act::Snapshot, 2),
-                (Act::Transfer, 1),
-            ]) {
-                Act::ChangeMembership => self.change_membership(true),
-                Act::Snapshot => self.schedule.act(Action::TakeSnapshot(Target::All)),
-                act => self.act(act),
+        for _ in 0..self.draw.count(1..=4) {
+            match self.draw.of(REQUESTS_TO_CUT_OFF_LEADER) {
+                Activity::ChangeMembership => self.change_membership(true),
+                Activity::Snapshot => self.schedule.act(Action::TakeSnapshot(Target::All)),
+                activity => self.perform(activity),
             }
-            self.wait_up_to(3);
+            self.wait_up_to_hops(3);
         }
         // A minority cannot commit a change of the membership.
         self.voters = voters;
     }
 
     /// Separates the leader from the majority. It often keeps the nodes without a vote, and as many voters as it can without
-    /// having a quorum. Returns its side.
+    /// having a quorum. Returns the nodes on its side.
     pub(super) fn cut_off_leader(&mut self) -> Vec<u64> {
         let all = Vec::from_iter(1..=self.scenario.cluster.servers());
         let mut side = vec![self.leader];
-        if !self.draw.one_in(4) {
-            let mut room = (self.voters.len().saturating_sub(1) / 2).saturating_sub(1);
-            let victim = self.draw.one_in(2).then_some(self.victim);
-            for node in victim.into_iter().chain(all.iter().copied()) {
+        if self.draw.happens(LEADER_KEEPS_MINORITY) {
+            let largest_minority = self.voters.len().saturating_sub(1) / 2;
+            let mut voters_left = largest_minority.saturating_sub(1);
+            let first_choice = self.draw.happens(MINORITY_INCLUDES_VICTIM).then_some(self.victim);
+            for node in first_choice.into_iter().chain(all.iter().copied()) {
                 let is_voter = self.voters.contains(&node);
-                if !side.contains(&node) && (!is_voter || 0 < room) {
-                    room -= usize::from(is_voter);
+                if !side.contains(&node) && (!is_voter || 0 < voters_left) {
+                    voters_left -= usize::from(is_voter);
                     side.push(node);
                 }
             }
@@ -305,23 +376,23 @@ impl Script<'_> {
     }
 
     fn follower_restarts(&mut self) {
-        self.wait_up_to(2);
+        self.wait_up_to_hops(2);
         self.schedule.impair(&[Impairment::Down(self.victim)]);
-        self.writes(0, 2);
-        self.release(100);
+        self.writes(0..=2);
+        self.release_all();
         self.wait_for_catch_up();
     }
 
     fn compaction(&mut self) {
         self.schedule.cut_off(&[self.victim]);
-        self.writes(1, 3);
-        for _ in 0..self.draw.count_of(&[(0, 4), (1, 2), (2, 1)]) {
+        self.writes(1..=3);
+        for _ in 0..self.draw.count_of(CHANGES_BEFORE_COMPACTION) {
             self.change_membership(true);
             self.wait_for_change();
         }
         self.compact();
-        self.writes(0, 1);
-        self.release(100);
+        self.writes(0..=1);
+        self.release_all();
         self.wait_for_catch_up();
     }
 
@@ -336,15 +407,18 @@ impl Script<'_> {
             return;
         }
         self.voters.retain(|voter| *voter != node);
-        if node != self.leader && self.draw.one_in(3) {
+        if node != self.leader && self.draw.happens(LEAVER_MISSES_CHANGE) {
             // The node goes on believing that it has a vote.
-            self.schedule.impair_for(&[Impairment::Drop(Messages::to(node))], Span(2 * ROUNDS.0));
+            self.schedule.impair_for(&[Impairment::Drop(Messages::to(node))], SETTLE_TIME * 2);
         }
-        let (mut learn, mut remove) = (Vec::new(), Vec::new());
-        let stays = self.system.has(Feature::Learners) && self.draw.one_in(3);
-        if stays { &mut learn } else { &mut remove }.push(Target::Node(node));
+        let leaver = vec![Target::Node(node)];
         let asked = Some(Target::Leader);
-        self.schedule.act(Action::ChangeMembership { add: Vec::new(), learn, remove, node: asked });
+        let change = if self.system.has(Feature::Learners) && self.draw.happens(DEMOTE_INSTEAD_OF_REMOVE) {
+            Action::ChangeMembership { add: vec![], learn: leaver, remove: vec![], node: asked }
+        } else {
+            Action::ChangeMembership { add: vec![], learn: vec![], remove: leaver, node: asked }
+        };
+        self.schedule.act(change);
         self.wait_for_change();
         if node == self.leader {
             let next = self.any_follower();
@@ -354,28 +428,33 @@ impl Script<'_> {
     }
 
     fn voter_joins(&mut self) {
-        if self.voters.len() as u64 == self.scenario.cluster.servers() || self.draw.one_in(4) {
+        if self.voters.len() as u64 == self.scenario.cluster.servers() || self.draw.happens(LEAVE_BEFORE_JOIN)
+        {
             self.voter_leaves();
-            self.writes(0, 2);
+            self.writes(0..=2);
         }
         let nodes = 1..=self.scenario.cluster.servers();
         let newcomers = Vec::from_iter(nodes.filter(|node| !self.voters.contains(node)));
         if newcomers.is_empty() || !self.system.declaration.supports_voters(self.voters.len() as u64 + 1) {
             return;
         }
-        if self.draw.one_in(2) {
+        if self.draw.happens(COMPACT_BEFORE_JOIN) {
             self.compact();
         }
         let node = self.draw.any_of(&newcomers);
         let newcomer = vec![Target::Node(node)];
         let asked = Some(Target::Leader);
         if self.system.has(Feature::Learners) && !self.scenario.cluster.learners.contains(&node) {
-            let (add, learn, remove) = (Vec::new(), newcomer.clone(), Vec::new());
-            self.schedule.act(Action::ChangeMembership { add, learn, remove, node: asked });
-            self.schedule.wait(self.heartbeat());
+            let learn = newcomer.clone();
+            self.schedule.act(Action::ChangeMembership { add: vec![], learn, remove: vec![], node: asked });
+            self.schedule.wait(self.heartbeat_round());
         }
-        let (learn, remove) = (Vec::new(), Vec::new());
-        self.schedule.act(Action::ChangeMembership { add: newcomer, learn, remove, node: asked });
+        self.schedule.act(Action::ChangeMembership {
+            add: newcomer,
+            learn: vec![],
+            remove: vec![],
+            node: asked,
+        });
         self.voters.push(node);
         if node != self.leader {
             self.victim = node;
@@ -384,38 +463,42 @@ impl Script<'_> {
     }
 
     /// The leader commits writes one after the other.
-    pub(crate) fn writes(&mut self, least: u64, most: u64) {
-        for _ in 0..self.draw.count(least, most) {
+    pub(crate) fn writes(&mut self, counts: RangeInclusive<u64>) {
+        for _ in 0..self.draw.count(counts) {
             let key = self.draw.below(KEYS);
             self.write_key(key, self.leader);
-            self.schedule.wait(ROUNDS);
+            self.schedule.wait(SETTLE_TIME);
         }
     }
 
     fn compact(&mut self) {
         let node = self.draw.any_of(&[Target::Leader, Target::All]);
         self.schedule.act(Action::TakeSnapshot(node));
-        self.schedule.wait(Span(ROUNDS.0 / 2));
+        self.schedule.wait(SETTLE_TIME / 2);
     }
 
-    /// Usually long enough, but sometimes the next episode begins while the node is still catching up.
+    /// Usually waits until the victim has caught up, but sometimes lets the next episode begin before that.
     fn wait_for_catch_up(&mut self) {
-        if self.draw.one_in(6) {
+        if self.draw.happens(SLOW_DISK_DURING_CATCH_UP) {
             // What the node receives now is still on its way to the disk during the next episode.
-            let sync = Span::millis(self.draw.between(5, 100));
+            let sync = Span::millis(self.draw.in_range(SLOW_SYNC_MILLIS));
             self.schedule.impair_for(&[Impairment::SlowDisk(self.victim, sync)], self.timeouts(1));
         }
-        if self.draw.one_in(3) {
+        if self.draw.happens(CONTINUE_DURING_CATCH_UP) {
             let heartbeat = self.scenario.cluster.heartbeat_interval;
             self.schedule.wait(Span::micros(self.draw.below(heartbeat.0 / 1_000 + 1)));
-            self.wait_up_to(3);
+            self.wait_up_to_hops(3);
         } else {
-            self.schedule.wait(Span(self.heartbeat().0 + ROUNDS.0));
+            self.schedule.wait(self.heartbeat_round() + SETTLE_TIME);
         }
     }
 
-    /// Usually long enough to commit a change of the membership.
+    /// Usually waits until a change of the membership is committed.
     fn wait_for_change(&mut self) {
-        if self.draw.one_in(4) { self.wait_up_to(2) } else { self.schedule.wait(ROUNDS) }
+        if self.draw.happens(CONTINUE_DURING_CHANGE) {
+            self.wait_up_to_hops(2)
+        } else {
+            self.schedule.wait(SETTLE_TIME)
+        }
     }
 }

@@ -4,16 +4,17 @@
 //! would then stay invisible, however long the sweep runs. A generator therefore passes each count and each length through
 //! [`Draw::stretched`], which makes one of them about ten times as large in a few runs.
 
+use super::draw::Odds::{self, OneIn};
 use super::draw::{Draw, Extremes};
+use std::ops::RangeInclusive;
 
-/// One in so many runs may stretch a count.
-const RUNS: u64 = 32;
+/// A run may stretch one of its counts.
+const STRETCH_IN_RUN: Odds = OneIn(32);
 
 /// Such a run stretches each count that it draws with these odds, until it has stretched one.
-const COUNTS: u64 = 3;
+const STRETCH_COUNT: Odds = OneIn(3);
 
-/// The least and the greatest factor.
-const FACTORS: [u64; 2] = [5, 12];
+const STRETCH_FACTORS: RangeInclusive<u64> = 5..=12;
 
 /// Separates these random numbers from those of the moves and of the variations.
 const STREAM: u64 = 1 << 61;
@@ -22,7 +23,7 @@ impl Draw {
     /// Allows extremes in the scenario of `seed`.
     pub(crate) fn allow_extremes(&mut self, seed: u64) {
         let mut draw = Self::seeded(seed ^ STREAM);
-        self.extremes = Some(Box::new(Extremes { may_stretch: draw.one_in(RUNS), draw }));
+        self.extremes = Some(Box::new(Extremes { may_stretch: draw.happens(STRETCH_IN_RUN), draw }));
     }
 
     /// Whether the scenario may have extremes. Mutants and the classes of the crash test may not.
@@ -31,27 +32,27 @@ impl Draw {
     }
 
     /// Whether to choose an extreme that has these odds, such as a plot with very long runs.
-    pub(crate) fn is_extreme(&mut self, one_in: u64) -> bool {
-        self.extremes.as_mut().is_some_and(|extremes| extremes.draw.one_in(one_in))
+    pub(crate) fn is_extreme(&mut self, odds: Odds) -> bool {
+        self.extremes.as_mut().is_some_and(|extremes| extremes.draw.happens(odds))
     }
 
-    /// Usually `count`, and rarely a multiple of it.
+    /// Usually returns `count`, and rarely a multiple of it.
     pub(crate) fn stretched(&mut self, count: u64) -> u64 {
         let Some(Extremes { draw, may_stretch }) = self.extremes.as_deref_mut() else { return count };
-        if count == 0 || !*may_stretch || !draw.one_in(COUNTS) {
+        if count == 0 || !*may_stretch || !draw.happens(STRETCH_COUNT) {
             return count;
         }
         *may_stretch = false;
-        count * draw.between(FACTORS[0], FACTORS[1])
+        count * draw.in_range(STRETCH_FACTORS)
     }
 
-    /// A count from `least` to `most`, which is rarely [stretched](Self::stretched).
-    pub(crate) fn count(&mut self, least: u64, most: u64) -> u64 {
-        let count = self.between(least, most);
+    /// Draws one of the `counts`, and rarely [stretches](Self::stretched) it.
+    pub(crate) fn count(&mut self, counts: RangeInclusive<u64>) -> u64 {
+        let count = self.in_range(counts);
         self.stretched(count)
     }
 
-    /// One of the `weighted` counts, which is rarely [stretched](Self::stretched).
+    /// Draws one of the `weighted` counts, and rarely [stretches](Self::stretched) it.
     pub(crate) fn count_of(&mut self, weighted: &[(u64, u32)]) -> u64 {
         let count = self.of(weighted);
         self.stretched(count)

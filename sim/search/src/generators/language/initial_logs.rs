@@ -1,20 +1,36 @@
 //! The terms and logs with which nodes start.
 
-use super::draw::{Draw, Odds};
+use super::draw::Odds::{self, OneIn};
+use super::draw::{Draw, Weighted};
 use super::script::Script;
 use crate::base::capabilities::Feature;
 use crate::scenarios::model::{Cluster, InitialDisk};
 use std::iter::repeat_n;
+use std::ops::RangeInclusive;
+
+/// How many terms the victim has spent campaigning alone.
+const TERMS_ALONE: RangeInclusive<u64> = 0..=7;
+
+/// How many entries each of the two leaders of Raft's Figure 8 has failed to commit.
+const UNCOMMITTED_ENTRIES: RangeInclusive<u64> = 1..=8;
+
+// The history that leaves diverged logs.
+const EARLIER_TERMS: RangeInclusive<u64> = 1..=4;
+const MANY_ENTRIES_IN_TERM: Odds = OneIn(3);
+const MANY_ENTRIES: RangeInclusive<u64> = 1..=12;
+const FEW_ENTRIES: RangeInclusive<u64> = 1..=3;
+const FOLLOWER_RECEIVES_ENTRIES: Weighted<Odds> = &[(OneIn(2), 1), (OneIn(3), 2), (OneIn(6), 1)];
+const TERMS_AFTER_LAST_LEADER: Weighted<u64> = &[(0, 3), (1, 2), (2, 1)];
 
 impl Script<'_> {
-    /// The nodes start from these disks, if the system can.
+    /// Lets the nodes start from these disks, if the system supports initial logs.
     pub(crate) fn start_from(&mut self, disks: Vec<InitialDisk>) {
         if self.system.has(Feature::InitialLogs) {
             self.scenario.cluster.initial = disks;
         }
     }
 
-    /// The nodes may start from logs that earlier leaders have left, whichever node is to lead.
+    /// With these odds, the nodes start from logs that earlier leaders have left. The first leader's log may be out of date.
     pub(crate) fn start_from_any_logs(&mut self, odds: Odds) {
         if self.draw.happens(odds) {
             let disks = self.draw.diverged_logs(&self.scenario.cluster);
@@ -22,10 +38,10 @@ impl Script<'_> {
         }
     }
 
-    /// If the victim has an initial disk, it may have campaigned alone for some terms.
+    /// Raises the term on the victim's initial disk, if it has one, as if the victim had campaigned alone for a while.
     pub(crate) fn raise_term_of_victim(&mut self) {
         for disk in self.scenario.cluster.initial.iter_mut().filter(|disk| disk.node == self.victim) {
-            disk.term += self.draw.count(0, 7);
+            disk.term += self.draw.count(TERMS_ALONE);
         }
     }
 
@@ -37,15 +53,12 @@ impl Script<'_> {
             return;
         }
         let mut disks = self.draw.diverged_logs(cluster);
-        let standing = |disk: &InitialDisk| (disk.log.last().copied(), disk.log.len());
-        let is_electable = |place: &usize| {
-            disks.len() / 2 < disks.iter().filter(|other| standing(other) <= standing(&disks[*place])).count()
-        };
-        let first = self.draw.any_of(&Vec::from_iter((0..disks.len()).filter(is_electable)));
+        let electable = electable_positions(&Vec::from_iter(disks.iter().map(|disk| disk.log.clone())));
+        let first = self.draw.any_of(&electable);
         disks.swap(0, first);
         disks[0].term = disks.iter().map(|disk| disk.term).max().unwrap_or(0);
-        // A node with entries that the leader lacks has the most to do.
-        let conflicts = |place: &usize| !disks[0].log.starts_with(&disks[*place].log);
+        // A node with entries that the leader lacks has the most to repair, so it makes the best victim.
+        let conflicts = |position: &usize| !disks[0].log.starts_with(&disks[*position].log);
         let conflicting = Vec::from_iter((0..disks.len()).filter(conflicts));
         if !conflicting.is_empty() {
             self.victim = self.draw.any_of(&conflicting) as u64 + 1;
@@ -54,26 +67,42 @@ impl Script<'_> {
             disks.into_iter().zip(1..).map(|(disk, node)| InitialDisk { node, ..disk }).collect();
     }
 
-    /// The leader and the victim have each led a term, the victim the later one, and neither reached a majority (Raft Figure 8).
-    /// The `follower` may have some entries of the leader. Returns the length of the leader's log.
+    /// The leader has led term 2 and the victim term 3, and the entries of neither reached a majority (Raft Figure 8). The
+    /// `follower` may have some of the leader's entries. Returns the length of the leader's log.
     pub(crate) fn diverge_logs_with_outvoted_victim(&mut self, follower: u64) -> u64 {
-        let common = self.draw.below(2);
-        let older = self.draw.count(1, 8);
-        let newer = self.draw.count(1, 8);
-        let shared = if 4 < self.voters.len() { self.draw.between(1, older) } else { 0 };
+        let common_entries = self.draw.below(2);
+        let leader_entries = self.draw.count(UNCOMMITTED_ENTRIES);
+        let victim_entries = self.draw.count(UNCOMMITTED_ENTRIES);
+        let follower_entries = if 4 < self.voters.len() { self.draw.between(1, leader_entries) } else { 0 };
         let disk = |node| {
-            let own = [(self.leader, 2, older), (follower, 2, shared), (self.victim, 3, newer)]
-                .into_iter()
-                .filter(|own| own.0 == node);
-            let own = own.flat_map(|(_, term, count)| repeat_n(term, count as usize));
-            InitialDisk { node, term: 3, vote: None, log: repeat_n(1, common as usize).chain(own).collect() }
+            let mut log = vec![1; common_entries as usize];
+            if node == self.leader {
+                log.extend(repeat_n(2, leader_entries as usize));
+            }
+            if node == follower {
+                log.extend(repeat_n(2, follower_entries as usize));
+            }
+            if node == self.victim {
+                log.extend(repeat_n(3, victim_entries as usize));
+            }
+            InitialDisk { node, term: 3, vote: None, log }
         };
-        // Of two voters, one would have needed the other's vote.
+        // With only two voters, these logs are impossible, because each would have needed the other's vote.
         if 2 < self.voters.len() {
             self.start_from((1..=self.scenario.cluster.nodes).map(disk).collect());
         }
-        common + older
+        common_entries + leader_entries
     }
+}
+
+/// The positions of the logs that are at least as up to date as a majority of all logs (Raft §5.4.1).
+/// Each log is a list of its entries' terms.
+fn electable_positions(logs: &[Vec<u64>]) -> Vec<usize> {
+    let last_term_and_index = |log: &[u64]| (log.last().copied(), log.len());
+    let votes_for = |log: &[u64]| {
+        logs.iter().filter(|other| last_term_and_index(other) <= last_term_and_index(log)).count()
+    };
+    (0..logs.len()).filter(|position| logs.len() / 2 < votes_for(&logs[*position])).collect()
 }
 
 impl Draw {
@@ -83,31 +112,26 @@ impl Draw {
     fn diverged_logs(&mut self, cluster: &Cluster) -> Vec<InitialDisk> {
         let nodes = cluster.nodes as usize;
         let mut logs: Vec<Vec<u64>> = vec![Vec::new(); nodes];
-        let terms = self.count(1, 4);
-        let sharing = self.of(&[(2, 1), (3, 2), (6, 1)]);
+        let terms = self.count(EARLIER_TERMS);
+        let receives_entries = self.of(FOLLOWER_RECEIVES_ENTRIES);
         for term in 1..=terms {
-            let standing = |log: &Vec<u64>| (log.last().copied(), log.len());
-            let electable = |log: &Vec<u64>| {
-                logs.iter().filter(|other| standing(other) <= standing(log)).count() > nodes / 2
-            };
-            let candidates: Vec<usize> = (0..nodes).filter(|node| electable(&logs[*node])).collect();
-            let leader = candidates[self.below(candidates.len() as u64) as usize];
-            let burst = if self.one_in(3) { 12 } else { 3 };
-            let count = self.count(1, burst) as usize;
+            let leader = self.any_of(&electable_positions(&logs));
+            let entries = if self.happens(MANY_ENTRIES_IN_TERM) { MANY_ENTRIES } else { FEW_ENTRIES };
+            let count = self.count(entries) as usize;
             logs[leader].extend(repeat_n(term, count));
             for node in (0..nodes).filter(|node| *node != leader) {
-                if self.one_in(sharing) {
+                if self.happens(receives_entries) {
                     let end = self.between(1, logs[leader].len() as u64) as usize;
-                    let held = logs[leader][..end].to_vec();
-                    if !logs[node].starts_with(&held) {
-                        logs[node] = held;
+                    let received = logs[leader][..end].to_vec();
+                    if !logs[node].starts_with(&received) {
+                        logs[node] = received;
                     }
                 }
             }
         }
         let mut disks = Vec::new();
         for (log, node) in logs.into_iter().zip(1..) {
-            let term = terms + self.of(&[(0, 3), (1, 2), (2, 1)]);
+            let term = terms + self.of(TERMS_AFTER_LAST_LEADER);
             disks.push(InitialDisk { node, term, vote: None, log });
         }
         disks

@@ -1,8 +1,9 @@
-//! Faults that last until the end of the run, and that a cluster must tolerate. A cluster that stands still
-//! as long as a fault lasts recovers in every other run, where faults are short.
+//! Faults that last until the end of the run, and that a cluster must tolerate. Short faults can't show a cluster that stalls for
+//! as long as a fault lasts, because it recovers when the fault ends.
 
 use super::absences::Absence;
-use super::draw::Draw;
+use super::draw::Odds::{self, AllButOneIn, OneIn};
+use super::draw::{Draw, Weighted};
 use super::schedule::Impairment;
 use super::script::Script;
 use crate::base::capabilities::Feature;
@@ -10,26 +11,80 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, Cluster, Distribution};
 use crate::scenarios::scalar::Target;
 
-/// The time without a change after which a cluster that stands still is noticed, in longest election timeouts.
-const NOTICED_AFTER: u64 = 20;
+/// How long a stalled cluster must stay unchanged until the checkers detect it, in longest election timeouts.
+const TIMEOUTS_TO_DETECT_STALL: u64 = 20;
+
+// A fault that targets the leader.
+const HIT_LEADER_FIRST: Odds = AllButOneIn(5);
+const KEEP_ONE_LINK: Odds = OneIn(5);
+const LAST_LINK_IS_ONE_WAY: Odds = OneIn(2);
+const LEADER_FAULTS: Weighted<LeaderFault> = &[
+    (LeaderFault::Nothing, 1),
+    (LeaderFault::Down, 4),
+    (LeaderFault::StalledDisks, 2),
+    (LeaderFault::DownDuringTransfer, 1),
+    (LeaderFault::PartialPartition, 2),
+];
+
+const FAULTS_AT_RETURN: Weighted<FaultAtReturn> = &[
+    (FaultAtReturn::FollowerDiskHangs, 2),
+    (FaultAtReturn::LeaderCrashes, 1),
+    (FaultAtReturn::FollowerCrashesDuringTransfer, 1),
+];
+
+const LINK_STATES: Weighted<LinkState> = &[
+    (LinkState::Intact, 3),
+    (LinkState::CutToPeer, 1),
+    (LinkState::CutFromPeer, 1),
+    (LinkState::Severed, 3),
+];
 
 /// A fault of a minority of the voters.
 #[derive(Clone, Copy)]
 pub(crate) enum LastingFault {
     HangingDisks,
-    /// Only for a cluster without learners.
+    /// The minority keeps a single link to the majority. This only suits a cluster without learners.
     SingleLink,
     MinorityDown,
     PartialPartition,
 }
 
+/// What happens to the minority that usually includes the leader.
+#[derive(Clone, Copy)]
+enum LeaderFault {
+    Nothing,
+    Down,
+    StalledDisks,
+    /// The leadership is transferred to a node that goes down.
+    DownDuringTransfer,
+    PartialPartition,
+}
+
+/// What happens around the time at which an absent follower returns.
+#[derive(Clone, Copy)]
+enum FaultAtReturn {
+    FollowerDiskHangs,
+    LeaderCrashes,
+    FollowerCrashesDuringTransfer,
+}
+
+/// The state of the link between a node of the minority and one of its peers.
+#[derive(Clone, Copy)]
+enum LinkState {
+    Intact,
+    CutToPeer,
+    CutFromPeer,
+    Severed,
+}
+
 impl Script<'_> {
-    /// The time after which a cluster that stands still is noticed, plus a `margin` in longest election timeouts.
-    pub(crate) fn time_to_notice(&self, margin: u64) -> Span {
-        Span((NOTICED_AFTER + margin) * self.scenario.cluster.election_timeout_max.0)
+    /// The time after which a stalled cluster is detected, plus a `margin` in longest election timeouts.
+    pub(crate) fn time_to_detect_stall(&self, margin: u64) -> Span {
+        self.scenario.cluster.election_timeout_max * (TIMEOUTS_TO_DETECT_STALL + margin)
     }
 
-    /// Begins a fault of any minority. Returns its first action; `None` for a partial partition that spares all links.
+    /// Begins a fault of any minority, and returns its first action. There is none if the cluster has no minority, or if a partial
+    /// partition happens to spare all links.
     pub(crate) fn lasting_fault(&mut self, fault: LastingFault) -> Option<Action> {
         let actions = match fault {
             // Two voters have no minority.
@@ -40,69 +95,80 @@ impl Script<'_> {
             LastingFault::PartialPartition => self.draw.partial_partition(&self.voters),
         };
         let first = actions.first().cloned();
-        actions.into_iter().for_each(|action| self.schedule.act(action));
+        for action in actions {
+            self.schedule.act(action);
+        }
         first
     }
 
-    /// A fault of a minority, which mostly hits the leader and spares the victim.
+    /// Begins a fault of the largest minority, which mostly includes the leader and never the victim.
     pub(crate) fn lasting_fault_of_leader(&mut self) {
         let mut others = self.voters.clone();
-        let mut minority = Vec::new();
         others.retain(|node| *node != self.victim);
-        for number in 0..(self.voters.len().max(1) - 1) / 2 {
-            let leader = others.iter().position(|node| *node == self.leader);
+        let mut minority = Vec::new();
+        for _ in 0..self.voters.len().saturating_sub(1) / 2 {
             let any = self.draw.below(others.len() as u64) as usize;
-            minority.push(
-                others.swap_remove(leader.filter(|_| 0 < number || !self.draw.one_in(5)).unwrap_or(any)),
-            );
+            let position = match others.iter().position(|node| *node == self.leader) {
+                Some(leader) if !minority.is_empty() || self.draw.happens(HIT_LEADER_FIRST) => leader,
+                _ => any,
+            };
+            minority.push(others.swap_remove(position));
         }
-        let Some(&first) = minority.first().filter(|_| self.system.has(Feature::MinorityDown)) else {
+        if minority.is_empty() || !self.system.has(Feature::MinorityDown) {
             return;
-        };
-        if self.varies(5) {
-            minority[1..].iter().for_each(|node| self.schedule.impair(&[Impairment::Down(*node)]));
+        }
+        let first = minority[0];
+        if self.varies(KEEP_ONE_LINK) {
+            self.impair_each(&minority[1..], Impairment::Down);
             let peer = self.draw.any_of(&[others.first().copied().unwrap_or(self.victim), self.victim]);
             return self.keep_one_link(first, peer);
         }
-        match self.draw.below(10) {
-            0 => {}
-            1..5 => minority.iter().for_each(|node| self.schedule.impair(&[Impairment::Down(*node)])),
-            5 | 6 => minority.iter().for_each(|node| self.schedule.impair(&[Impairment::StallDisk(*node)])),
-            7 => {
+        match self.draw.of(LEADER_FAULTS) {
+            LeaderFault::Nothing => {}
+            LeaderFault::Down => self.impair_each(&minority, Impairment::Down),
+            LeaderFault::StalledDisks => self.impair_each(&minority, Impairment::StallDisk),
+            LeaderFault::DownDuringTransfer => {
                 self.schedule.act(Action::TransferLeadership(Target::Node(first)));
                 self.schedule.impair(&[Impairment::Down(first)]);
             }
-            _ => _ = self.lasting_fault(LastingFault::PartialPartition),
+            LeaderFault::PartialPartition => {
+                self.lasting_fault(LastingFault::PartialPartition);
+            }
         }
     }
 
-    /// Of the voters, a node reaches only `peer`, and perhaps in one direction only. Its links to learners stay.
+    fn impair_each(&mut self, nodes: &[u64], impairment: fn(u64) -> Impairment) {
+        for &node in nodes {
+            self.schedule.impair(&[impairment(node)]);
+        }
+    }
+
+    /// `node` loses its links to all voters but `peer`, and that link may work in only one direction. Its links to learners stay.
     fn keep_one_link(&mut self, node: u64, peer: u64) {
         let lost = self.voters.iter().filter(|voter| ![node, peer].contains(voter));
         let and = lost.copied().map(Target::Node).collect();
         self.schedule.act(Action::Sever { between: vec![Target::Node(node)], and });
-        if self.draw.one_in(2) {
+        if self.draw.happens(LAST_LINK_IS_ONE_WAY) {
             let [from, to] =
                 self.draw.any_of(&[[node, peer], [peer, node]]).map(|end| vec![Target::Node(end)]);
             self.schedule.act(Action::Cut { from, to });
         }
     }
 
-    /// A fault of the leader or of an absent follower, which begins about when that returns.
-    pub(crate) fn lasting_fault_around_return(
-        &mut self,
-        Absence { node, until, catch_up_time, .. }: Absence,
-    ) {
+    /// Begins a fault of the leader or of an absent follower, at about the time when the follower returns.
+    pub(crate) fn lasting_fault_around_return(&mut self, absence: Absence) {
+        let Absence { node, until, catch_up_time, .. } = absence;
         self.schedule.at(until - self.draw.between(1, catch_up_time));
-        match self.draw.below(4) {
-            0 | 1 => self
-                .schedule
-                .act(Action::SlowDisk { node, sync: Distribution::Constant(self.scenario.duration) }),
-            2 => {
+        match self.draw.of(FAULTS_AT_RETURN) {
+            FaultAtReturn::FollowerDiskHangs => {
+                let sync = Distribution::Constant(self.scenario.duration);
+                self.schedule.act(Action::SlowDisk { node, sync });
+            }
+            FaultAtReturn::LeaderCrashes => {
                 self.schedule.wait(Span::millis(self.draw.below(catch_up_time)));
                 self.schedule.act(Action::Crash(vec![Target::Leader]));
             }
-            _ => {
+            FaultAtReturn::FollowerCrashesDuringTransfer => {
                 self.schedule.act(Action::TransferLeadership(node));
                 self.schedule.at(until).act(Action::Crash(vec![node]));
             }
@@ -111,39 +177,42 @@ impl Script<'_> {
 }
 
 impl Draw {
-    /// A majority whose members reach each other. Each other voter has lost its links to a random part of the cluster,
-    /// some of them in one direction only.
+    /// Removes a random node from `nodes`, and returns it.
+    fn take_any(&mut self, nodes: &mut Vec<u64>) -> u64 {
+        nodes.swap_remove(self.below(nodes.len() as u64) as usize)
+    }
+
+    /// The members of a majority still reach each other. Each other voter loses its links to a random part of the cluster, some
+    /// of them in one direction only.
     fn partial_partition(&mut self, voters: &[u64]) -> Vec<Action> {
-        let mut others = voters.to_vec();
-        let majority: Vec<u64> = (0..voters.len() / 2 + 1)
-            .map(|_| others.swap_remove(self.below(others.len() as u64) as usize))
-            .collect();
+        let mut minority = voters.to_vec();
+        let majority = Vec::from_iter((0..voters.len() / 2 + 1).map(|_| self.take_any(&mut minority)));
         let mut actions = Vec::new();
-        for (place, node) in others.iter().enumerate() {
+        for (position, node) in minority.iter().enumerate() {
             let node = vec![Target::Node(*node)];
-            for peer in majority.iter().chain(&others[..place]) {
+            for peer in majority.iter().chain(&minority[..position]) {
                 let peer = vec![Target::Node(*peer)];
-                match self.below(8) {
-                    0..3 => {}
-                    3 => actions.push(Action::Cut { from: node.clone(), to: peer }),
-                    4 => actions.push(Action::Cut { from: peer, to: node.clone() }),
-                    _ => actions.push(Action::Sever { between: node.clone(), and: peer }),
+                match self.of(LINK_STATES) {
+                    LinkState::Intact => {}
+                    LinkState::CutToPeer => actions.push(Action::Cut { from: node.clone(), to: peer }),
+                    LinkState::CutFromPeer => actions.push(Action::Cut { from: peer, to: node.clone() }),
+                    LinkState::Severed => actions.push(Action::Sever { between: node.clone(), and: peer }),
                 }
             }
         }
         actions
     }
 
-    /// A minority whose disks hang: writes do not become durable any more.
+    /// The disks of a minority hang, so that their writes no longer become durable.
     fn hanging_disks(&mut self, cluster: &Cluster, voters: &[u64]) -> Vec<Action> {
         let mut healthy = voters.to_vec();
-        let count = self.between(1, (voters.len() as u64 - 1) / 2);
-        let sync = Distribution::Constant(Span(1_000 * cluster.election_timeout_max.0));
-        let mut hang = || {
-            let node = Target::Node(healthy.swap_remove(self.below(healthy.len() as u64) as usize));
-            Action::SlowDisk { node, sync: sync.clone() }
-        };
-        (0..count).map(|_| hang()).collect()
+        let sync = Distribution::Constant(cluster.election_timeout_max * 1_000);
+        let mut actions = Vec::new();
+        for _ in 0..self.between(1, (voters.len() as u64 - 1) / 2) {
+            let node = Target::Node(self.take_any(&mut healthy));
+            actions.push(Action::SlowDisk { node, sync: sync.clone() });
+        }
+        actions
     }
 }
 

@@ -1,22 +1,54 @@
 //! Lets old messages arrive after the cluster has changed, and then sends the requests that would expose the damage.
 //!
 //! A late message can mislead a leader that has been replaced or a follower that is cut off. It can corrupt a node on which the next
-//! quorum depends, or leave a healthy cluster stuck. Each of these has an ending.
+//! quorum depends, or leave a healthy cluster stuck. There is an ending of the run for each of these cases.
 
+use super::draw::Odds::{self, OneIn};
+use super::draw::Weighted;
 use super::episodes::{Episode, KEYS};
 use super::schedule::{Messages, rule_for_all};
-use super::script::{LATENCY, ROUNDS, Script};
+use super::script::{LATENCY, SETTLE_TIME, Script};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::model::{Rule, Verdict};
 use crate::scenarios::scalar::Target;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 /// A rule delays all its messages by the same time. To make the messages of a long period arrive together, the period is cut into
-/// slices of this length, each with its own rule. Copies cost steps, so only about `SLICES_MAX` slices are copied.
-const SLICE: Span = Span(2 * ROUNDS.0);
+/// slices of this length, each with its own rule.
+const SLICE: Span = Span(2 * SETTLE_TIME.0);
+
+/// Copies of messages cost steps, so only about this many slices are copied.
 const SLICES_MAX: u64 = 12;
+
+// The change, and what follows it.
+const ARRIVE_DURING_CHANGE: Odds = OneIn(4);
+const FURTHER_EPISODES: Weighted<u64> = &[(0, 4), (1, 3), (2, 1), (4, 1)];
+const DELAY_MESSAGES_OF_CHANGE: Odds = OneIn(2);
+const KEEP_USING_COPIES: Odds = OneIn(2);
+const DELAY_ON_ALL_LINKS: Odds = OneIn(2);
+
+// The arrival.
+const USE_COPIES: Odds = OneIn(2);
+const LATE_PERCENTAGES: [u64; 2] = [50, 100];
+const READS_DURING_ARRIVAL: RangeInclusive<u64> = 1..=4;
+
+// The ending that misleads a replaced leader.
+const ASK_CUT_OFF_LEADER: Odds = OneIn(3);
+const WRITE_AT_CUT_OFF_LEADER: Odds = OneIn(2);
+const ARRIVE_BEFORE_ELECTION: Odds = OneIn(4);
+const ASSUME_VICTIM_LEADS: Odds = OneIn(2);
+const OLD_LEADER_RETURNS: Odds = OneIn(3);
+
+// The ending that misleads a follower.
+const RESTART_FOLLOWER: Odds = OneIn(3);
+const RECONNECT_FOLLOWER: Odds = OneIn(4);
+
+// The ending that relies on the victim.
+const KEEP_ALL_VOTERS: Odds = OneIn(3);
+const ARRIVE_BEFORE_LEADER_IS_LOST: Odds = OneIn(2);
+const RESTART_BEFORE_ELECTION: Odds = OneIn(3);
 
 /// Messages that are sent in a period, and arrive much later.
 #[derive(Clone)]
@@ -27,33 +59,36 @@ pub(crate) struct LateMessages {
     pub(crate) are_copies: bool,
 }
 
+/// The last moves of a run. They get the late messages, unless those have already arrived.
 type Ending<'a> = fn(&mut Script<'a>, Option<&LateMessages>);
 
 impl<'a> Script<'a> {
-    /// Makes a change and ends the run. The `late` messages arrive in the ending, or sometimes during the change. Other `kinds` of
-    /// messages may stall in further episodes.
+    /// Plays the episode `change`, and ends the run. The `late` messages arrive in the ending, or sometimes during the change. In
+    /// further episodes, any of the `kinds` of messages may be held.
     pub(crate) fn late_across(&mut self, change: Episode, mut late: LateMessages, kinds: &[MessageKind]) {
         self.aim_at_receiver(&late);
         let start = self.schedule.now;
         self.episode(change);
         let end = self.schedule.now;
-        let arrives_early = self.draw.one_in(4);
+        let arrives_early = self.draw.happens(ARRIVE_DURING_CHANGE);
         if arrives_early {
-            self.schedule.now.0 -= self.draw.below((end.0 - start.0) / 1_000 + 1) * 1_000;
+            let micros_before_end = self.draw.below((end - start).0 / 1_000 + 1);
+            self.schedule.now = end - Span::micros(micros_before_end);
             self.let_arrive(Some(&late));
             self.schedule.now = end;
         }
-        for _ in 0..self.draw.of(&[(0, 4), (1, 3), (2, 1), (4, 1)]) {
+        for _ in 0..self.draw.of(FURTHER_EPISODES) {
             self.any_episode(kinds);
         }
         self.aim_at_receiver(&late);
-        if !arrives_early && self.draw.one_in(2) {
+        if !arrives_early && self.draw.happens(DELAY_MESSAGES_OF_CHANGE) {
             // The messages of the change are late too, so the cluster has to act while the change is incomplete.
-            self.traffic(1, 3);
-            late.are_copies &= self.draw.one_in(2);
+            self.traffic(1..=3);
+            late.are_copies &= self.draw.happens(KEEP_USING_COPIES);
             late.sent = self.draw.any_of(&[late.sent.start, start])..self.schedule.now;
-            if self.draw.one_in(2) {
-                (late.messages.from, late.messages.to) = (None, None);
+            if self.draw.happens(DELAY_ON_ALL_LINKS) {
+                late.messages.from = None;
+                late.messages.to = None;
             }
         }
         self.expose(&late, !arrives_early);
@@ -76,17 +111,18 @@ impl<'a> Script<'a> {
             (Self::rely_on_victim, 3),
             (Self::leave_alone, if is_for_leader { 4 } else { 2 }),
         ];
-        self.draw.of(&endings)(self, on_their_way.then_some(late));
+        let ending = self.draw.of(&endings);
+        ending(self, on_their_way.then_some(late));
         for key in 0..KEYS {
             self.read_key(key, self.leader);
         }
-        self.schedule.wait(ROUNDS);
+        self.schedule.wait(SETTLE_TIME);
     }
 
-    /// Whether the next late messages should be copies. Copies leave the run on its course, but held messages may never be sent again.
+    /// Draws whether the late messages are copies. Copies leave the run on its course, whereas a held message may never be resent.
     pub(crate) fn draws_copies(&mut self) -> bool {
         let may_overtake = !self.system.declaration.capabilities.assumes_ordered_links;
-        may_overtake && self.system.supports(FaultKind::Duplicate) && self.draw.one_in(2)
+        may_overtake && self.system.supports(FaultKind::Duplicate) && self.draw.happens(USE_COPIES)
     }
 
     /// The `late` messages begin to arrive now, and take up to a `SLICE` to do so.
@@ -95,8 +131,8 @@ impl<'a> Script<'a> {
         let Range { start, end } = late.sent;
         if self.system.declaration.capabilities.assumes_ordered_links {
             // No message may overtake another, so the link stalls, and its later messages wait too.
-            let (messages, sent) =
-                (Messages { kind: None, ..late.messages }, start..Span(start.0 + SLICE.0).min(end));
+            let messages = Messages { kind: None, ..late.messages };
+            let sent = start..(start + SLICE).min(end);
             return self.add_slices(&LateMessages { messages, sent, are_copies: false }, 100);
         }
         if self.draws_copies() {
@@ -106,27 +142,31 @@ impl<'a> Script<'a> {
             self.add_slices(&LateMessages { messages, sent: start..end, are_copies: true }, 100);
         }
         // If only some messages are late, a retry can take their place, and the cluster moves on.
-        let percent = self.draw.any_of(&[50, 100]);
+        let percent = self.draw.any_of(&LATE_PERCENTAGES);
         self.add_slices(late, percent);
     }
 
     /// Adds a rule for about `percent` of the slices, and for at least one.
     fn add_slices(&mut self, late: &LateMessages, percent: u64) {
-        let (Messages { from, to, kind, .. }, Range { start, end }) = (late.messages, late.sent.clone());
+        let Range { start, end } = late.sent;
+        let from = late.messages.from.map(Target::Node);
+        let to = late.messages.to.map(Target::Node);
+        let kind = late.messages.kind;
         let arrival = self.schedule.now.max(end);
         let count = (end.0 - start.0).div_ceil(SLICE.0);
         let percent = if late.are_copies { percent.min(100 * SLICES_MAX / count.max(1)) } else { percent };
-        let certain = self.draw.below(count.max(1));
-        for number in 0..count {
-            if number != certain && percent <= self.draw.below(100) {
+        let always_late = self.draw.below(count.max(1));
+        for slice in 0..count {
+            let is_late = slice == always_late || self.draw.below(100) < percent;
+            if !is_late {
                 continue;
             }
-            let after = Span(start.0 + number * SLICE.0);
-            let (before, delay) = (Span(after.0 + SLICE.0).min(end), Span(arrival.0 - after.0));
-            let [from, to] = [from, to].map(|node| node.map(Target::Node));
+            let after = start + SLICE * slice;
+            let before = (after + SLICE).min(end);
+            let delay = arrival - after;
             let rule = |verdict| Rule { from, to, kind, after: Some(after), ..rule_for_all(before, verdict) };
             if late.are_copies {
-                // A message that a cut has dropped must not arrive on time.
+                // This rule also delivers the original, so it must not override a rule that drops the message.
                 self.schedule.add_last_rule(rule(Verdict::Duplicate(delay)));
             } else {
                 self.schedule.add_rule(rule(Verdict::Delay(delay)));
@@ -136,35 +176,36 @@ impl<'a> Script<'a> {
 
     /// The majority elects another leader and overwrites a value. The old leader receives the late messages while clients ask it.
     fn mislead_replaced_leader(&mut self, late: Option<&LateMessages>) {
-        let (old, minority) = (self.leader, self.cut_off_leader());
-        if self.draw.one_in(3) {
-            self.futile_requests();
+        let old = self.leader;
+        let minority = self.cut_off_leader();
+        if self.draw.happens(ASK_CUT_OFF_LEADER) {
+            self.ask_cut_off_leader();
         }
         // Late acknowledgements could seem to commit this write.
-        if self.draw.one_in(2) {
+        if self.draw.happens(WRITE_AT_CUT_OFF_LEADER) {
             self.write_key(1, old);
             self.schedule.insist();
         }
-        let arrives_first = self.draw.one_in(4);
+        let arrives_first = self.draw.happens(ARRIVE_BEFORE_ELECTION);
         if arrives_first {
-            self.wait_up_to(1);
+            self.wait_up_to_hops(1);
             self.let_arrive(late);
             self.schedule.wait(SLICE);
         }
-        if arrives_first && !minority.contains(&self.victim) && self.draw.one_in(2) {
+        if arrives_first && !minority.contains(&self.victim) && self.draw.happens(ASSUME_VICTIM_LEADS) {
             // The messages may have started an election themselves.
             self.make_leader(self.victim);
         } else {
             self.elect_outside(&minority);
         }
         self.write_key(0, self.leader);
-        self.schedule.wait(Span(ROUNDS.0 + LATENCY.0));
+        self.schedule.wait(SETTLE_TIME + LATENCY);
         let partner = self.draw.any_of(&minority);
-        self.read_during_arrival(&[old, old, partner], late.filter(|_| !arrives_first));
-        if self.draw.one_in(3) {
+        self.read_during_arrival(&[old, old, partner], if arrives_first { None } else { late });
+        if self.draw.happens(OLD_LEADER_RETURNS) {
             // The reads may still be waiting when the old leader learns of the new one, or leads again.
-            self.release(100);
-            self.writes(1, 1);
+            self.release_all();
+            self.writes(1..=1);
             self.hand_over(old);
         }
     }
@@ -172,21 +213,21 @@ impl<'a> Script<'a> {
     /// The late messages arrive in a healthy cluster. No election or restart follows that could free a node which they leave stuck.
     fn leave_alone(&mut self, late: Option<&LateMessages>) {
         self.let_arrive(late);
-        self.traffic(2, 4);
+        self.traffic(2..=4);
     }
 
     /// The victim misses a write, and receives the late messages while clients ask it.
     fn mislead_follower(&mut self, late: Option<&LateMessages>) {
         let victim = self.victim;
-        if self.draw.one_in(3) {
+        if self.draw.happens(RESTART_FOLLOWER) {
             self.restart(Target::Node(victim));
-            self.schedule.wait(self.heartbeat());
+            self.schedule.wait(self.heartbeat_round());
         }
         self.schedule.cut_off(&[victim]);
         self.write_key(0, self.leader);
-        self.schedule.wait(Span(ROUNDS.0 + LATENCY.0));
-        if self.draw.one_in(4) {
-            self.release(100);
+        self.schedule.wait(SETTLE_TIME + LATENCY);
+        if self.draw.happens(RECONNECT_FOLLOWER) {
+            self.release_all();
         }
         self.read_during_arrival(&[victim], late);
     }
@@ -194,25 +235,26 @@ impl<'a> Script<'a> {
     /// A bare majority commits writes, and the late messages arrive. Then the leader is lost before it can repair anything.
     fn rely_on_victim(&mut self, late: Option<&LateMessages>) {
         let (mut outsiders, partners) = self.outsiders_and_partners();
-        if self.draw.one_in(3) {
+        if self.draw.happens(KEEP_ALL_VOTERS) {
             outsiders.clear();
         }
         self.schedule.cut_off(&outsiders);
-        self.writes(1, 2);
-        let arrives_first = self.draw.one_in(2);
+        self.writes(1..=2);
+        let arrives_first = self.draw.happens(ARRIVE_BEFORE_LEADER_IS_LOST);
         if arrives_first {
             self.let_arrive(late);
-            self.traffic(0, 2);
+            self.traffic(0..=2);
             self.schedule.wait(SLICE);
         }
-        self.release(100);
-        let lost = [&[self.leader], &partners[..]].concat();
+        self.release_all();
+        let mut lost = vec![self.leader];
+        lost.extend(partners);
         self.schedule.cut_off(&lost);
         if !arrives_first {
             self.let_arrive(late);
-            self.schedule.wait(Span(SLICE.0 + LATENCY.0));
+            self.schedule.wait(SLICE + LATENCY);
         }
-        if self.draw.one_in(3) {
+        if self.draw.happens(RESTART_BEFORE_ELECTION) {
             self.restart(Target::Node(self.victim));
         }
         self.elect_outside(&lost);
@@ -223,12 +265,12 @@ impl<'a> Script<'a> {
         self.read_key(0, nodes[0]);
         self.schedule.wait(Span::millis(2));
         self.let_arrive(late);
-        let reads = self.draw.between(1, 4);
+        let reads = self.draw.in_range(READS_DURING_ARRIVAL);
         for _ in 0..reads {
             self.schedule.wait(Span::micros(SLICE.0 / reads / 1_000));
             let node = self.draw.any_of(nodes);
             self.read_key(0, node);
         }
-        self.schedule.wait(Span(3 * LATENCY.0));
+        self.schedule.wait(LATENCY * 3);
     }
 }

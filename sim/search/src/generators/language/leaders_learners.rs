@@ -1,6 +1,7 @@
-//! Learners at the side of the first leader. Each fault of its links hits theirs too, and none separates them from it. So a
-//! leader that is cut off from its voters still gets answers, which must not count.
+//! Adds learners that always stay on the first leader's side. Each fault of the leader's links hits their links too, and no fault
+//! separates them from the leader. So a leader that is cut off from its voters still gets replies, which it must not count.
 
+use super::draw::Weighted;
 use super::schedule::rule_for_all;
 use super::script::{FIRST_LEADER, Script};
 use crate::base::capabilities::Feature;
@@ -9,10 +10,12 @@ use crate::scenarios::model::{Action, Rule, Verdict};
 use crate::scenarios::scalar::{Target, targets};
 use crate::scenarios::{MAX_NODES, Scenario};
 
+const LEARNERS: Weighted<u64> = &[(1, 3), (2, 1)];
+
 impl Script<'_> {
     /// Adds one or two such learners to a scenario whose timeline and rules are complete.
     pub(super) fn add_leaders_learners(&mut self) {
-        let count = self.draw.of(&[(1, 3), (2, 1)]);
+        let count = self.draw.of(LEARNERS);
         let Self { system, scenario, .. } = self;
         if !system.has(Feature::Learners)
             || !system.declaration.roles.0.is_empty()
@@ -26,10 +29,9 @@ impl Script<'_> {
         });
         let leader = first_candidate.unwrap_or(FIRST_LEADER);
         let learners = insert_learners(scenario, count);
-        let targets = || learners.iter().copied().map(Target::Node);
-        let join = |group: &mut Vec<Target>| {
+        let join_leader = |group: &mut Vec<Target>| {
             if group.contains(&Target::Node(leader)) {
-                group.extend(targets());
+                group.extend(targets(&learners));
             }
         };
         for event in &mut scenario.timeline {
@@ -38,9 +40,10 @@ impl Script<'_> {
                 event.action = Action::Partition { groups: vec![vec![Target::Node(leader)]] };
             }
             match &mut event.action {
-                Action::Partition { groups } => groups.iter_mut().for_each(join),
+                Action::Partition { groups } => groups.iter_mut().for_each(join_leader),
                 Action::Cut { from, to } | Action::Sever { between: from, and: to } => {
-                    [from, to].into_iter().for_each(join)
+                    join_leader(from);
+                    join_leader(to);
                 }
                 _ => {}
             }
@@ -49,7 +52,7 @@ impl Script<'_> {
     }
 }
 
-/// Adds learners behind the other members, and gives the spares higher numbers. Returns the learners.
+/// Adds learners with the numbers after the other members, and renumbers the spares. Returns the learners.
 fn insert_learners(scenario: &mut Scenario, count: u64) -> Vec<u64> {
     let members = scenario.cluster.nodes;
     let renumber = |target| match target {
@@ -71,26 +74,32 @@ fn insert_learners(scenario: &mut Scenario, count: u64) -> Vec<u64> {
     learners
 }
 
+/// Copies each rule about the leader's links for each learner, and exempts the links between them and the leader from all rules.
 fn share_rules(scenario: &mut Scenario, leader: u64, learners: &[u64]) {
     let leader = Target::Node(leader);
     let learners = targets(learners);
-    let is_shared = |rule: &Rule| [rule.from, rule.to].contains(&Some(leader));
-    if !scenario.rules.iter().any(is_shared) {
+    let involves_leader = |rule: &Rule| [rule.from, rule.to].contains(&Some(leader));
+    if !scenario.rules.iter().any(involves_leader) {
         return;
     }
-    let deliver = |(from, to)| Rule {
+    let deliver = |from, to| Rule {
         from: Some(from),
         to: Some(to),
         ..rule_for_all(scenario.duration, Verdict::Deliver)
     };
-    let mut rules = Vec::from_iter(
-        learners.iter().flat_map(|learner| [(leader, *learner), (*learner, leader)]).map(deliver),
-    );
+    let mut rules = Vec::new();
+    for &learner in &learners {
+        rules.push(deliver(leader, learner));
+        rules.push(deliver(learner, leader));
+    }
     for rule in &scenario.rules {
-        for node in [leader].iter().chain(learners.iter().filter(|_| is_shared(rule))) {
-            let [from, to] =
-                [rule.from, rule.to].map(|end| if end == Some(leader) { Some(*node) } else { end });
-            let copy = Rule { from, to, ..rule.clone() };
+        let mut nodes = vec![leader];
+        if involves_leader(rule) {
+            nodes.extend(&learners);
+        }
+        for node in nodes {
+            let replace_leader = |end| if end == Some(leader) { Some(node) } else { end };
+            let copy = Rule { from: replace_leader(rule.from), to: replace_leader(rule.to), ..rule.clone() };
             if !rules.iter().any(|earlier| earlier.covers(&copy)) {
                 rules.push(copy);
             }

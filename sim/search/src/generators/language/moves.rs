@@ -1,17 +1,71 @@
-//! The moves that follow one another. Each draws its details, aims at the leader or the victim of a
-//! [`Script`], and does what the system supports.
+//! The basic moves, which a plot makes one after the other. Each draws its details, targets the leader or the victim of a
+//! [`Script`], and adds only what the system supports.
 
+use super::draw::Odds::{self, AllButOneIn, OneIn};
+use super::draw::Weighted;
 use super::schedule::{Impairment, Messages, SYNC};
-use super::script::{LATENCY, ROUNDS, Script};
+use super::script::{LATENCY, SETTLE_TIME, Script};
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
 
-/// What clients and operators do, and restarts.
+// Impairments.
+const IMPAIRMENTS_AT_ONCE: Weighted<u64> = &[(1, 4), (2, 3), (3, 1)];
+const IMPAIRED_PARTS: Weighted<ImpairedPart> = &[
+    (ImpairedPart::Victim, 4),
+    (ImpairedPart::RepliesToLeader, 4),
+    (ImpairedPart::ReachOfLeader, 2),
+    (ImpairedPart::Disk, 3),
+];
+const VICTIM_FAULTS: Weighted<VictimFault> =
+    &[(VictimFault::Down, 1), (VictimFault::Isolated, 1), (VictimFault::ImpairedMessages, 6)];
+const DROP_INSTEAD_OF_DELAY: Odds = OneIn(3);
+const REPEAT_INSTEAD_OF_HOLD: Odds = OneIn(3);
+const IMPAIR_SINGLE_KIND: Odds = OneIn(4);
+const SLOW_SYNC_MILLIS: RangeInclusive<u64> = 5..=60;
+
+// Activities.
+const GAPS: Weighted<Gap> = &[(Gap::FewHops, 2), (Gap::UntilSettled, 3), (Gap::Heartbeat, 1)];
+const READ_KEYS: Weighted<&str> = &[("a0", 3), ("a", 1)];
+const READ_MODES: Weighted<ReadModeName> = &[(ReadModeName::Follower, 3), (ReadModeName::Stale, 1)];
+const ASK_FOR_CHANGE_ONCE: Odds = OneIn(2);
+const WRITES_AT_ONCE: Weighted<u64> = &[(1, 3), (2, 1)];
+const REUSE_CLIENT: Odds = OneIn(3);
+
+// Changes of the membership.
+const GROW_INSTEAD_OF_SHRINK: Odds = AllButOneIn(5);
+const DEMOTE_INSTEAD_OF_REMOVE: Odds = OneIn(6);
+const REMOVE_LEADER: Odds = OneIn(2);
+const REMOVE_VICTIM: Odds = OneIn(6);
+
+// Changes of leader.
+const OLD_LEADERS: Weighted<OldLeader> =
+    &[(OldLeader::Healthy, 2), (OldLeader::DownOrPaused, 1), (OldLeader::Deposed, 3)];
+const TRANSFER_LEADERSHIP: Odds = OneIn(2);
+const SEPARATE_LEADER_WITH_VICTIM: Odds = OneIn(2);
+const SEPARATE_LEADER_ALONE: Odds = OneIn(5);
+const WAIT_FOR_TIMEOUTS_IN_RAFT: Odds = OneIn(8);
+const WAIT_FOR_TIMEOUTS_IN_OTHERS: Odds = OneIn(3);
+const RESTART_VOTERS_BEFORE_CAMPAIGN: Odds = OneIn(3);
+const CAMPAIGN_TWICE: Odds = OneIn(2);
+
+// The probe for stale reads.
+const READ_ON_LEASE: Odds = AllButOneIn(3);
+const READ_AT_VICTIM: Odds = OneIn(2);
+const WRITE_AT_OLD_LEADER: Odds = OneIn(5);
+
+// The recovery.
+const RELEASED_PERCENT: u64 = 90;
+const WAIT_FOR_RELEASED_MESSAGES: Odds = OneIn(2);
+const CHANGE_LEADER_AGAIN: Odds = OneIn(4);
+const ELECT_VICTIM: Odds = OneIn(2);
+
+/// A single event that needs no release: a request of a client or an operator, a campaign or a restart.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Act {
+pub(crate) enum Activity {
     Write,
     Read,
     Snapshot,
@@ -21,18 +75,49 @@ pub(crate) enum Act {
     Restart,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ImpairedPart {
+    Victim,
+    RepliesToLeader,
+    ReachOfLeader,
+    Disk,
+}
+
+#[derive(Clone, Copy)]
+enum VictimFault {
+    Down,
+    Isolated,
+    ImpairedMessages,
+}
+
+/// How long to wait after an activity.
+#[derive(Clone, Copy)]
+enum Gap {
+    FewHops,
+    UntilSettled,
+    Heartbeat,
+}
+
+/// What happens to the old leader while another node takes over.
+#[derive(Clone, Copy)]
+enum OldLeader {
+    Healthy,
+    DownOrPaused,
+    Deposed,
+}
+
 impl Script<'_> {
-    /// Impairs one to three of: what the victim hears, what the leader hears, whom the leader reaches, and a disk.
+    /// Impairs one to three of these: the victim, the replies to the leader, the leader's messages, and a disk.
     pub(crate) fn impair(&mut self) {
-        let mut kinds = vec![(0, 4), (1, 4), (2, 2), (3, 3)];
-        for _ in 0..self.draw.of(&[(1, 4), (2, 3), (3, 1)]) {
-            let kind = self.draw.of(&kinds);
-            kinds.retain(|(other, _)| *other != kind);
-            match kind {
-                0 => self.impair_victim(),
-                1 => self.impair_replies(),
-                2 => self.limit_reach(),
-                _ => {
+        let mut parts = IMPAIRED_PARTS.to_vec();
+        for _ in 0..self.draw.of(IMPAIRMENTS_AT_ONCE) {
+            let part = self.draw.of(&parts);
+            parts.retain(|(other, _)| *other != part);
+            match part {
+                ImpairedPart::Victim => self.impair_victim(),
+                ImpairedPart::RepliesToLeader => self.impair_replies(),
+                ImpairedPart::ReachOfLeader => self.limit_reach(),
+                ImpairedPart::Disk => {
                     let node = self.draw.of(&[(self.victim, 3), (self.leader, 1)]);
                     self.impair_disk(node);
                 }
@@ -44,10 +129,10 @@ impl Script<'_> {
     pub(crate) fn impair_victim(&mut self) {
         use MessageKind::*;
         let victim = self.victim;
-        match self.draw.below(8) {
-            0 => self.schedule.impair(&[Impairment::Down(victim)]),
-            1 => self.schedule.impair(&[Impairment::Separate(victim, victim)]),
-            _ => {
+        match self.draw.of(VICTIM_FAULTS) {
+            VictimFault::Down => self.schedule.impair(&[Impairment::Down(victim)]),
+            VictimFault::Isolated => self.schedule.impair(&[Impairment::Separate(victim, victim)]),
+            VictimFault::ImpairedMessages => {
                 let messages = self.some_of(
                     Messages::of_link(self.leader, victim),
                     &[AppendEntries, InstallSnapshot, RequestVote, TimeoutNow],
@@ -67,7 +152,7 @@ impl Script<'_> {
 
     /// Drops, holds or repeats messages from or to `node`.
     pub(crate) fn impair_messages(&mut self, messages: Messages, node: u64) {
-        if self.draw.one_in(3) {
+        if self.draw.happens(DROP_INSTEAD_OF_DELAY) {
             self.schedule.impair(&[Impairment::Drop(messages), Impairment::Separate(node, node)]);
         } else {
             self.delay(messages, node);
@@ -79,15 +164,17 @@ impl Script<'_> {
         use Impairment::*;
         let choices =
             [Repeat(messages), Hold(messages), Hold(Messages { kind: None, ..messages }), Clog(node)];
-        self.schedule.impair(&choices[usize::from(!self.draw.one_in(3))..]);
+        let choices = if self.draw.happens(REPEAT_INSTEAD_OF_HOLD) { &choices[..] } else { &choices[1..] };
+        self.schedule.impair(choices);
     }
 
-    /// What the leader sends reaches the victim or no node.
+    /// The leader's messages reach only the victim, or no node at all.
     pub(crate) fn limit_reach(&mut self) {
         let reached = self.draw.of(&[(self.victim, 3), (self.leader, 1)]);
         self.reach_only(reached);
     }
 
+    /// The leader's messages reach no other node than `reached`.
     pub(crate) fn reach_only(&mut self, reached: u64) {
         for to in (1..=self.scenario.cluster.servers()).filter(|node| ![self.leader, reached].contains(node))
         {
@@ -96,73 +183,82 @@ impl Script<'_> {
         }
     }
 
-    /// The writes of a node take some round trips, become durable only at the release, or are lost in a crash then.
+    /// The writes of a node are lost in a crash at the release, become durable only then, or take several round trips.
     pub(crate) fn impair_disk(&mut self, node: u64) {
-        let slow = Impairment::SlowDisk(node, Span::millis(self.draw.count(5, 60)));
+        let slow = Impairment::SlowDisk(node, Span::millis(self.draw.count(SLOW_SYNC_MILLIS)));
         let choices = [Impairment::LoseWrites(node), Impairment::StallDisk(node), slow];
-        self.schedule.impair(&choices[self.draw.below(3) as usize..]);
+        // The choices after the preferred one are fallbacks for a system that doesn't support it.
+        let preferred = self.draw.below(choices.len() as u64) as usize;
+        self.schedule.impair(&choices[preferred..]);
     }
 
-    /// Perhaps only those messages of one of the `kinds`, or only the first ones.
+    /// May narrow `messages` down to one of the `kinds`, or to those that are sent soon.
     fn some_of(&mut self, messages: Messages, kinds: &[MessageKind]) -> Messages {
-        let kind = (self.system.shows_raft_state() && self.draw.one_in(4)).then(|| self.draw.any_of(kinds));
-        let within = self.draw.any_of(&[Some(ROUNDS), Some(self.heartbeat()), None, None]);
-        Messages { kind, within: within.filter(|_| kind.is_none()), ..messages }
+        let is_single_kind = self.system.shows_raft_state() && self.draw.happens(IMPAIR_SINGLE_KIND);
+        let kind = is_single_kind.then(|| self.draw.any_of(kinds));
+        let within = self.draw.any_of(&[Some(SETTLE_TIME), Some(self.heartbeat_round()), None, None]);
+        Messages { kind, within: if is_single_kind { None } else { within }, ..messages }
+    }
+
+    pub(crate) fn release_all(&mut self) {
+        self.release_percent(100);
     }
 
     /// Ends each impairment with a probability of `percent`.
-    pub(crate) fn release(&mut self, percent: u64) {
+    pub(crate) fn release_percent(&mut self, percent: u64) {
         self.schedule.release(&mut |_| self.draw.below(100) < percent);
     }
 
-    pub(crate) fn any_act(&mut self) -> Act {
+    pub(crate) fn any_activity(&mut self) -> Activity {
         let if_has = |feature, weight| if self.system.has(feature) { weight } else { 0 };
         self.draw.of(&[
-            (Act::Write, 8),
-            (Act::Read, 3),
-            (Act::Snapshot, if_has(Feature::Snapshots, 6)),
-            (Act::ChangeMembership, if_has(Feature::MembershipChanges, 2)),
-            (Act::Transfer, if_has(Feature::LeadershipTransfer, 2)),
-            (Act::Campaign, 1),
-            (Act::Restart, 2),
+            (Activity::Write, 8),
+            (Activity::Read, 3),
+            (Activity::Snapshot, if_has(Feature::Snapshots, 6)),
+            (Activity::ChangeMembership, if_has(Feature::MembershipChanges, 2)),
+            (Activity::Transfer, if_has(Feature::LeadershipTransfer, 2)),
+            (Activity::Campaign, 1),
+            (Activity::Restart, 2),
         ])
     }
 
-    /// Some acts, of which the next often begins before the last has had its effect.
-    pub(crate) fn acts(&mut self, least: u64, most: u64) {
-        for _ in 0..self.draw.count(least, most) {
-            let act = self.any_act();
-            self.act(act);
-            match self.draw.below(6) {
-                0 | 1 => self.wait_up_to(2),
-                2..5 => self.schedule.wait(ROUNDS),
-                _ => self.schedule.wait(self.heartbeat()),
+    /// Performs some activities. The next one often begins before the last has taken effect.
+    pub(crate) fn random_activities(&mut self, counts: RangeInclusive<u64>) {
+        for _ in 0..self.draw.count(counts) {
+            let activity = self.any_activity();
+            self.perform(activity);
+            match self.draw.of(GAPS) {
+                Gap::FewHops => self.wait_up_to_hops(2),
+                Gap::UntilSettled => self.schedule.wait(SETTLE_TIME),
+                Gap::Heartbeat => self.schedule.wait(self.heartbeat_round()),
             }
         }
     }
 
-    pub(crate) fn act(&mut self, act: Act) {
-        let [leader, victim, any] = [self.leader, self.victim, self.any_node()].map(Target::Node);
-        match act {
-            Act::Write => self.write(),
-            Act::Read => {
+    pub(crate) fn perform(&mut self, activity: Activity) {
+        let leader = Target::Node(self.leader);
+        let victim = Target::Node(self.victim);
+        let any = Target::Node(self.any_node());
+        match activity {
+            Activity::Write => self.write(),
+            Activity::Read => {
                 let node = self.draw.any_of(&[leader, victim, victim, any]);
                 // No client writes the second key.
-                let key = self.draw.of(&[("a0", 3), ("a", 1)]);
-                let mode = self.draw.of(&[(ReadModeName::Follower, 3), (ReadModeName::Stale, 1)]);
+                let key = self.draw.of(READ_KEYS);
+                let mode = self.draw.of(READ_MODES);
                 self.schedule.read_key(key, node, mode);
             }
-            Act::Snapshot => {
+            Activity::Snapshot => {
                 let node = self.draw.any_of(&[leader, victim, Target::All]);
                 self.schedule.act(Action::TakeSnapshot(node));
             }
-            Act::ChangeMembership => {
-                let once = self.draw.one_in(2);
+            Activity::ChangeMembership => {
+                let once = self.draw.happens(ASK_FOR_CHANGE_ONCE);
                 self.change_membership(once);
             }
-            Act::Transfer => self.schedule.act(Action::TransferLeadership(victim)),
-            Act::Campaign => self.schedule.act(Action::Campaign(victim)),
-            Act::Restart => {
+            Activity::Transfer => self.schedule.act(Action::TransferLeadership(victim)),
+            Activity::Campaign => self.schedule.act(Action::Campaign(victim)),
+            Activity::Restart => {
                 let node = self.draw.any_of(&[leader, victim, any, Target::All]);
                 self.restart(node);
             }
@@ -171,9 +267,13 @@ impl Script<'_> {
 
     /// One or two clients write at the leader.
     pub(crate) fn write(&mut self) {
-        for _ in 0..self.draw.of(&[(1, 3), (2, 1)]) {
+        for _ in 0..self.draw.of(WRITES_AT_ONCE) {
             let leader = Target::Node(self.leader);
-            if self.draw.one_in(3) { self.schedule.write_as(0, leader) } else { self.schedule.write(leader) }
+            if self.draw.happens(REUSE_CLIENT) {
+                self.schedule.write_as(0, leader)
+            } else {
+                self.schedule.write(leader)
+            }
         }
     }
 
@@ -182,124 +282,151 @@ impl Script<'_> {
         self.schedule.act(Action::Restart(vec![node]));
     }
 
-    /// Gives a vote to a node that has none, or takes one away: with one request to the leader, or with retries.
+    /// Gives a vote to a node that has none, or takes one away. The operator asks the leader `once`, or retries until it succeeds.
     pub(crate) fn change_membership(&mut self, once: bool) {
         self.change_one_vote(once.then_some(Target::Node(self.leader)));
     }
 
-    /// The same with one request to the `asked` node, or with retries if there is none.
+    /// Like [`Self::change_membership`], but with one request to the `asked` node, or with retries if that is `None`.
     pub(crate) fn change_one_vote(&mut self, asked: Option<Target>) {
-        let cluster = &self.scenario.cluster;
-        let newcomers = cluster.learners.iter().copied().chain(cluster.nodes + 1..=cluster.servers());
-        let (declaration, voters) = (&self.system.declaration, self.voters.len() as u64);
-        let may_grow = declaration.supports_voters(voters + 1);
-        let newcomer = newcomers.into_iter().find(|node| may_grow && !self.voters.contains(node));
-        let may_shrink = 0 < voters && declaration.supports_voters(voters - 1);
-        let (mut add, mut learn, mut remove) = (Vec::new(), Vec::new(), Vec::new());
-        match newcomer {
-            Some(node) if !may_shrink || !self.draw.one_in(5) => {
-                self.voters.push(node);
-                add.push(Target::Node(node));
+        let voters = self.voters.len() as u64;
+        let may_grow = self.system.declaration.supports_voters(voters + 1);
+        let may_shrink = 0 < voters && self.system.declaration.supports_voters(voters - 1);
+        let mut add = Vec::new();
+        let mut learn = Vec::new();
+        let mut remove = Vec::new();
+        if may_grow
+            && let Some(node) = self.next_newcomer()
+            && (!may_shrink || self.draw.happens(GROW_INSTEAD_OF_SHRINK))
+        {
+            self.voters.push(node);
+            add.push(Target::Node(node));
+        } else if may_shrink {
+            let node = self.voter_to_remove();
+            self.voters.retain(|voter| *voter != node);
+            if self.system.has(Feature::Learners) && self.draw.happens(DEMOTE_INSTEAD_OF_REMOVE) {
+                learn.push(Target::Node(node));
+            } else {
+                remove.push(Target::Node(node));
             }
-            _ if may_shrink => {
-                let leads = self.voters.contains(&self.leader) && self.draw.one_in(2);
-                let node = if leads {
-                    self.leader
-                } else if self.draw.one_in(6) {
-                    self.victim
-                } else {
-                    self.bystander()
-                };
-                self.voters.retain(|voter| *voter != node);
-                let stays = self.system.has(Feature::Learners) && self.draw.one_in(6);
-                if stays { &mut learn } else { &mut remove }.push(Target::Node(node));
-            }
-            _ => return,
+        } else {
+            return;
         }
         self.schedule.act(Action::ChangeMembership { add, learn, remove, node: asked });
     }
 
+    /// The first learner or spare that has no vote.
+    fn next_newcomer(&self) -> Option<u64> {
+        let cluster = &self.scenario.cluster;
+        let spares = cluster.nodes + 1..=cluster.servers();
+        cluster.learners.iter().copied().chain(spares).find(|node| !self.voters.contains(node))
+    }
+
+    fn voter_to_remove(&mut self) -> u64 {
+        if self.voters.contains(&self.leader) && self.draw.happens(REMOVE_LEADER) {
+            self.leader
+        } else if self.draw.happens(REMOVE_VICTIM) {
+            self.victim
+        } else {
+            self.bystander()
+        }
+    }
+
     /// Tries to make `next` the leader, with or without the knowledge of the old one.
     pub(crate) fn change_leader(&mut self, next: u64) {
-        match self.draw.below(6) {
+        match self.draw.of(OLD_LEADERS) {
             _ if next == self.leader => {}
-            0 | 1 => self.elect(next),
-            2 => {
+            OldLeader::Healthy => self.elect(next),
+            OldLeader::DownOrPaused => {
                 let old = self.leader;
                 self.schedule.impair(&[self.draw.any_of(&[Impairment::Down(old), Impairment::Pause(old)])]);
                 self.wait_for_election(next);
             }
-            _ => self.depose(next),
+            OldLeader::Deposed => self.depose(next),
         }
     }
 
     /// Tries to make `next` the leader, by a transfer or a campaign.
     pub(crate) fn elect(&mut self, next: u64) {
-        if self.system.has(Feature::LeadershipTransfer) && self.draw.one_in(self.campaign_odds() + 1) {
+        if self.chooses_transfer() {
             self.schedule.act(Action::TransferLeadership(Target::Node(next)));
-            self.schedule.wait(Span(LATENCY.0 + SYNC.0));
+            self.schedule.wait(LATENCY + SYNC);
         }
         self.campaign(next);
         self.make_leader(next);
-        self.schedule.wait(Span(5 * LATENCY.0));
+        self.schedule.wait(LATENCY * 5);
     }
 
-    /// As [`Self::elect`], but in the way that works most often, for a plot whose next moves depend on the result.
-    pub(crate) fn appoint(&mut self, next: u64) {
+    /// Like [`Self::elect`], but in the way that works most often, for a plot whose next moves depend on the result.
+    pub(crate) fn elect_reliably(&mut self, next: u64) {
         if self.system.has(Feature::LeadershipTransfer) {
             self.schedule.act(Action::TransferLeadership(Target::Node(next)));
             self.make_leader(next);
-            self.schedule.wait(ROUNDS);
+            self.schedule.wait(SETTLE_TIME);
         } else {
-            self.overthrow(next);
+            self.force_election(next);
         }
     }
 
-    /// `next` campaigns while the leader is alive, and no other node remembers that leader.
-    pub(crate) fn overthrow(&mut self, next: u64) {
+    /// `next` campaigns while the leader is alive. The other nodes restart first, so that they are free to vote.
+    pub(crate) fn force_election(&mut self, next: u64) {
         self.restart_all_but(&[next, self.leader]);
         self.schedule.act(Action::Campaign(Target::Node(next)));
         self.make_leader(next);
-        self.schedule.wait(ROUNDS);
+        self.schedule.wait(SETTLE_TIME);
     }
 
-    /// After a restart, no voter knows a leader to which it could be loyal.
+    /// A voter that has restarted knows no leader, so it doesn't ignore a campaign.
     pub(crate) fn restart_all_but(&mut self, spared: &[u64]) {
         for other in (1..=self.scenario.cluster.nodes).filter(|other| !spared.contains(other)) {
             self.restart(Target::Node(other));
         }
     }
 
-    /// Tries to make `next` the leader so that the old one does not learn of it. That one may still reach the victim.
+    /// Tries to make `next` the leader without the old leader learning of it. The old leader may still reach the victim.
     pub(crate) fn depose(&mut self, next: u64) {
         let old = self.leader;
-        let transfers =
-            self.system.has(Feature::LeadershipTransfer) && self.draw.one_in(self.campaign_odds() + 1);
+        let transfers = self.chooses_transfer();
         if transfers {
             self.schedule.act(Action::TransferLeadership(Target::Node(next)));
-            self.schedule.wait(Span(LATENCY.0 + SYNC.0 / 2));
+            self.schedule.wait(LATENCY + SYNC / 2);
         }
-        let is_spared = self.victim != next && (3 < self.voters.len() || !self.voters.contains(&self.victim));
-        let separate = Impairment::Separate(old, if is_spared { self.victim } else { old });
+        // The victim can stay with the old leader if the others have a majority without it.
+        let keeps_victim =
+            self.victim != next && (3 < self.voters.len() || !self.voters.contains(&self.victim));
+        let separate = Impairment::Separate(old, if keeps_victim { self.victim } else { old });
         let choices = [Impairment::Drop(Messages::to(old)), separate, Impairment::Pause(old)];
-        self.schedule.impair(&choices[usize::from(self.draw.one_in(if is_spared { 2 } else { 5 }))..]);
+        let separates =
+            self.draw.happens(if keeps_victim { SEPARATE_LEADER_WITH_VICTIM } else { SEPARATE_LEADER_ALONE });
+        self.schedule.impair(if separates { &choices[1..] } else { &choices });
         if transfers {
             self.make_leader(next);
-            self.schedule.wait(ROUNDS);
+            self.schedule.wait(SETTLE_TIME);
         } else {
             self.wait_for_election(next);
         }
     }
 
-    /// How many campaigns there are for each transfer. Voters that hear a leader may ignore a campaign.
-    fn campaign_odds(&self) -> u64 {
-        u64::from(!self.scenario.cluster.uses_check_quorum(&self.system.declaration.capabilities))
+    /// Draws whether the next change of leader begins with a transfer.
+    fn chooses_transfer(&mut self) -> bool {
+        self.system.has(Feature::LeadershipTransfer)
+            && (self.followers_ignore_campaigns() || self.draw.happens(TRANSFER_LEADERSHIP))
     }
 
-    /// The leader is out of reach, and `next` campaigns. A system that is not Raft may choose its leader itself, when its
-    /// timeouts have passed.
+    /// With CheckQuorum, a follower that hears its leader ignores requests for its vote.
+    pub(crate) fn followers_ignore_campaigns(&self) -> bool {
+        self.scenario.cluster.uses_check_quorum(&self.system.declaration.capabilities)
+    }
+
+    /// `next` campaigns while the leader is out of reach. Sometimes a few election timeouts pass first, because a system that is
+    /// not Raft may choose its leader only then.
     pub(crate) fn wait_for_election(&mut self, next: u64) {
-        if self.draw.one_in(if self.system.shows_raft_state() { 8 } else { 3 }) {
+        let odds = if self.system.shows_raft_state() {
+            WAIT_FOR_TIMEOUTS_IN_RAFT
+        } else {
+            WAIT_FOR_TIMEOUTS_IN_OTHERS
+        };
+        if self.draw.happens(odds) {
             if self.leader != next {
                 self.schedule.impair(&[Impairment::Drop(Messages::from(self.leader))]);
             }
@@ -307,23 +434,23 @@ impl Script<'_> {
         }
         self.campaign(next);
         self.make_leader(next);
-        self.wait_one_of(&[Span(5 * LATENCY.0), ROUNDS]);
+        self.wait_one_of(&[LATENCY * 5, SETTLE_TIME]);
     }
 
     /// A node campaigns, often twice: its first attempt may only tell it how far behind it is.
     pub(crate) fn campaign(&mut self, node: u64) {
-        if self.draw.one_in(3) {
+        if self.draw.happens(RESTART_VOTERS_BEFORE_CAMPAIGN) {
             let spared = [node, self.leader, self.draw.any_of(&[node, self.victim])];
             self.restart_all_but(&spared);
         }
         self.schedule.act(Action::Campaign(Target::Node(node)));
-        if self.draw.one_in(2) {
-            self.schedule.wait(Span(3 * LATENCY.0));
+        if self.draw.happens(CAMPAIGN_TWICE) {
+            self.schedule.wait(LATENCY * 3);
             self.schedule.act(Action::Campaign(Target::Node(node)));
         }
     }
 
-    /// The voters that a bare majority with the leader and the victim leaves out, and its other members.
+    /// Forms a bare majority with the leader and the victim. Returns the voters outside it, and its other members.
     pub(crate) fn outsiders_and_partners(&self) -> (Vec<u64>, Vec<u64>) {
         let mut outsiders = self.voters.clone();
         outsiders.retain(|node| ![self.leader, self.victim].contains(node));
@@ -340,35 +467,38 @@ impl Script<'_> {
         self.leader = next;
     }
 
-    /// Writes at the leader, and then reads at the `old` one and at the victim. The writer may move to the old one.
-    pub(crate) fn probe(&mut self, old: u64) {
+    /// Writes at the leader, and then reads at the `old` leader and often at the victim, which must not return the older value.
+    pub(crate) fn probe_for_stale_reads(&mut self, old: u64) {
         let writer = self.schedule.next_client();
         self.schedule.write_as(writer, Target::Node(self.leader));
-        self.schedule.wait(ROUNDS);
+        self.schedule.wait(SETTLE_TIME);
         let has_leases = self.scenario.cluster.lease_drift.is_some();
-        let mode =
-            if has_leases && !self.draw.one_in(3) { ReadModeName::Lease } else { ReadModeName::Leader };
+        let mode = if has_leases && self.draw.happens(READ_ON_LEASE) {
+            ReadModeName::Lease
+        } else {
+            ReadModeName::Leader
+        };
         self.schedule.read(Target::Node(old), mode);
-        if self.draw.one_in(2) {
+        if self.draw.happens(READ_AT_VICTIM) {
             self.schedule.read(Target::Node(self.victim), ReadModeName::Follower);
         }
-        if self.varies(5) {
+        if self.varies(WRITE_AT_OLD_LEADER) {
             self.schedule.write_as(writer, Target::Node(old));
         }
-        self.schedule.wait(Span(3 * LATENCY.0 / 2));
+        self.schedule.wait(LATENCY * 3 / 2);
     }
 
-    /// Releases nearly everything, acts, and perhaps changes the leader once more.
+    /// Releases nearly all impairments, may perform an activity, and may change the leader once more.
     pub(crate) fn recover(&mut self) {
-        self.release(90);
-        if self.draw.one_in(2) {
+        self.release_percent(RELEASED_PERCENT);
+        if self.draw.happens(WAIT_FOR_RELEASED_MESSAGES) {
             self.schedule.wait_for_released();
         }
-        self.wait_one_of(&[Span::ZERO, ROUNDS, self.heartbeat()]);
-        self.acts(0, 1);
-        if self.draw.one_in(4) {
+        self.wait_one_of(&[Span::ZERO, SETTLE_TIME, self.heartbeat_round()]);
+        self.random_activities(0..=1);
+        if self.draw.happens(CHANGE_LEADER_AGAIN) {
             // What the victim has kept or lost decides the next recovery.
-            let next = if self.draw.one_in(2) { self.victim } else { self.bystander() };
+            let next = if self.draw.happens(ELECT_VICTIM) { self.victim } else { self.bystander() };
             self.change_leader(next);
         }
     }

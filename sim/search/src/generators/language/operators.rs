@@ -1,10 +1,16 @@
-//! Changes of the members' roles, and the clients that act while an operator does.
+//! An operator's changes of the members' roles, and the requests that clients make meanwhile.
 
+use super::draw::Odds::{self, AllButOneIn};
 use super::script::Script;
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
+
+const ROLES_CHANGED_AT_ONCE: RangeInclusive<u64> = 1..=2;
+const DEMOTE_INSTEAD_OF_REMOVE: Odds = AllButOneIn(3);
+const CONCURRENT_REQUESTS: RangeInclusive<u64> = 2..=5;
 
 pub(super) fn is_operator_request(action: &Action) -> bool {
     use Action::*;
@@ -12,27 +18,34 @@ pub(super) fn is_operator_request(action: &Action) -> bool {
 }
 
 impl Script<'_> {
-    /// Asks a node once to promote a learner, to demote or remove a voter, or for two of these, which need a joint
-    /// configuration.
+    /// Asks a node once to promote a learner, or to demote or remove a voter. It may ask for two of these changes at once, which
+    /// needs a joint configuration.
     pub(crate) fn change_roles(&mut self, asked: Target) {
         if !self.system.supports(FaultKind::ChangeMembership) {
             return;
         }
-        let (mut add, mut learn, mut remove) = (Vec::new(), Vec::new(), Vec::new());
+        let declaration = &self.system.declaration;
+        let mut add = Vec::new();
+        let mut learn = Vec::new();
+        let mut remove = Vec::new();
         let mut unchanged = Vec::from_iter(1..=self.scenario.cluster.nodes);
-        for _ in 0..self.draw.between(1, 2).min(self.scenario.cluster.nodes) {
-            let weight =
-                |node: &u64| (*node, if self.voters.contains(node) && *node != self.leader { 1 } else { 3 });
-            let node = self.draw.of(&Vec::from_iter(unchanged.iter().map(weight)));
+        for _ in 0..self.draw.in_range(ROLES_CHANGED_AT_ONCE).min(self.scenario.cluster.nodes) {
+            // The leader and the nodes without a vote are the more interesting ones to change.
+            let weight = |node: u64| if node == self.leader || !self.voters.contains(&node) { 3 } else { 1 };
+            let node = self.draw.of(&Vec::from_iter(unchanged.iter().map(|&node| (node, weight(node)))));
             unchanged.retain(|other| *other != node);
-            let (declaration, voters) = (&self.system.declaration, self.voters.len() as u64);
-            if !self.voters.contains(&node) && declaration.supports_voters(voters + 1) {
+            let is_voter = self.voters.contains(&node);
+            let voters = self.voters.len() as u64;
+            if !is_voter && declaration.supports_voters(voters + 1) {
                 self.voters.push(node);
                 add.push(Target::Node(node));
-            } else if self.voters.contains(&node) && 1 < voters && declaration.supports_voters(voters - 1) {
+            } else if is_voter && 1 < voters && declaration.supports_voters(voters - 1) {
                 self.voters.retain(|voter| *voter != node);
-                let stays = self.system.has(Feature::Learners) && !self.draw.one_in(3);
-                if stays { &mut learn } else { &mut remove }.push(Target::Node(node));
+                if self.system.has(Feature::Learners) && self.draw.happens(DEMOTE_INSTEAD_OF_REMOVE) {
+                    learn.push(Target::Node(node));
+                } else {
+                    remove.push(Target::Node(node));
+                }
             }
         }
         if add.len() + learn.len() + remove.len() != 0 {
@@ -40,10 +53,14 @@ impl Script<'_> {
         }
     }
 
-    /// From now on, and for a few round trips, clients read at these nodes, and one writes. The time of the schedule stays.
-    pub(crate) fn clients_at_this_moment(&mut self, nodes: &[Target]) {
-        let (now, count) = (self.schedule.now, self.draw.between(2, 5));
-        let (writer, has_leases) = (self.draw.below(count + 1), self.scenario.cluster.lease_drift.is_some());
+    /// During the next few round trips, clients read at these nodes, and usually one of them writes. The schedule's time does not
+    /// advance, so the requests overlap the next move.
+    pub(crate) fn add_concurrent_requests(&mut self, nodes: &[Target]) {
+        let now = self.schedule.now;
+        let count = self.draw.in_range(CONCURRENT_REQUESTS);
+        // If this equals `count`, no client writes.
+        let writer = self.draw.below(count + 1);
+        let has_leases = self.scenario.cluster.lease_drift.is_some();
         for number in 0..count {
             let node = self.draw.any_of(nodes);
             if number == writer {
@@ -56,7 +73,7 @@ impl Script<'_> {
                 ];
                 self.schedule.read(node, self.draw.of(&modes));
             }
-            self.wait_up_to(3);
+            self.wait_up_to_hops(3);
         }
         self.schedule.now = now;
     }
@@ -71,7 +88,9 @@ impl Script<'_> {
 
     /// Clients wait so long for each reply that a request which a node has lost is noticed.
     pub(crate) fn make_clients_patient(&mut self) {
-        let timeout = self.time_to_notice(0);
-        (self.workload().attempt_timeout, self.workload().operation_timeout) = (timeout, timeout);
+        let timeout = self.time_to_detect_stall(0);
+        let workload = self.workload();
+        workload.attempt_timeout = timeout;
+        workload.operation_timeout = timeout;
     }
 }

@@ -1,5 +1,7 @@
-//! A timeline and its rules, written from the start to the end. Faults that last are begun and released, and become actions
-//! and rules at the end, when their lengths are known.
+//! The timeline and the rules of a scenario while they are being written, usually from the start to the end.
+//!
+//! An impairment is begun by one move and released by a later one. It becomes actions or a rule only in [`Schedule::finish`],
+//! when its length is known.
 
 mod period;
 
@@ -20,10 +22,10 @@ pub(crate) const SYNC: Span = Span::millis(1);
 /// A release takes this long, so that no impairment is empty.
 const SHORTEST_IMPAIRMENT: Span = Span::millis(1);
 
-/// The most clients of a schedule. Later operations wait for those of the same client.
+/// The most clients that a schedule uses. Further operations reuse a client, and wait for its earlier ones.
 const CLIENTS: u32 = 100;
 
-/// The number of the first of them. Lower ones are left to a workload.
+/// The number of the schedule's first client. The lower numbers are left to a workload.
 pub(crate) const FIRST_CLIENT: u32 = 10;
 
 /// All appends of a run may be open at once, and the search for their order takes time that is exponential in their number.
@@ -36,14 +38,14 @@ pub struct Schedule<'a> {
     pub end: Option<Span>,
     pub(super) events: Vec<TimelineEvent>,
     rules: Vec<Rule>,
-    /// The rules that decide after those of the impairments.
+    /// The rules that apply only if no rule of an impairment matches.
     last_rules: Vec<Rule>,
     impairments: Vec<Period>,
     operations: u32,
     appends: u32,
 }
 
-/// Some of the messages between nodes.
+/// A filter that selects some of the messages between nodes.
 #[derive(Clone, Copy)]
 pub struct Messages {
     /// `None` for all senders.
@@ -51,7 +53,8 @@ pub struct Messages {
     /// `None` for all receivers.
     pub to: Option<u64>,
     pub kind: Option<MessageKind>,
-    /// Only those that are sent within this time after the impairment begins. Otherwise those until it ends.
+    /// Selects only the messages that are sent within this time after the impairment begins. With `None`, it selects all that are
+    /// sent until the impairment ends.
     pub within: Option<Span>,
 }
 
@@ -59,9 +62,9 @@ pub struct Messages {
 #[derive(Clone, Copy)]
 pub enum Impairment {
     Drop(Messages),
-    /// The messages arrive from the release on.
+    /// The messages are delayed, so that the first arrives at the release.
     Hold(Messages),
-    /// The messages arrive as usual, and again from the release on.
+    /// The messages arrive as usual, and their copies begin to arrive at the release.
     Repeat(Messages),
     /// All messages from and to a node wait in their order.
     Clog(u64),
@@ -69,11 +72,11 @@ pub enum Impairment {
     SlowDisk(u64, Span),
     /// The writes of a node do not become durable before the release.
     StallDisk(u64),
-    /// The same, but at the release the node crashes and restarts, and may have lost them.
+    /// Like `StallDisk`, but at the release the node crashes and restarts, so it may lose those writes.
     LoseWrites(u64),
     Down(u64),
     Pause(u64),
-    /// Two nodes, which may be the same, reach only each other. The release ends all separations.
+    /// Two nodes reach only each other. Naming one node twice isolates it. The release heals all partitions.
     Separate(u64, u64),
 }
 
@@ -94,9 +97,9 @@ impl Messages {
         self.from.is_some() && self.from == self.to
     }
 
-    /// When the last of them is sent, if an impairment lasts from `start` to `end`.
+    /// The time at which the filter stops selecting messages, if its impairment lasts from `start` to `end`.
     fn sent_before(self, start: Span, end: Span) -> Span {
-        self.within.map_or(end, |within| Span(start.0 + within.0))
+        self.within.map_or(end, |within| start + within)
     }
 }
 
@@ -106,20 +109,22 @@ impl Impairment {
     }
 
     fn is_supported(self, system: &Declaration) -> bool {
-        let all = |kinds: &[FaultKind]| kinds.iter().all(|kind| system.supports(*kind));
-        let reorders = !system.capabilities.assumes_ordered_links;
+        let supports_all = |kinds: &[FaultKind]| kinds.iter().all(|kind| system.supports(*kind));
+        let may_reorder = !system.capabilities.assumes_ordered_links;
         match self {
             // In a small cluster, one node may have two roles.
             Self::Drop(link) | Self::Hold(link) | Self::Repeat(link) if link.is_loop() => false,
-            Self::Drop(_) => all(&[FaultKind::Rule, FaultKind::Drop]),
-            Self::Hold(messages) => (reorders || messages.kind.is_none()) && all(&[FaultKind::Rule]),
-            Self::Repeat(_) => reorders && all(&[FaultKind::Rule, FaultKind::Duplicate]),
-            Self::Clog(_) => all(&[FaultKind::Clog]),
-            Self::SlowDisk(..) | Self::StallDisk(_) => all(&[FaultKind::SlowDisk]),
-            Self::LoseWrites(_) => all(&[FaultKind::SlowDisk, FaultKind::Crash]),
-            Self::Down(_) => all(&[FaultKind::Crash]),
-            Self::Pause(_) => all(&[FaultKind::Pause]),
-            Self::Separate(..) => all(&[FaultKind::Partition]),
+            Self::Drop(_) => supports_all(&[FaultKind::Rule, FaultKind::Drop]),
+            Self::Hold(messages) => {
+                (may_reorder || messages.kind.is_none()) && supports_all(&[FaultKind::Rule])
+            }
+            Self::Repeat(_) => may_reorder && supports_all(&[FaultKind::Rule, FaultKind::Duplicate]),
+            Self::Clog(_) => supports_all(&[FaultKind::Clog]),
+            Self::SlowDisk(..) | Self::StallDisk(_) => supports_all(&[FaultKind::SlowDisk]),
+            Self::LoseWrites(_) => supports_all(&[FaultKind::SlowDisk, FaultKind::Crash]),
+            Self::Down(_) => supports_all(&[FaultKind::Crash]),
+            Self::Pause(_) => supports_all(&[FaultKind::Pause]),
+            Self::Separate(..) => supports_all(&[FaultKind::Partition]),
         }
     }
 }
@@ -139,7 +144,7 @@ impl<'a> Schedule<'a> {
         }
     }
 
-    /// A schedule that begins `now`, in a run that has this `timeline`. Its clients are new ones, as far as there are any.
+    /// A schedule that begins `now`, in a run that already has this `timeline`. It uses new clients until it runs out of them.
     pub fn within(system: &'a Declaration, timeline: &[TimelineEvent], now: Span) -> Self {
         let operations =
             timeline.iter().filter(|event| matches!(event.action, Action::Invoke { .. })).count();
@@ -151,7 +156,7 @@ impl<'a> Schedule<'a> {
         self.ask_as(self.next_client(), command, node);
     }
 
-    /// The same by any client, after its earlier operations.
+    /// The `client` issues a command after its earlier operations, and asks `node` first.
     pub fn ask_as(&mut self, client: u32, command: String, node: Target) {
         self.invoke(client, command, node, None);
     }
@@ -160,14 +165,16 @@ impl<'a> Schedule<'a> {
         self.now.0 += span.0;
     }
 
-    /// Takes back up to `span` of the time that has been waited since the last action or impairment.
-    pub(crate) fn hurry(&mut self, span: Span) {
-        let periods = self.impairments.iter().map(|period| period.end.unwrap_or(period.start));
-        let last = self.events.iter().map(|event| event.at).chain(periods).max().unwrap_or_default();
-        self.now = Span(self.now.0.saturating_sub(span.0)).max(last.min(self.now));
+    /// Goes back in time by up to `span`, but not to before the last action or impairment.
+    pub(crate) fn rewind(&mut self, span: Span) {
+        let impairment_times = self.impairments.iter().map(|period| period.end.unwrap_or(period.start));
+        let last_move =
+            self.events.iter().map(|event| event.at).chain(impairment_times).max().unwrap_or_default();
+        let earliest = last_move.min(self.now);
+        self.now = (self.now - span).max(earliest);
     }
 
-    /// The time of the last thing that it has so far.
+    /// The time of the last action or release so far, or the current time if that is later.
     pub fn last_time(&self) -> Span {
         let ends = self.impairments.iter().filter_map(|period| period.end);
         self.events.iter().map(|event| event.at).chain(ends).fold(self.now, Span::max)
@@ -211,7 +218,7 @@ impl<'a> Schedule<'a> {
         self.system.supports_action(action) && self.end.is_none_or(|end| at < end)
     }
 
-    /// Adds a fault, goes to a later time, and adds its repair.
+    /// Adds a fault, goes to the time `millis` of the run, and adds the fault's repair there.
     pub(crate) fn act_until(&mut self, fault: Action, millis: u64) {
         let repair = fault
             .facts()
@@ -222,7 +229,7 @@ impl<'a> Schedule<'a> {
         self.at(millis).act(repair);
     }
 
-    /// Adds a rule, unless the system does not support it. It decides before those of the impairments.
+    /// Adds a rule, unless the system does not support it. It takes precedence over the impairments.
     pub(crate) fn add_rule(&mut self, rule: Rule) {
         if self.system.supports_rule(&rule) {
             self.rules.push(rule);
@@ -246,12 +253,12 @@ impl<'a> Schedule<'a> {
         self.operations + 1
     }
 
-    /// The same by a client that may have a session already, so that its first entry is the write itself.
+    /// The `client` writes a new value. If it already has a session, the write is its only new entry in the log.
     pub fn write_as(&mut self, client: u32, node: Target) {
         self.ask_as(client, format!("SET a0 v{}", self.operations + 1), node);
     }
 
-    /// The same to a key that no other write uses.
+    /// The `client` writes a key that no other write uses.
     pub fn write_cold_as(&mut self, client: u32, node: Target) {
         self.ask_as(client, format!("SET {COLD_KEY}{0} v{0}", self.operations + 1), node);
     }
@@ -276,7 +283,7 @@ impl<'a> Schedule<'a> {
         self.ask(format!("SET a0 {}{}", "v".repeat(length as usize), self.operations + 1), node);
     }
 
-    /// The client of the last operation asks no other node than its first.
+    /// Makes the client of the last operation stay with the node that it asks first.
     pub fn insist(&mut self) {
         if let Some(TimelineEvent { action: Action::Invoke { stay, .. }, .. }) = self.events.last_mut() {
             *stay = true;
@@ -288,7 +295,7 @@ impl<'a> Schedule<'a> {
         self.read_key("a0", node, mode);
     }
 
-    /// A read by a client that may have made others.
+    /// The `client` reads the value after its earlier operations, and asks `node` first.
     pub fn read_as(&mut self, client: u32, node: Target) {
         self.ask_as(client, "GET a0".into(), node);
     }
@@ -299,18 +306,18 @@ impl<'a> Schedule<'a> {
 
     /// Begins the first of these impairments that the system supports.
     pub(crate) fn impair(&mut self, choices: &[Impairment]) {
-        let supported = choices.iter().find(|impairment| impairment.is_supported(self.system));
-        let period = |impairment: &Impairment| Period { impairment: *impairment, start: self.now, end: None };
-        self.impairments.extend(supported.map(period));
+        if let Some(&impairment) = choices.iter().find(|impairment| impairment.is_supported(self.system)) {
+            self.impairments.push(Period { impairment, start: self.now, end: None });
+        }
     }
 
-    /// The same for an impairment that needs no release. Its `length` is also the delay of the messages that it holds.
+    /// Like [`Self::impair`], but the impairment ends by itself after `length`, which is also the delay of the messages it holds.
     pub fn impair_for(&mut self, choices: &[Impairment], length: Span) {
         let count = self.impairments.len();
         self.impair(choices);
-        self.impairments[count..]
-            .iter_mut()
-            .for_each(|period| period.end = Some(Span(period.start.0 + length.0)));
+        if let Some(added) = self.impairments.get_mut(count) {
+            added.end = Some(added.start + length);
+        }
     }
 
     /// Isolates each of `nodes`, so that it neither sends nor receives messages.
@@ -321,7 +328,7 @@ impl<'a> Schedule<'a> {
         }
     }
 
-    /// Ends each open impairment for which `ends` says so.
+    /// Ends each open impairment for which `ends` returns true.
     pub(crate) fn release(&mut self, ends: &mut dyn FnMut(&Impairment) -> bool) {
         self.wait(SHORTEST_IMPAIRMENT);
         for period in self.impairments.iter_mut().filter(|period| period.end.is_none()) {
@@ -351,27 +358,30 @@ impl<'a> Schedule<'a> {
         for Period { impairment, start, end } in &self.impairments {
             if let (Impairment::Hold(messages) | Impairment::Repeat(messages), Some(end)) = (impairment, end)
             {
-                self.now = self.now.max(Span(messages.sent_before(*start, *end).0 + end.0 - start.0));
+                let delay = *end - *start;
+                self.now = self.now.max(messages.sent_before(*start, *end) + delay);
             }
         }
     }
 
-    /// The timeline in its order, the rules, and the time of the end, which releases all impairments.
+    /// Releases all impairments. Returns the sorted timeline, the rules, and the time at which the faults end.
     pub fn finish(mut self) -> (Vec<TimelineEvent>, Vec<Rule>, Span) {
         if let Some(end) = self.end {
-            self.now = Span(end.0 - SHORTEST_IMPAIRMENT.0);
+            self.now = end - SHORTEST_IMPAIRMENT;
         }
         self.release(&mut |_| true);
         let mut rules = self.rules;
         let mut events = Vec::new();
         // The first rule that matches decides, so the latest impairment comes first.
-        let of_impairments = self.impairments.iter().rev().filter_map(|period| period.rule(self.now));
-        for rule in of_impairments.chain(self.last_rules) {
+        let impairment_rules = self.impairments.iter().rev().filter_map(|period| period.rule(self.now));
+        for rule in impairment_rules.chain(self.last_rules) {
             if !rules.iter().any(|earlier| earlier.covers(&rule)) {
                 rules.push(rule);
             }
         }
-        self.impairments.iter().for_each(|period| period.add_actions(self.now, &mut events));
+        for period in &self.impairments {
+            period.add_actions(self.now, &mut events);
+        }
         events.retain(|event| self.system.supports_action(&event.action));
         events.append(&mut self.events);
         events.sort_shared_by_key(|event| event.at);

@@ -2,6 +2,7 @@
 
 use super::claim::claim;
 use super::draw::Draw;
+use super::draw::Odds::{self, AllButOneIn};
 use super::schedule::{SYNC, Schedule, rule_for_all};
 use super::situation_table::SituationTable;
 use crate::base::time::Span;
@@ -9,42 +10,50 @@ use crate::scenarios::model::{Action, Fault, Nemesis, Verdict, Workload};
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
 
-/// The longest time that a message takes.
+/// The longest time that a message takes on a healthy link.
 pub(crate) const LATENCY: Span = Span::millis(5);
 
-/// Enough for an election or a write: three round trips with their syncs.
-pub(crate) const ROUNDS: Span = Span::millis(35);
+/// Enough time for an election or a write: three round trips with their syncs.
+pub(crate) const SETTLE_TIME: Span = Span::millis(35);
 
-/// All nodes are alike at first, so a fixed number leaves out no schedule.
+/// All nodes are alike at first, so always starting with the same leader excludes no schedule.
 pub(crate) const FIRST_LEADER: u64 = 1;
+
+/// If the nodes campaign as soon as they boot, their first messages are dropped.
+const DROP_FIRST_CAMPAIGNS: Odds = AllButOneIn(4);
+
+const WRITE_AFTER_FIRST_ELECTION: Odds = AllButOneIn(3);
 
 pub struct Script<'a> {
     pub seed: u64,
     pub draw: Draw,
-    /// Random numbers for the [variations](super::variations); `None` if there are none. They leave `draw` as it is.
+    /// The random numbers for the [variations](super::variations), or `None` if there are none. They are separate from `draw`, so
+    /// that a variation doesn't change the other moves.
     pub(crate) variations: Option<Draw>,
     pub system: &'a SystemDescription,
-    /// The settings. The rules, the duration and the timeline after a shared start come from the schedule.
+    /// The settings so far. The timeline holds only the events of a start that several runs share. [`Self::finish`] adds the
+    /// rules, the duration and the other events from the schedule.
     pub scenario: Scenario,
     pub schedule: Schedule<'a>,
     /// The node that is meant to lead.
     pub(crate) leader: u64,
-    /// Another node, at which most moves aim.
+    /// The node that most moves target. It is not the leader.
     pub(crate) victim: u64,
     /// The nodes that are meant to have a vote.
     pub voters: Vec<u64>,
     pub(crate) wanted: Wanted,
-    /// How much longer than usual a server takes to start. All moves happen so much later.
+    /// How much longer than usual a server takes to start. All moves are postponed by this much.
     pub delay: Span,
     /// The name of the window, for a short run of a server.
     pub window: Option<&'static str>,
     /// What a run of `situations` could choose from.
     pub situations: Option<SituationTable>,
-    /// How many seeds in a row share the starts of such runs. This is the generator's share, so that generators share them too.
+    /// How many consecutive seeds of a server share one start. This is the generator's share of the mix, so that all generators
+    /// use the same starts.
     pub runs_per_round: u64,
 }
 
-/// The choices that only some systems support, as they were drawn. The scenario has those that its system supports.
+/// The options that were drawn, whether or not the system supports them. The scenario gets only the supported ones.
 ///
 /// A move that looks here, and not at the scenario, makes the same draws for every system. So a seed gives all systems the
 /// same faults at the same times, and their runs can be compared.
@@ -70,8 +79,8 @@ impl<'a> Script<'a> {
             "no scenario suits the capabilities of {system:?}: a cluster has at most {MAX_NODES} nodes"
         );
         let mut scenario = Scenario::named("", "");
-        (scenario.network.fifo, scenario.disk.files) =
-            (system.declaration.capabilities.assumes_ordered_links, false);
+        scenario.network.fifo = system.declaration.capabilities.assumes_ordered_links;
+        scenario.disk.files = false;
         Self {
             seed,
             draw: Draw::seeded(seed),
@@ -93,7 +102,8 @@ impl<'a> Script<'a> {
     /// Sets the end of the faults in advance. The generator then also chooses the clients and `liveness.within`. Otherwise the
     /// faults end after the last move.
     pub(crate) fn end_at(&mut self, end: Span) {
-        (self.scenario.duration, self.schedule.end) = (end, Some(end));
+        self.scenario.duration = end;
+        self.schedule.end = Some(end);
     }
 
     /// The next move happens at this time.
@@ -118,20 +128,20 @@ impl<'a> Script<'a> {
         }
     }
 
-    /// Whether single messages may be very late. On links that are ordered only for the system's sake, they would hold up all
-    /// others for longer than the generator expects, so that a healed cluster could not make progress.
+    /// Whether single messages may be very late. If the links are ordered only because the system needs that, a late message would
+    /// hold up all others for longer than the generator expects, and a healed cluster could not make progress.
     pub(crate) fn allows_stragglers(&self) -> bool {
         self.wanted.ordered_links || !self.system.declaration.capabilities.assumes_ordered_links
     }
 
     /// Makes the first leader campaign.
     pub(crate) fn start(&mut self) {
-        if self.system.declaration.design.campaigns_at_boot && !self.draw.one_in(4) {
-            // Otherwise any node may win, and the moves would miss the leader. Its requests may wait for a sync.
+        if self.system.declaration.design.campaigns_at_boot && self.draw.happens(DROP_FIRST_CAMPAIGNS) {
+            // If any node could win, the moves would miss the leader. The requests for votes may be sent only after a sync.
             self.schedule.wait(SYNC);
-            self.schedule.add_rule(rule_for_all(Span(self.schedule.now.0 + SYNC.0), Verdict::Drop));
+            self.schedule.add_rule(rule_for_all(self.schedule.now + SYNC, Verdict::Drop));
         }
-        // No node votes before the lease grant of its start has ended.
+        // A node that starts may have granted a lease before, so it doesn't vote until that lease would have expired.
         let has_leases = self.scenario.cluster.lease_drift.is_some();
         self.schedule.wait(if has_leases { self.timeouts(1) } else { Span::millis(1) });
         self.schedule.act(Action::Campaign(Target::Node(FIRST_LEADER)));
@@ -139,58 +149,64 @@ impl<'a> Script<'a> {
 
     /// Waits for the election, and often for a first write.
     pub(crate) fn settle(&mut self) {
-        self.schedule.wait(ROUNDS);
-        if !self.draw.one_in(3) {
+        self.schedule.wait(SETTLE_TIME);
+        if self.draw.happens(WRITE_AFTER_FIRST_ELECTION) {
             self.schedule.write_as(0, Target::Node(self.leader));
         }
-        self.schedule.wait(ROUNDS);
+        self.schedule.wait(SETTLE_TIME);
     }
 
-    /// The scenario, named `<name>-<seed>`, with the commands and fault points of the system.
+    /// Returns the scenario, named `<name>-<seed>`, with the commands and fault points of the system.
     pub fn finish(mut self, name: &str) -> Scenario {
-        let time_limit = self.time_to_recover();
-        let empty = Schedule::new(&self.system.declaration);
-        let (schedule, scenario) = (std::mem::replace(&mut self.schedule, empty), &mut self.scenario);
+        let shared_start = std::mem::take(&mut self.scenario.timeline);
+        self.move_schedule_into_scenario();
+        self.vary();
+        let Self { seed, system, mut scenario, delay, window, .. } = self;
+        postpone(&mut scenario, delay);
+        system.declaration.design.scale(&mut scenario);
+        system.add_commands_and_fault_points(&mut scenario, seed);
+        scenario.timeline.splice(..0, shared_start);
+        let origin = window.map(|window| format!(" It is a run of `{window}`.")).unwrap_or_default();
+        Scenario { name: format!("{name}-{seed}"), claim: claim(system, &scenario) + &origin, ..scenario }
+    }
+
+    fn move_schedule_into_scenario(&mut self) {
+        let schedule = std::mem::replace(&mut self.schedule, Schedule::new(&self.system.declaration));
         let ends_after_last_move = schedule.end.is_none();
-        let of_start = std::mem::take(&mut scenario.timeline);
-        (scenario.timeline, scenario.rules, scenario.duration) = schedule.finish();
+        let (timeline, rules, end) = schedule.finish();
+        self.scenario.timeline = timeline;
+        self.scenario.rules = rules;
+        self.scenario.duration = end;
         if ends_after_last_move {
-            let end = scenario.duration;
-            // Messages that were held arrive for as long as they were held.
-            scenario.liveness.within = Some(end + time_limit + Span::seconds(8));
-            // Without other clients, one begins when the faults have ended, and insists on its answers.
-            scenario.workload.get_or_insert_with(|| Workload {
+            // A held message can be delayed by as much as the whole run, so the limit includes `end`.
+            self.scenario.liveness.within = Some(end + self.time_to_recover() + Span::seconds(8));
+            // Without a workload, one client starts when the faults have ended, so that the cluster has to answer.
+            self.scenario.workload.get_or_insert_with(|| Workload {
                 clients: 1,
                 keys: 1,
                 start: end,
                 ..Workload::default()
             });
         }
-        self.vary();
-        let Self { seed, system, mut scenario, delay, window, .. } = self;
-        postpone(&mut scenario, delay);
-        system.declaration.design.scale(&mut scenario);
-        system.add_commands_and_fault_points(&mut scenario, seed);
-        scenario.timeline.splice(..0, of_start);
-        let origin = window.map(|window| format!(" It is a run of `{window}`.")).unwrap_or_default();
-        Scenario { name: format!("{name}-{seed}"), claim: claim(system, &scenario) + &origin, ..scenario }
     }
 
-    /// Enough for many elections, and for a patient client to time out at each node with each of its last requests.
+    /// Enough time for many elections, and for a patient client to time out at each node with each of its last requests.
     fn time_to_recover(&self) -> Span {
-        let attempt = self.scenario.workload.as_ref().map_or(Span::ZERO, |workload| workload.attempt_timeout);
-        let attempts = if self.timeouts(2) < attempt { 12 * self.scenario.cluster.servers() } else { 0 };
-        Span(self.timeouts(80).0 + attempts * attempt.0)
+        let attempt_timeout =
+            self.scenario.workload.as_ref().map_or(Span::ZERO, |workload| workload.attempt_timeout);
+        let are_clients_patient = self.timeouts(2) < attempt_timeout;
+        let attempts = if are_clients_patient { 12 * self.scenario.cluster.servers() } else { 0 };
+        self.timeouts(80) + attempt_timeout * attempts
     }
 
-    /// This many of the shortest election timeouts.
+    /// The length of `count` election timeouts, at their shortest.
     pub(crate) fn timeouts(&self, count: u64) -> Span {
-        Span(count * self.scenario.cluster.election_timeout_min.0)
+        self.scenario.cluster.election_timeout_min * count
     }
 
-    /// Long enough for a heartbeat, and what it sets off.
-    pub(crate) fn heartbeat(&self) -> Span {
-        Span(self.scenario.cluster.heartbeat_interval.0 + ROUNDS.0)
+    /// Enough time for the next heartbeat and for the messages that it triggers.
+    pub(crate) fn heartbeat_round(&self) -> Span {
+        self.scenario.cluster.heartbeat_interval + SETTLE_TIME
     }
 
     pub(crate) fn wait_one_of(&mut self, spans: &[Span]) {
@@ -198,17 +214,19 @@ impl<'a> Script<'a> {
         self.schedule.wait(span);
     }
 
-    /// Waits for some of these messages and their syncs, so that the next move can fall between any two of them.
-    pub(crate) fn wait_up_to(&mut self, messages: u64) {
-        let span = Span::micros(self.draw.below(messages * (LATENCY.0 + SYNC.0) / 1_000) / 100 * 100);
-        self.schedule.wait(span);
+    /// Waits for a random time of up to `hops` messages with their syncs, so that the next move can fall between any two of them.
+    pub(crate) fn wait_up_to_hops(&mut self, hops: u64) {
+        let longest = (LATENCY + SYNC) * hops;
+        let micros = self.draw.below(longest.0 / 1_000);
+        // Round numbers make the scenario easier to read.
+        self.schedule.wait(Span::micros(micros / 100 * 100));
     }
 
     pub(crate) fn any_node(&mut self) -> u64 {
         self.draw.between(1, self.scenario.cluster.nodes)
     }
 
-    /// A voter that is neither the leader nor the victim; the victim if there is none.
+    /// Draws a voter that is neither the leader nor the victim. Returns the victim if there is none.
     pub(crate) fn bystander(&mut self) -> u64 {
         let mut others = self.voters.clone();
         others.retain(|node| ![self.leader, self.victim].contains(node));
@@ -216,7 +234,7 @@ impl<'a> Script<'a> {
     }
 }
 
-/// Lets all that has a fixed time happen later.
+/// Moves every fixed time of the scenario later by `delay`.
 fn postpone(scenario: &mut Scenario, delay: Span) {
     let mut times = vec![&mut scenario.duration];
     times.extend(scenario.timeline.iter_mut().map(|event| &mut event.at));
@@ -225,5 +243,7 @@ fn postpone(scenario: &mut Scenario, delay: Span) {
         scenario.fault_points.iter_mut().flat_map(|rule| [&mut rule.after, &mut rule.before]).flatten(),
     );
     times.extend(scenario.workload.as_mut().and_then(|workload| workload.stop.as_mut()));
-    times.into_iter().for_each(|time| time.0 += delay.0);
+    for time in times {
+        *time += delay;
+    }
 }

@@ -1,8 +1,9 @@
-//! The settings of a scenario. A generator lists the values that it wants with their weights, and a variant of it overrides
-//! a few.
+//! Draws the settings of a scenario. A generator lists the values that it wants with their weights. A plot can override a setting
+//! by choosing it again.
 
-use super::draw::{Odds, whole_micros};
-use super::schedule::SYNC;
+use super::draw::Odds::{self, Always, OneIn};
+use super::draw::{Weighted, whole_micros};
+use super::schedule::{SYNC, millis};
 use super::script::{LATENCY, Script};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
@@ -12,16 +13,24 @@ use crate::scenarios::scalar::Ppm;
 use crate::scenarios::{MAX_NODES, Scenario};
 use Setting::*;
 
-/// No clock drifts where there are such leases, so any bound holds.
+/// The bound on the drift of clocks that leases assume. Any bound would do, because no clock drifts in these scenarios.
 const LEASE_DRIFT: Ppm = Ppm::new(10_000);
 
-/// Values with their weights.
-type Weighted<'a, T> = &'a [(T, u32)];
+/// A variation gives a cluster of three nodes a fourth.
+const FOURTH_NODE: Odds = OneIn(12);
+
+/// If there is a learner, it is the victim.
+const LEARNER_AS_VICTIM: Odds = OneIn(2);
+
+/// Latencies vary, so that messages overtake each other.
+const RANDOM_LATENCY: Odds = OneIn(3);
+
+const FAST_CLOCK_DRIFTS_PPM: Weighted<i64> = &[(500_000, 1), (1_000_000, 3)];
 
 /// How one setting is drawn. Most stand for the field of a similar name in [`Cluster`](crate::scenarios::model::Cluster).
 #[derive(Clone, Copy)]
 pub(crate) enum Setting<'a> {
-    /// One of the sizes that the system allows, or else the nearest that it does. A variation makes four of three.
+    /// Draws one of these sizes that the system allows, or else takes the nearest size that it allows.
     Nodes(Weighted<'a, u64>),
     /// Whether the last node is a learner, if that leaves enough voters.
     Learner(Odds),
@@ -32,7 +41,7 @@ pub(crate) enum Setting<'a> {
     HeartbeatsPerTimeout(Weighted<'a, u64>),
     PreVote(Odds),
     CheckQuorum(Odds),
-    /// Without CheckQuorum there are none.
+    /// Leases need CheckQuorum, so choose that first.
     Leases(Odds),
     BatchEntries(Weighted<'a, u32>),
     BatchBytes(Weighted<'a, u32>),
@@ -73,8 +82,8 @@ impl Script<'_> {
             Nodes(sizes) => {
                 let allowed = draw.of_allowed(sizes, |nodes| system.declaration.supports_voters(nodes));
                 cluster.nodes = allowed.unwrap_or_else(|| system.declaration.voters_near(sizes[0].0));
-                let is_even = variations.as_mut().is_some_and(|draw| draw.one_in(12));
-                if is_even && cluster.nodes == 3 && system.declaration.supports_voters(4) {
+                let adds_node = variations.as_mut().is_some_and(|draw| draw.happens(FOURTH_NODE));
+                if adds_node && cluster.nodes == 3 && system.declaration.supports_voters(4) {
                     cluster.nodes = 4;
                 }
                 self.voters = Vec::from_iter(1..=cluster.nodes);
@@ -83,8 +92,10 @@ impl Script<'_> {
                 let has_learners = system.has(Feature::Learners);
                 let is_needed_as_voter =
                     has_learners && !system.declaration.supports_voters(cluster.nodes - 1);
-                wanted.learner = (draw.happens(odds) && !is_needed_as_voter).then_some(cluster.nodes);
-                cluster.learners = Vec::from_iter(wanted.learner.filter(|_| has_learners));
+                let wants_learner = draw.happens(odds) && !is_needed_as_voter;
+                wanted.learner = wants_learner.then_some(cluster.nodes);
+                cluster.learners =
+                    if wants_learner && has_learners { vec![cluster.nodes] } else { Vec::new() };
                 self.voters =
                     Vec::from_iter((1..=cluster.nodes).filter(|node| Some(*node) != wanted.learner));
             }
@@ -98,8 +109,7 @@ impl Script<'_> {
             }
             HeartbeatMillis(millis) => cluster.heartbeat_interval = Span::millis(draw.of(millis)),
             HeartbeatsPerTimeout(counts) => {
-                cluster.heartbeat_interval =
-                    whole_micros(Span(cluster.election_timeout_min.0 / draw.of(counts)));
+                cluster.heartbeat_interval = whole_micros(cluster.election_timeout_min / draw.of(counts));
             }
             PreVote(odds) => cluster.pre_vote = draw.happens(odds),
             CheckQuorum(odds) => cluster.check_quorum = draw.happens(odds),
@@ -132,17 +142,17 @@ impl Script<'_> {
         }
     }
 
-    /// A cluster of this size, or of the nearest that the system allows. It may have a learner.
-    pub(crate) fn cluster_of(&mut self, nodes: u64, timeout_millis: u64) {
+    /// Chooses a cluster of this size, or of the nearest that the system allows. One of its nodes may be a learner.
+    pub(crate) fn cluster_of(&mut self, nodes: u64, election_timeout: Span) {
         let allows_learner = self.system.has(Feature::Learners) && self.system.min_voters() < nodes;
         self.choose(&[
             Nodes(&[(nodes, 1)]),
-            Learner(Odds::OneIn(4).only_if(allows_learner)),
-            CheckQuorum(Odds::OneIn(4)),
-            Leases(Odds::Always),
-            TimeoutMillis(timeout_millis),
+            Learner(OneIn(4).only_if(allows_learner)),
+            CheckQuorum(OneIn(4)),
+            Leases(Always),
+            TimeoutMillis(millis(election_timeout)),
             HeartbeatsPerTimeout(&[(4, 2), (5, 1)]),
-            PreVote(Odds::OneIn(3)),
+            PreVote(OneIn(3)),
             BatchEntries(&[(1, 2), (2, 1), (64, 2)]),
             InflightMessages(&[(64, 2), (1, 1)]),
             SnapshotInterval(&[(1_000, 6), (1, 1), (2, 1), (3, 1)]),
@@ -150,29 +160,32 @@ impl Script<'_> {
         ]);
     }
 
-    /// Chooses the victim among the nodes of the cluster, and gives links and disks the speed for which moves wait.
+    /// Chooses the victim, and gives links and disks the speeds that the waits in the moves assume.
     pub(crate) fn prepare_moves(&mut self) {
         let Scenario { cluster, network, disk, .. } = &mut self.scenario;
-        let learner = cluster.learners.first().copied().filter(|_| self.draw.one_in(2));
-        self.victim = learner.unwrap_or_else(|| self.draw.between(2, cluster.nodes));
+        self.victim = match cluster.learners.first() {
+            Some(&learner) if self.draw.happens(LEARNER_AS_VICTIM) => learner,
+            _ => self.draw.between(2, cluster.nodes),
+        };
         self.voters = (1..=cluster.nodes).filter(|node| !cluster.learners.contains(node)).collect();
-        let any_order = Distribution::Uniform { min: Span(LATENCY.0 / 10), max: LATENCY };
-        network.latency = if self.draw.one_in(3) { any_order } else { Distribution::Constant(LATENCY) };
+        let any_order = Distribution::Uniform { min: LATENCY / 10, max: LATENCY };
+        network.latency =
+            if self.draw.happens(RANDOM_LATENCY) { any_order } else { Distribution::Constant(LATENCY) };
         network.client_latency = Distribution::Constant(Span::millis(1));
         disk.sync = Distribution::Constant(SYNC);
         self.choose(&[
-            OrderedLinks(Odds::OneIn(3).only_if(!self.system.declaration.capabilities.assumes_ordered_links)),
-            SurvivingQuorum(Odds::OneIn(3).only_if(self.system.has(Feature::MinorityDown))),
+            OrderedLinks(OneIn(3).only_if(!self.system.declaration.capabilities.assumes_ordered_links)),
+            SurvivingQuorum(OneIn(3).only_if(self.system.has(Feature::MinorityDown))),
         ]);
     }
 
-    /// The probability of a fault, up to `percent`. Zero if the system does not support it.
+    /// Draws the probability of a fault, up to `percent`. Returns zero if the system does not support the fault.
     pub(crate) fn rate_of(&mut self, fault: FaultKind, percent: u64) -> Ppm {
         let rate = self.draw.percent(percent);
         if self.system.supports(fault) { rate } else { Ppm::ZERO }
     }
 
-    /// The clients that run beside the schedule. The first call adds them.
+    /// The clients that run beside the schedule. The first call adds them to the scenario.
     pub(crate) fn workload(&mut self) -> &mut Workload {
         self.scenario.workload.get_or_insert_default()
     }
@@ -186,33 +199,35 @@ impl Script<'_> {
         }
     }
 
-    /// A long limit costs nothing: a run ends when the cluster has converged. A node that was down for the whole run needs
-    /// about as long to catch up; elections and operations may need several attempts.
+    /// Sets a generous limit for the recovery, which costs nothing because a run ends when the cluster has converged. A node that
+    /// was down for the whole run needs about as long to catch up, and elections and operations may need several attempts.
     pub(crate) fn allow_long_recovery(&mut self) {
         let operation = self.workload().operation_timeout;
         let Scenario { cluster, duration, liveness, .. } = &mut self.scenario;
-        let timeouts = cluster.election_timeout_min.0 + cluster.election_timeout_max.0;
-        liveness.within = Some(Span(4 * duration.0 + 40 * timeouts + 4 * operation.0));
+        let timeouts = cluster.election_timeout_min + cluster.election_timeout_max;
+        liveness.within = Some(*duration * 4 + timeouts * 40 + operation * 4);
     }
 
-    /// Makes the election timeouts of one node, mostly the victim, shorter than those of the others: its clock runs fast. To a
-    /// system, that is like many small jumps.
+    /// Makes the clock of one node run fast, so that its election timeouts are shorter than those of the others. The node is mostly
+    /// the victim. A system must support clock jumps for this, because it sees the drift as many small jumps.
     ///
-    /// Not every Raft promises elections then. So of the checks of progress at elections only `election_progress` stays, which
-    /// can be switched off without losing the others.
-    pub(crate) fn hasten_a_clock(&mut self) {
+    /// Not every Raft promises to elect a leader with such a clock. So this turns off the checks of progress at elections, except
+    /// for `election_progress`, which a user can turn off without losing the others.
+    pub(crate) fn speed_up_a_clock(&mut self) {
         let checks_availability = self.system.declaration.design.always_on.contains(&Feature::CheckQuorum);
         if !checks_availability
             && self.system.shows_raft_state()
             && self.system.supports(FaultKind::ClockJump)
         {
             let any = self.any_node();
-            let (node, drift_ppm) =
-                (self.draw.of(&[(self.victim, 3), (any, 1)]), self.draw.of(&[(500_000, 1), (1_000_000, 3)]));
+            let node = self.draw.of(&[(self.victim, 3), (any, 1)]);
+            let drift_ppm = self.draw.of(FAST_CLOCK_DRIFTS_PPM);
             let Scenario { clocks, cluster, liveness, .. } = &mut self.scenario;
             *clocks = vec![Clock { node, offset: Span::ZERO, drift_ppm }];
-            (cluster.check_quorum, cluster.lease_drift) = (false, None);
-            (liveness.check, liveness.surviving_quorum) = (false, false);
+            cluster.check_quorum = false;
+            cluster.lease_drift = None;
+            liveness.check = false;
+            liveness.surviving_quorum = false;
         }
     }
 }

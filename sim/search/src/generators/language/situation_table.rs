@@ -1,4 +1,4 @@
-//! The pairs that the generator `situations` goes through, which the report of a sweep compares with those that it has reached.
+//! The pairs of a situation and a move that the generator `situations` can try. A sweep reports how many of them it reached.
 
 use crate::scenarios::model::NodeSituation;
 

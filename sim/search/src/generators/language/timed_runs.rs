@@ -1,6 +1,8 @@
-//! Small runs whose length is drawn first. Their moves happen at drawn times, in milliseconds, and not one after the other.
+//! Moves for timed runs, which are small runs whose length is drawn first. Their moves happen at random times, given in
+//! milliseconds, and not one after the other.
 
-use super::draw::Odds::{self, Always, OneIn};
+use super::draw::Odds::{self, AllButOneIn, Always, OneIn};
+use super::draw::Weighted;
 use super::schedule::rule_for_all;
 use super::script::Script;
 use super::settings::Setting::*;
@@ -10,25 +12,64 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, Distribution, ReadModeName, Verdict, Workload};
 use crate::scenarios::scalar::{Ppm, Target};
 
-/// The most nodes of such a run, without its spares.
+/// The most nodes that a timed run has, not counting spares.
 pub(crate) const NODES_MAX: u64 = 5;
+
+const SMALL_BYTE_LIMITS: Odds = OneIn(4);
+
+// Clients.
+const CLIENTS: Weighted<u32> = &[(1, 1), (2, 2), (3, 1)];
+const FOLLOWER_READS: Odds = OneIn(3);
+const SHORT_SESSIONS: Odds = OneIn(4);
+const ATTEMPT_TIMEOUT_MILLIS: Weighted<u64> = &[(50, 1), (300, 2)];
+const STICKY_READER: Odds = OneIn(2);
+const MISDIRECTED_REQUESTS: Odds = OneIn(3);
+const UNNECESSARY_RETRIES: Odds = OneIn(4);
+
+// The network and the disks.
+const DUPLICATED_MESSAGES: Odds = OneIn(4);
+const LONGEST_SYNC_MILLIS: Weighted<u64> = &[(1, 3), (10, 1)];
+const DISKS_WITH_FILES: Odds = OneIn(8);
+
+// Moves.
+const FAVOUR_FIRST_NODE: Odds = OneIn(3);
+const OPERATOR_REQUESTS: Weighted<OperatorRequest> = &[
+    (OperatorRequest::Transfer, 3),
+    (OperatorRequest::StepDown, 1),
+    (OperatorRequest::AddSpare, 2),
+    (OperatorRequest::ReplaceWithSpare, 2),
+    (OperatorRequest::Demote, 1),
+    (OperatorRequest::DemoteOneAndRemoveAnother, 2),
+    (OperatorRequest::Remove, 1),
+];
+
+#[derive(Clone, Copy)]
+enum OperatorRequest {
+    Transfer,
+    StepDown,
+    AddSpare,
+    ReplaceWithSpare,
+    Demote,
+    DemoteOneAndRemoveAnother,
+    Remove,
+}
 
 /// How many operations the clients issue in the whole run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Operations {
-    /// For a schedule that has operations of its own.
+    /// The schedule has operations of its own, so the workload needs only one.
     One,
     Few,
-    /// A cluster that stands still is noticed only if each voter gets a request.
+    /// Each voter gets a request, which is the only way to notice a stalled cluster.
     ForEachVoter,
-    /// Enough that they overlap.
+    /// There are so many that they overlap.
     Many,
 }
 
 impl Script<'_> {
-    /// The rest of a cluster whose nodes and timing are chosen. Its limits are so small that a few operations reach them.
+    /// Chooses the remaining settings, after the nodes and the timeouts. The limits are so small that a few operations reach them.
     pub(crate) fn small_limits(&mut self, leases: Odds) {
-        if self.draw.one_in(4) {
+        if self.draw.happens(SMALL_BYTE_LIMITS) {
             self.choose(&[
                 BatchBytes(&[(1 << 20, 1), (1, 1), (300, 2)]),
                 InflightBytes(&[(8 << 20, 1), (1, 1), (300, 2)]),
@@ -47,7 +88,7 @@ impl Script<'_> {
         ]);
     }
 
-    /// A cluster in which a standstill is noticed after a few hundred steps.
+    /// Chooses a cluster in which a stall is detected after a few hundred steps.
     pub(crate) fn cluster_with_short_timeouts(&mut self) {
         self.choose(&[
             TimeoutMillis(60),
@@ -55,77 +96,81 @@ impl Script<'_> {
             CheckQuorum(Always),
             Nodes(&[(3, 1), (5, 2)]),
         ]);
-        self.small_limits(Odds::AllButOneIn(3));
+        self.small_limits(AllButOneIn(3));
     }
 
-    /// A few clients that use one key, and the time that they get to finish.
+    /// Adds a few clients that use one key, and sets the time that they get to finish.
     pub(crate) fn few_clients(&mut self, operations: Operations) {
         let Self { draw, scenario, .. } = self;
         let overlap = operations == Operations::Many;
-        let clients = if overlap { 4 } else { draw.of(&[(1, 1), (2, 2), (3, 1)]) };
+        let clients = if overlap { 4 } else { draw.of(CLIENTS) };
         let count = match operations {
             Operations::One => 1,
             Operations::Few => draw.between(2, 8),
             Operations::ForEachVoter => 12,
             Operations::Many => 100,
         };
-        let pause = Span(scenario.duration.0 * u64::from(clients) / count);
-        let at_followers = (overlap || draw.one_in(3)).then_some((ReadModeName::Follower, 4));
-        if draw.one_in(4) {
+        let pause = scenario.duration * u64::from(clients) / count;
+        let mut reads = vec![(ReadModeName::Leader, 2)];
+        if overlap || draw.happens(FOLLOWER_READS) {
+            reads.push((ReadModeName::Follower, 4));
+        }
+        if draw.happens(SHORT_SESSIONS) {
             scenario.cluster.session_lifetime = u64::from(clients) + draw.between(1, 4);
         }
         let operation_timeout = Span::seconds(2);
         scenario.liveness.within = Some(scenario.cluster.election_timeout_max * 40 + operation_timeout * 4);
         scenario.workload = Some(Workload {
             clients,
-            think_time: Distribution::Uniform { min: Span::ZERO, max: Span(2 * pause.0) },
-            attempt_timeout: Span::millis(draw.of(&[(50, 1), (300, 2)])),
+            think_time: Distribution::Uniform { min: Span::ZERO, max: pause * 2 },
+            attempt_timeout: Span::millis(draw.of(ATTEMPT_TIMEOUT_MILLIS)),
             operation_timeout,
             keys: 1,
-            reads: tree_of([(ReadModeName::Leader, 2)].into_iter().chain(at_followers)),
-            sticky_readers: u32::from(1 < clients && draw.one_in(2)),
-            misdirected: if draw.one_in(3) { draw.percent(30) } else { Ppm::ZERO },
-            resend: if draw.one_in(4) { draw.percent(30) } else { Ppm::ZERO },
+            reads: tree_of(reads),
+            sticky_readers: u32::from(1 < clients && draw.happens(STICKY_READER)),
+            misdirected: if draw.happens(MISDIRECTED_REQUESTS) { draw.percent(30) } else { Ppm::ZERO },
+            resend: if draw.happens(UNNECESSARY_RETRIES) { draw.percent(30) } else { Ppm::ZERO },
             ..Workload::default()
         });
         self.read_on_leases();
     }
 
-    /// The network that returns when the faults end, so that liveness can be checked.
-    pub(crate) fn prompt_network(&mut self) {
-        (self.scenario.network.latency, self.scenario.network.client_latency) = (up_to(1), up_to(1));
-        if self.draw.one_in(4) {
+    /// Makes the scenario's own network fast. It is in force again when the faults end, so that liveness can be checked.
+    pub(crate) fn fast_network(&mut self) {
+        self.scenario.network.latency = up_to(1);
+        self.scenario.network.client_latency = up_to(1);
+        if self.draw.happens(DUPLICATED_MESSAGES) {
             self.scenario.network.duplicate = self.rate_of(FaultKind::Duplicate, 50);
         }
     }
 
-    /// Disks with small files if a move has asked for files, and mostly without any otherwise.
+    /// Chooses the disks, whose files are small. Most runs have no files, unless a move has asked for them.
     pub(crate) fn small_disks(&mut self) {
-        self.scenario.disk.sync = up_to(self.draw.of(&[(1, 3), (10, 1)]));
+        self.scenario.disk.sync = up_to(self.draw.of(LONGEST_SYNC_MILLIS));
         self.scenario.disk.segment_size = 300;
-        if self.draw.one_in(8) {
+        if self.draw.happens(DISKS_WITH_FILES) {
             self.choose(&[Files(Always)]);
         }
     }
 
-    /// Each message takes any time up to `latency`.
+    /// From now on, each message takes a random time of up to `latency` milliseconds.
     pub(crate) fn reorder_messages(&mut self, latency: u64) {
         self.schedule.act(Action::Latency(up_to(latency)));
     }
 
-    /// Each message takes this time.
+    /// From now on, each message takes `latency` milliseconds.
     pub(crate) fn set_latency(&mut self, latency: u64) {
         self.schedule.act(Action::Latency(Distribution::Constant(Span::millis(latency))));
     }
 
-    /// Each message that a node, or any node, has sent so far arrives a second time, after `delay`.
+    /// The messages that were sent so far arrive a second time, after `delay` milliseconds. `from` limits this to one sender.
     pub(crate) fn repeat_earlier_messages(&mut self, from: Option<u64>, delay: u64) {
         let mut rule = rule_for_all(self.schedule.now, Verdict::Duplicate(Span::millis(delay)));
         rule.from = from.map(Target::Node);
         self.schedule.add_rule(rule);
     }
 
-    /// A node campaigns when no other has done so yet, and no lease grant of the start is left.
+    /// A node campaigns before any other does, but late enough that no voter is still bound by a lease from before its start.
     pub(crate) fn campaign_first(&mut self, node: Target) {
         self.schedule.now = self.timeouts(1);
         self.schedule.act(Action::Campaign(node));
@@ -143,31 +188,36 @@ impl Script<'_> {
         self.scenario.liveness.check = false;
     }
 
-    /// Often node 1. All nodes are alike at first, so this leaves out no schedule, and the same node leads again or is hit
-    /// by several faults more often.
+    /// Draws a node, with a bias towards node 1. That makes it more likely that one node leads twice or suffers several faults. All
+    /// nodes are alike at first, so the bias excludes no schedule.
     pub(crate) fn favoured_node(&mut self) -> Target {
-        Target::Node(if self.draw.one_in(3) { 1 } else { self.any_node() })
+        Target::Node(if self.draw.happens(FAVOUR_FIRST_NODE) { 1 } else { self.any_node() })
     }
 
-    /// A transfer of leadership, or a change of the membership that is requested from the leader once, or until it is
-    /// done.
+    /// An operator asks for a change of the leader or of the membership. For the latter, it asks once or retries until it succeeds.
     pub(crate) fn operator_request(&mut self) {
-        let (node, nodes, spares) = (self.favoured_node(), self.scenario.cluster.nodes, self.wanted.spares);
-        let add = Vec::from_iter((0 < spares).then(|| Target::Node(nodes + self.draw.between(1, spares))));
-        let from = self.draw.of(&[(None, 1), (Some(Target::Leader), 3), (Some(node), 1)]);
-        let change = |add, learn, remove| Action::ChangeMembership { add, learn, remove, node: from };
-        let request = match self.draw.below(12) {
-            0..3 => Action::TransferLeadership(node),
-            3 => Action::StepDown {},
-            4 | 5 if 0 < spares => change(add, Vec::new(), Vec::new()),
-            6 | 7 if 0 < spares => change(add, Vec::new(), vec![node]),
-            8 => change(Vec::new(), vec![node], Vec::new()),
-            // Two voters at once need a joint configuration, and no new node has to catch up before.
-            9 | 10 if 2 < nodes => {
+        use OperatorRequest::*;
+        let node = self.favoured_node();
+        let nodes = self.scenario.cluster.nodes;
+        let spares = self.wanted.spares;
+        let spare =
+            if 0 < spares { vec![Target::Node(nodes + self.draw.between(1, spares))] } else { vec![] };
+        let asked = self.draw.of(&[(None, 1), (Some(Target::Leader), 3), (Some(node), 1)]);
+        let change = |add, learn, remove| Action::ChangeMembership { add, learn, remove, node: asked };
+        let request = match self.draw.of(OPERATOR_REQUESTS) {
+            Transfer => Action::TransferLeadership(node),
+            StepDown => Action::StepDown {},
+            AddSpare if 0 < spares => change(spare, vec![], vec![]),
+            ReplaceWithSpare if 0 < spares => change(spare, vec![], vec![node]),
+            Demote => change(vec![], vec![node], vec![]),
+            // This needs a joint configuration, and no new node has to catch up first.
+            DemoteOneAndRemoveAnother if 2 < nodes => {
                 let first = self.any_node();
-                change(Vec::new(), vec![Target::Node(first)], vec![Target::Node(first % nodes + 1)])
+                change(vec![], vec![Target::Node(first)], vec![Target::Node(first % nodes + 1)])
             }
-            _ => change(Vec::new(), Vec::new(), vec![node]),
+            Remove | AddSpare | ReplaceWithSpare | DemoteOneAndRemoveAnother => {
+                change(vec![], vec![], vec![node])
+            }
         };
         self.schedule.act(request);
     }

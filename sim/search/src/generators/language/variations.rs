@@ -1,5 +1,5 @@
-//! Variations: dimensions that the generators of short runs share. They are added to a finished schedule, so that no generator
-//! has to think of them, and that each of them meets every plot.
+//! Variations that all generators of short runs share. They are added to a finished schedule, so no generator has to handle them,
+//! and each of them is combined with every plot.
 //!
 //! - The cluster has an even size.
 //! - Learners stay at the side of the first leader, whatever happens to its links.
@@ -10,9 +10,10 @@
 //! - Clients read at the followers for some election timeouts after the last move.
 //! - The cluster [recovers on a slow network](super::slow_recovery), or sends very frequent heartbeats.
 
+use super::draw::Odds::{self, OneIn};
 use super::operators::is_operator_request;
 use super::schedule::{Schedule, millis};
-use super::script::{LATENCY, ROUNDS, Script};
+use super::script::{LATENCY, SETTLE_TIME, Script};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::{SharedSort, tree_of};
@@ -23,48 +24,52 @@ use crate::scenarios::model::{
 };
 use crate::scenarios::scalar::Target;
 
-/// One in so many runs that change the membership end with the recovery check.
-const RECOVERY_CHECKS: u64 = 8;
+const LEARNERS_IN_LONG_RUN: Odds = OneIn(3);
+const LEARNERS_IN_SHORT_RUN: Odds = OneIn(8);
+const CHANGE_ROLES_BEFORE_FAULT: Odds = OneIn(8);
+const CLIENTS_DURING_OPERATOR_REQUEST: Odds = OneIn(5);
+const LOSE_SENDER_OF_HELD_MESSAGE: Odds = OneIn(10);
+const RECOVERY_CHECK_AFTER_CHANGE: Odds = OneIn(8);
+const CLIENTS_DURING_ROLE_CHANGE: Odds = OneIn(2);
 
-/// One in so many runs without a workload end with reads at the followers.
-const FOLLOWER_READS: u64 = 24;
+// These variations make a run much longer, so they count as extremes.
+const FOLLOWER_READS: Odds = OneIn(24);
+const SLOW_RECOVERY: Odds = OneIn(16);
+const FREQUENT_HEARTBEATS: Odds = OneIn(100);
 
-/// The longest election timeouts for which those reads last. That is enough to judge `node_availability`.
+/// How long the reads at the followers last, in longest election timeouts. That is enough to judge `node_availability`.
 const FOLLOWER_READ_TIMEOUTS: u64 = 9;
 
-/// One in so many runs recover on a slow network.
-const SLOW_RECOVERIES: u64 = 16;
-
-/// One in so many short runs have very frequent heartbeats.
-const FREQUENT_HEARTBEATS: u64 = 100;
-
 impl Script<'_> {
-    /// Whether a variation that has these odds is made.
-    pub(crate) fn varies(&mut self, one_in: u64) -> bool {
-        self.variations.as_mut().is_some_and(|draw| draw.one_in(one_in))
+    /// Draws whether to make a variation that has these odds. A script without variations never does.
+    pub(crate) fn varies(&mut self, odds: Odds) -> bool {
+        self.variations.as_mut().is_some_and(|draw| draw.happens(odds))
     }
 
     /// Varies the scenario, whose timeline and rules are complete.
     pub(super) fn vary(&mut self) {
         let Some(draw) = self.variations.take() else { return };
-        let [reads_at_followers, is_slow, has_frequent_heartbeats] =
-            [FOLLOWER_READS, SLOW_RECOVERIES, FREQUENT_HEARTBEATS].map(|odds| self.draw.is_extreme(odds));
+        let reads_at_followers = self.draw.is_extreme(FOLLOWER_READS);
+        let is_slow = self.draw.is_extreme(SLOW_RECOVERY);
+        let has_frequent_heartbeats = self.draw.is_extreme(FREQUENT_HEARTBEATS);
         self.draw = draw;
         self.schedule = Schedule::within(&self.system.declaration, &self.scenario.timeline, Span::ZERO);
         self.schedule.end = Some(self.scenario.duration);
-        // Runs with a lasting fault are few, and only they show a leader that its learners keep from stepping down.
-        let is_long = self.time_to_notice(0) <= self.scenario.duration;
-        if self.draw.one_in(if is_long { 3 } else { 8 }) {
+        // Runs with a lasting fault are rare, and only they can show a leader that fails to step down because learners answer it.
+        let is_long = self.time_to_detect_stall(0) <= self.scenario.duration;
+        if self.draw.happens(if is_long { LEARNERS_IN_LONG_RUN } else { LEARNERS_IN_SHORT_RUN }) {
             self.add_leaders_learners();
         }
-        // A run without this check may have lost a disk, or have a clock under which no Raft survives a change.
-        if self.draw.one_in(8) && self.scenario.liveness.check {
+        // A run that doesn't check liveness may have lost a disk, or have a clock under which no Raft survives a change.
+        if self.draw.happens(CHANGE_ROLES_BEFORE_FAULT) && self.scenario.liveness.check {
             self.change_roles_before_a_fault();
         }
-        if self.draw.one_in(5) && self.go_to_any(self.times_of(is_operator_request)) {
-            self.clients_at_this_moment(&[Target::Leader, Target::Leader, Target::Any]);
+        if self.draw.happens(CLIENTS_DURING_OPERATOR_REQUEST)
+            && self.go_to_any(self.times_of(is_operator_request))
+        {
+            self.add_concurrent_requests(&[Target::Leader, Target::Leader, Target::Any]);
         }
-        if self.draw.one_in(10) {
+        if self.draw.happens(LOSE_SENDER_OF_HELD_MESSAGE) {
             self.lose_sender_of_held_message();
         }
         self.scenario.timeline.append(&mut self.schedule.events);
@@ -73,7 +78,7 @@ impl Script<'_> {
             return;
         }
         let is_change = |event: &TimelineEvent| matches!(event.action, Action::ChangeMembership { .. });
-        if self.scenario.timeline.iter().any(is_change) && self.draw.one_in(RECOVERY_CHECKS) {
+        if self.scenario.timeline.iter().any(is_change) && self.draw.happens(RECOVERY_CHECK_AFTER_CHANGE) {
             self.check_recovery();
         }
         if reads_at_followers && !is_long && !has_frequent_heartbeats {
@@ -83,14 +88,18 @@ impl Script<'_> {
             self.slow_down_recovery();
         }
         if has_frequent_heartbeats && !is_long {
-            self.hasten_heartbeats();
+            self.speed_up_heartbeats();
         }
     }
 
-    /// The last client can turn to the leader, so it doesn't notice a follower that the moves have left unable to answer.
+    /// Makes the client that starts after the faults read at the followers. Otherwise it would turn to the leader, and not notice a
+    /// follower that the moves have left unable to answer.
     fn read_at_followers(&mut self) {
         let Scenario { cluster, duration, workload, .. } = &mut self.scenario;
-        let Some(workload) = workload.as_mut().filter(|workload| workload.start == *duration) else { return };
+        let Some(workload) = workload else { return };
+        if workload.start != *duration {
+            return;
+        }
         // With more heartbeats, the wait would cost more than the moves.
         let is_cheap = cluster.election_timeout_min <= cluster.heartbeat_interval * 8;
         if is_cheap && self.system.has(Feature::FollowerReads) {
@@ -114,12 +123,12 @@ impl Script<'_> {
         if !self.scenario.nemesis.is_empty() {
             times.push(Span::millis(self.draw.below(millis(self.scenario.duration))));
         }
-        times.retain(|time| ROUNDS < *time);
+        times.retain(|time| SETTLE_TIME < *time);
         if self.go_to_any(times) {
-            self.schedule.now.0 -= self.draw.below(4) * LATENCY.0;
+            self.schedule.now = self.schedule.now - LATENCY * self.draw.below(4);
             self.change_roles(Target::Leader);
-            if self.draw.one_in(2) {
-                self.clients_at_this_moment(&[Target::Leader]);
+            if self.draw.happens(CLIENTS_DURING_ROLE_CHANGE) {
+                self.add_concurrent_requests(&[Target::Leader]);
             }
         }
     }
@@ -127,12 +136,12 @@ impl Script<'_> {
     fn lose_sender_of_held_message(&mut self) {
         let last_arrival = |rule: &Rule| {
             let (Verdict::Delay(delay) | Verdict::Duplicate(delay)) = rule.verdict else { return None };
-            Some((rule.from?, Span(rule.before?.0 + delay.0)))
+            Some((rule.from?, rule.before? + delay))
         };
         let arrivals = Vec::from_iter(self.scenario.rules.iter().filter_map(last_arrival));
         if !arrivals.is_empty() {
             let (sender, at) = self.draw.any_of(&arrivals);
-            self.schedule.now = Span(at.0.saturating_sub(self.draw.below(8) * LATENCY.0));
+            self.schedule.now = at - LATENCY * self.draw.below(8);
             self.schedule.act(Action::Crash(vec![sender]));
         }
     }
@@ -142,11 +151,12 @@ impl Script<'_> {
         self.scenario.timeline.iter().filter_map(time).collect()
     }
 
-    /// Returns false if there is no time to go to.
+    /// Moves the schedule to one of the `times`. Returns false if there is none.
     fn go_to_any(&mut self, times: Vec<Span>) -> bool {
-        if !times.is_empty() {
-            self.schedule.now = self.draw.any_of(&times);
+        if times.is_empty() {
+            return false;
         }
-        !times.is_empty()
+        self.schedule.now = self.draw.any_of(&times);
+        true
     }
 }

@@ -22,7 +22,7 @@ fn the_node_that_an_episode_means_to_lead_usually_does() {
             let mut script = Script::new(*seed, simulator.system());
             script.begin_episodes();
             script.episode(episode);
-            script.schedule.wait(script.heartbeat());
+            script.schedule.wait(script.heartbeat_round());
             let meant = script.leader;
             let elected = |record: &Record| match record {
                 Record::Became { node, role: Role::Leader, .. } => Some(node.get()),

@@ -1,44 +1,53 @@
 //! Draws the cluster: the number of nodes, and their settings.
 
-use super::EXTREMES;
+use super::EACH_EXTREME;
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
-use crate::generators::language::draw::Odds::{AllButOneIn, OneIn};
+use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
+use crate::generators::language::draw::Weighted;
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::*;
 use crate::scenarios::model::ReadModeName;
 use crate::scenarios::scalar::Ppm;
 
-/// Mostly 3 and 5 nodes: their majorities are small, and split votes are rare. Sometimes an even number, which has other
-/// majorities, or one node, which commits alone.
-const NODES: [(u64, u32); 6] = [(3, 45), (5, 33), (4, 8), (7, 6), (2, 5), (1, 3)];
+/// Most clusters have 3 or 5 nodes, because their majorities are small and split votes are rare. An even number has other
+/// majorities, and a single node commits alone.
+const NODES: Weighted<u64> = &[(3, 45), (5, 33), (4, 8), (7, 6), (2, 5), (1, 3)];
+const MANY_NODES: Weighted<u64> = &[(9, 2), (10, 1), (13, 1)];
 
-const MANY_NODES: [(u64, u32); 3] = [(9, 2), (10, 1), (13, 1)];
+const TIMEOUT_MILLIS: Weighted<u64> = &[(50, 1), (100, 2), (150, 3), (300, 2), (500, 1)];
+const SPARE_NODES: Odds = OneIn(2);
+const LIMITED_LINK_CAPACITY: Odds = OneIn(8);
+const FEW_SESSIONS: Odds = OneIn(4);
+const SHORT_SESSIONS: Odds = OneIn(4);
+const FOLLOWER_READS: Odds = OneIn(3);
+const STALE_READS: Odds = OneIn(8);
 
 impl Script<'_> {
     pub(super) fn any_cluster(&mut self) {
-        let sizes = if self.draw.is_extreme(EXTREMES) { &MANY_NODES[..] } else { &NODES };
+        let sizes = if self.draw.is_extreme(EACH_EXTREME) { MANY_NODES } else { NODES };
         self.choose(&[Nodes(sizes)]);
         self.any_timing_and_batches();
-        if self.draw.is_extreme(EXTREMES) {
+        if self.draw.is_extreme(EACH_EXTREME) {
             self.choose(&[HeartbeatsPerTimeout(&[(25, 1), (50, 1)])]);
         }
     }
 
-    /// The same, but one of these sizes overrides the usual one.
+    /// Like [`Self::any_cluster`], but with one of these sizes and without extremes.
     pub(super) fn any_cluster_of(&mut self, sizes: &[(u64, u32)]) {
         self.choose(&[Nodes(sizes)]);
-        self.draw.of(&NODES);
+        // The result is unused, but dropping this draw would change the scenario of every seed.
+        self.draw.of(NODES);
         self.any_timing_and_batches();
     }
 
-    /// Limits are 1, small or out of reach: each reveals other bugs.
+    /// Each limit is 1, small or out of reach, because each of these reveals different bugs.
     fn any_timing_and_batches(&mut self) {
-        let timeout = Span::millis(self.draw.of(&[(50, 1), (100, 2), (150, 3), (300, 2), (500, 1)]));
+        let timeout = Span::millis(self.draw.of(TIMEOUT_MILLIS));
         self.scenario.cluster.election_timeout_min = timeout;
         // The range is at least as wide as the shortest timeout: in a narrower one, votes split repeatedly.
-        self.scenario.cluster.election_timeout_max = Span(self.draw.between(20, 30) * timeout.0 / 10);
+        self.scenario.cluster.election_timeout_max = timeout * self.draw.between(20, 30) / 10;
         self.choose(&[
             HeartbeatsPerTimeout(&[(10, 2), (5, 2), (3, 1)]),
             PreVote(AllButOneIn(3)),
@@ -49,9 +58,9 @@ impl Script<'_> {
         ]);
     }
 
-    /// Spares, a learner, frequent snapshots, and small limits in bytes.
+    /// Draws spares, a learner, the frequency of snapshots, and the limits in bytes.
     pub(super) fn any_members_and_limits(&mut self) {
-        if self.draw.one_in(2) {
+        if self.draw.happens(SPARE_NODES) {
             self.choose(&[Spares(&[(1, 3), (2, 3), (3, 1), (4, 1)])]);
         }
         self.choose(&[
@@ -65,28 +74,28 @@ impl Script<'_> {
             PendingReads(&[(4_096, 6), (1, 1), (3, 2)]),
             SurvivingQuorum(OneIn(3)),
         ]);
-        if self.draw.one_in(8) {
-            // Enough for one window of messages and its answers, but not for more.
+        if self.draw.happens(LIMITED_LINK_CAPACITY) {
+            // A link can hold one window of messages and its replies, but no more.
             let capacity = self.draw.between(4, 20) as u32;
             self.scenario.network.capacity = self.system.supports(FaultKind::Overflow).then_some(capacity);
         }
     }
 
-    /// Sessions that expire soon, and reads at followers, from stale state and on leases.
+    /// Draws how soon sessions expire, and whether clients read at followers, from stale state or on leases.
     pub(super) fn any_sessions_and_reads(&mut self) {
         let clients = self.workload().clients;
         let cluster = &mut self.scenario.cluster;
         // With fewer sessions than clients, each request would expire the session of another client.
-        if self.draw.one_in(4) {
+        if self.draw.happens(FEW_SESSIONS) {
             cluster.max_sessions = clients + self.draw.of(&[(0, 1), (1, 2), (5, 2)]);
         }
-        if self.draw.one_in(4) {
+        if self.draw.happens(SHORT_SESSIONS) {
             cluster.session_lifetime = u64::from(4 * clients) + self.draw.of(&[(0, 1), (10, 3), (100, 3)]);
         }
-        if self.draw.one_in(3) {
+        if self.draw.happens(FOLLOWER_READS) {
             self.workload().reads = tree_of([(ReadModeName::Leader, 2), (ReadModeName::Follower, 3)]);
         }
-        if self.draw.one_in(8) {
+        if self.draw.happens(STALE_READS) {
             self.workload().reads.insert(ReadModeName::Stale, 2);
         }
         self.choose(&[Leases(OneIn(2))]);

@@ -4,12 +4,21 @@
 use super::faults::{Intensity, nemesis_of};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::generators::language::draw::Odds::{Always, Never};
-use crate::generators::language::draw::whole_micros;
+use crate::generators::language::draw::Odds::{self, Always, Never, OneIn};
+use crate::generators::language::draw::{Weighted, whole_micros};
 use crate::generators::language::lasting_faults::LastingFault;
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::*;
 use crate::scenarios::model::{Distribution, Fault};
+
+const NODES: Weighted<u64> = &[(3, 6), (4, 1), (5, 3)];
+const LATENCIES_PER_TIMEOUT: [u64; 2] = [10, 50];
+const SYNCS_PER_TIMEOUT: [u64; 3] = [6, 30, 500];
+const INTENSITIES: Weighted<Intensity> = &[(Intensity::Medium, 2), (Intensity::Heavy, 1)];
+const HANGING_DISKS: Odds = OneIn(3);
+
+/// A run of any class also isolates the leader now and then, because most bugs need a change of leader.
+const ISOLATE_LEADER_TOO: Odds = OneIn(2);
 
 pub(crate) fn loss(script: &mut Script<'_>) {
     script.crash_test_base();
@@ -42,7 +51,7 @@ pub(crate) fn crashes(script: &mut Script<'_>) {
 
 pub(crate) fn disks(script: &mut Script<'_>) {
     script.crash_test_base();
-    if script.draw.one_in(3) {
+    if script.draw.happens(HANGING_DISKS) {
         return script.only_fault(LastingFault::HangingDisks);
     }
     script.add_one_of(&[Fault::SlowDisk, Fault::SlowLeaderDisk]);
@@ -80,25 +89,22 @@ pub(crate) fn transfers(script: &mut Script<'_>) {
 }
 
 impl Script<'_> {
-    /// A cluster and clients of the swarm, on ordered links without loss. Half of the scenarios also isolate the leader now and
-    /// then, because most bugs need a change of leader.
+    /// Draws a cluster and clients as the swarm does, on ordered links without loss.
     fn crash_test_base(&mut self) {
-        self.any_cluster_of(&[(3, 6), (4, 1), (5, 3)]);
+        self.any_cluster_of(NODES);
         self.choose(&[SnapshotInterval(&[(0, 1)]), OrderedLinks(Always), Files(Always)]);
         self.end_at(self.timeouts(30));
         let timeout = self.timeouts(1);
-        let up_to = |max: u64| Distribution::Uniform {
-            min: whole_micros(Span(max / 10)),
-            max: whole_micros(Span(max)),
-        };
-        self.scenario.network.latency = up_to(timeout.0 / self.draw.any_of(&[10, 50]));
+        let up_to = |max: Span| Distribution::Uniform { min: whole_micros(max / 10), max: whole_micros(max) };
+        self.scenario.network.latency = up_to(timeout / self.draw.any_of(&LATENCIES_PER_TIMEOUT));
         self.scenario.network.client_latency = self.scenario.network.latency.clone();
-        self.scenario.disk.sync = up_to(timeout.0 / self.draw.any_of(&[6, 30, 500]));
+        self.scenario.disk.sync = up_to(timeout / self.draw.any_of(&SYNCS_PER_TIMEOUT));
         self.any_workload();
         let workload = self.workload();
-        // About five operations per election timeout: short runs allow many seeds, also in a slow language.
-        (workload.think_time, workload.stop) = (up_to(u64::from(workload.clients) * timeout.0 / 3), None);
-        if self.draw.one_in(2) {
+        // This gives about five operations per election timeout. Short runs allow many seeds, even in a slow language.
+        workload.think_time = up_to(timeout * u64::from(workload.clients) / 3);
+        workload.stop = None;
+        if self.draw.happens(ISOLATE_LEADER_TOO) {
             self.add_nemesis(nemesis_of(Fault::IsolateLeader, Intensity::Medium, timeout));
         }
         self.allow_long_recovery();
@@ -106,7 +112,7 @@ impl Script<'_> {
 
     fn add_one_of(&mut self, faults: &[Fault]) {
         let fault = self.draw.any_of(faults);
-        let intensity = self.draw.of(&[(Intensity::Medium, 2), (Intensity::Heavy, 1)]);
+        let intensity = self.draw.of(INTENSITIES);
         self.add_nemesis(nemesis_of(fault, intensity, self.timeouts(1)));
     }
 
@@ -114,8 +120,9 @@ impl Script<'_> {
     fn only_fault(&mut self, fault: LastingFault) {
         self.choose(&[PreVote(Always), CheckQuorum(Always)]);
         self.scenario.nemesis.clear();
-        self.end_at(self.time_to_notice(2));
-        self.schedule.wait(Span(2 * self.scenario.cluster.election_timeout_max.0));
+        self.end_at(self.time_to_detect_stall(2));
+        self.schedule.wait(self.scenario.cluster.election_timeout_max * 2);
+        // A partial partition may happen to spare all links, and is then drawn again.
         while self.lasting_fault(fault).is_none() && 3 <= self.voters.len() {}
         self.allow_long_recovery();
     }

@@ -2,19 +2,31 @@
 
 use crate::base::fault::{FaultProperties, SWARM_FAULTS};
 use crate::base::time::Span;
-use crate::generators::language::draw::Draw;
-use crate::generators::language::draw::Odds::AllButOneIn;
+use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
+use crate::generators::language::draw::{Draw, Weighted};
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::*;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, Cluster, Distribution, Fault, Nemesis, Rule};
+
+const FAULT_MIXES: Weighted<FaultMix> =
+    &[(FaultMix::NoFaults, 2), (FaultMix::OneHeavyFault, 4), (FaultMix::Varied, 14)];
+const VARIED_FAULT_COUNTS: Weighted<u64> = &[(1, 2), (2, 4), (3, 4), (4, 2), (5, 1)];
+const INTENSITIES: Weighted<Intensity> =
+    &[(Intensity::Light, 2), (Intensity::Medium, 2), (Intensity::Heavy, 1)];
+
+// Files.
+const SECTOR_SIZES: Weighted<u32> = &[(512, 3), (4_096, 1)];
+const SEGMENT_SIZES: Weighted<u64> = &[(64 << 20, 3), (300, 2), (2_000, 2), (20_000, 1)];
+const TORN_SECTORS: Odds = OneIn(2);
+const FILE_FAULT_COUNTS: Weighted<u64> = &[(0, 2), (1, 2), (2, 1)];
 
 /// The faults of a run, unless it gets one lasting fault instead.
 #[derive(Default)]
 pub(super) struct ShortFaults {
     pub(super) nemeses: Vec<Nemesis>,
     pub(super) rules: Vec<Rule>,
-    /// Each with its time in milliseconds.
+    /// The actions, each with its time in milliseconds.
     pub(super) actions: Vec<(u64, Action)>,
 }
 
@@ -29,14 +41,22 @@ pub(super) enum Intensity {
     Heavy,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum FaultMix {
+    NoFaults,
+    OneHeavyFault,
+    /// There may be several faults, which can overlap.
+    Varied,
+}
+
 impl Draw {
-    /// In 10 % of the draws no fault, in 20 % a single one at high frequency, and otherwise one to five that may
-    /// overlap.
+    /// Draws the faults that need no files.
     pub(super) fn nemeses(&mut self, cluster: &Cluster) -> Vec<Nemesis> {
-        let (count, alone) = match self.of(&[(0, 2), (1, 4), (2, 14)]) {
-            0 => (0, false),
-            1 => (1, true),
-            _ => (self.of(&[(1, 2), (2, 4), (3, 4), (4, 2), (5, 1)]), false),
+        let mix = self.of(FAULT_MIXES);
+        let count = match mix {
+            FaultMix::NoFaults => 0,
+            FaultMix::OneHeavyFault => 1,
+            FaultMix::Varied => self.of(VARIED_FAULT_COUNTS),
         };
         let mut faults = SWARM_FAULTS.to_vec();
         faults.retain(|fault| {
@@ -48,14 +68,11 @@ impl Draw {
             let weights: Vec<(usize, u32)> = faults
                 .iter()
                 .enumerate()
-                .map(|(place, fault)| (place, fault.properties().swarm_weight))
+                .map(|(position, fault)| (position, fault.properties().swarm_weight))
                 .collect();
             let fault = faults.swap_remove(self.of(&weights));
-            let intensity = if alone {
-                Intensity::Heavy
-            } else {
-                self.of(&[(Intensity::Light, 2), (Intensity::Medium, 2), (Intensity::Heavy, 1)])
-            };
+            let intensity =
+                if mix == FaultMix::OneHeavyFault { Intensity::Heavy } else { self.of(INTENSITIES) };
             nemeses.push(nemesis_of(fault, intensity, cluster.election_timeout_min));
         }
         nemeses
@@ -63,14 +80,15 @@ impl Draw {
 }
 
 impl Script<'_> {
-    /// The format of disks and their faults. Three of four draws have files, whose size ranges from one batch to that of real
-    /// servers. If the scenario has faults, most of these draws add one or two faults of disks.
-    pub(super) fn any_files(&mut self, ShortFaults { nemeses, .. }: &mut ShortFaults) {
+    /// Draws the format of the disks. Most have files, whose size ranges from one batch to that of real servers. If the scenario
+    /// has other faults, it may also get faults of those files.
+    pub(super) fn any_files(&mut self, short_faults: &mut ShortFaults) {
+        let nemeses = &mut short_faults.nemeses;
         self.choose(&[Files(AllButOneIn(4))]);
         let Scenario { disk, cluster, .. } = &mut self.scenario;
-        disk.sector_size = self.draw.of(&[(512, 3), (4_096, 1)]);
-        disk.segment_size = self.draw.of(&[(64 << 20, 3), (300, 2), (2_000, 2), (20_000, 1)]);
-        disk.torn_sectors = self.draw.one_in(2);
+        disk.sector_size = self.draw.of(SECTOR_SIZES);
+        disk.segment_size = self.draw.of(SEGMENT_SIZES);
+        disk.torn_sectors = self.draw.happens(TORN_SECTORS);
         if !self.wanted.files || nemeses.is_empty() {
             return;
         }
@@ -79,32 +97,35 @@ impl Script<'_> {
             let FaultProperties { min_nodes, needs_files, .. } = fault.properties();
             needs_files && min_nodes <= cluster.nodes
         });
-        for _ in 0..self.draw.of(&[(0, 2), (1, 2), (2, 1)]) {
+        for _ in 0..self.draw.of(FILE_FAULT_COUNTS) {
             let fault = faults.swap_remove(self.draw.below(faults.len() as u64) as usize);
-            let intensity =
-                self.draw.of(&[(Intensity::Light, 2), (Intensity::Medium, 2), (Intensity::Heavy, 1)]);
+            let intensity = self.draw.of(INTENSITIES);
             nemeses.push(nemesis_of(fault, intensity, cluster.election_timeout_min));
         }
     }
 
-    pub(super) fn add_short_faults(&mut self, ShortFaults { nemeses, rules, actions }: ShortFaults) {
-        nemeses.into_iter().for_each(|nemesis| self.add_nemesis(nemesis));
-        rules.into_iter().for_each(|rule| self.schedule.add_rule(rule));
-        actions.into_iter().for_each(|(millis, action)| self.schedule.at(millis).act(action));
+    pub(super) fn add_short_faults(&mut self, faults: ShortFaults) {
+        for nemesis in faults.nemeses {
+            self.add_nemesis(nemesis);
+        }
+        for rule in faults.rules {
+            self.schedule.add_rule(rule);
+        }
+        for (millis, action) in faults.actions {
+            self.schedule.at(millis).act(action);
+        }
     }
 }
 
 /// A nemesis for `fault` whose durations are relative to the election timeout: a shorter fault is hardly noticed, and a
 /// fault of several timeouts leads to a new leader.
 pub(super) fn nemesis_of(fault: Fault, intensity: Intensity, timeout: Span) -> Nemesis {
-    let halves = |min: u64, max: u64| Distribution::Uniform {
-        min: Span(timeout.0 * min / 2),
-        max: Span(timeout.0 * max / 2),
-    };
+    let half_timeouts =
+        |min: u64, max: u64| Distribution::Uniform { min: timeout * min / 2, max: timeout * max / 2 };
     let (every, duration) = match intensity {
-        Intensity::Light => (halves(10, 40), halves(2, 12)),
-        Intensity::Medium => (halves(4, 16), halves(2, 12)),
-        Intensity::Heavy => (halves(0, 4), halves(1, 8)),
+        Intensity::Light => (half_timeouts(10, 40), half_timeouts(2, 12)),
+        Intensity::Medium => (half_timeouts(4, 16), half_timeouts(2, 12)),
+        Intensity::Heavy => (half_timeouts(0, 4), half_timeouts(1, 8)),
     };
     Nemesis { fault, every, duration }
 }

@@ -22,6 +22,8 @@ pub(super) mod fault_classes;
 #[cfg(test)]
 mod tests;
 
+use super::language::draw::Odds::{self, OneIn};
+use super::language::draw::Weighted;
 use super::language::lasting_faults::LastingFault;
 use super::language::schedule::millis;
 use super::language::script::Script;
@@ -32,10 +34,15 @@ use faults::ShortFaults;
 /// The approximate maximum of steps in a run.
 const STEPS: u64 = 60_000;
 
-/// One in so many runs last ten times as long. As many have the largest clusters, and as many have very frequent heartbeats.
-const EXTREMES: u64 = 24;
+/// The odds of each extreme: a run that lasts ten times as long, the largest clusters, and very frequent heartbeats.
+const EACH_EXTREME: Odds = OneIn(24);
 
-/// A new draw belongs at the end, where it leaves the rest of the scenario of each seed as it is.
+const RECOVERY_CHECK: Odds = OneIn(2);
+const LASTING_FAULT_INSTEAD_OF_SHORT_ONES: Odds = OneIn(4);
+const LASTING_FAULTS: Weighted<LastingFault> =
+    &[(LastingFault::PartialPartition, 2), (LastingFault::HangingDisks, 1)];
+
+/// Add any new draw at the end, where it leaves the rest of each seed's scenario as it is.
 pub(super) fn write(script: &mut Script<'_>) {
     script.any_cluster();
     script.any_environment();
@@ -49,7 +56,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     faults.nemeses.retain(|nemesis| !script.wanted.leases || nemesis.fault != Fault::JumpClock);
     script.any_files(&mut faults);
     script.rare_conditions(&mut faults);
-    if !script.wanted.surviving_quorum && script.draw.one_in(2) {
+    if !script.wanted.surviving_quorum && script.draw.happens(RECOVERY_CHECK) {
         script.check_recovery();
     }
     if !script.perhaps_lasting_fault() {
@@ -59,16 +66,17 @@ pub(super) fn write(script: &mut Script<'_>) {
 }
 
 impl Script<'_> {
-    /// Gives one lasting fault to some of the runs that are long enough to judge the cluster under it. Returns whether it has.
+    /// Gives one lasting fault to some of the runs that are long enough to check the cluster under it. Returns whether it did.
     fn perhaps_lasting_fault(&mut self) -> bool {
-        let room = Span(self.scenario.duration.0.saturating_sub(self.time_to_notice(0).0));
+        let latest_start = self.scenario.duration - self.time_to_detect_stall(0);
         // Without CheckQuorum no cluster is expected to make progress under such a fault.
-        let is_possible = self.scenario.cluster.check_quorum && 3 <= self.voters.len() && Span::ZERO < room;
-        if !is_possible || !self.draw.one_in(4) {
+        let is_possible =
+            self.scenario.cluster.check_quorum && 3 <= self.voters.len() && Span::ZERO < latest_start;
+        if !is_possible || !self.draw.happens(LASTING_FAULT_INSTEAD_OF_SHORT_ONES) {
             return false;
         }
-        self.at_any(0, millis(room));
-        let fault = self.draw.of(&[(LastingFault::PartialPartition, 2), (LastingFault::HangingDisks, 1)]);
+        self.at_any(0, millis(latest_start));
+        let fault = self.draw.of(LASTING_FAULTS);
         self.lasting_fault(fault);
         self.scenario.network.capacity = None;
         self.workload().stop = None;

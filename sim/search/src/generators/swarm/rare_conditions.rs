@@ -3,16 +3,18 @@
 
 use super::faults::{Intensity, ShortFaults, nemesis_of};
 use crate::base::time::Span;
-use crate::generators::language::draw::{Draw, Odds};
+use crate::generators::language::draw::Odds::{self, Always, OneIn};
+use crate::generators::language::draw::{Draw, Weighted};
 use crate::generators::language::schedule::{millis, rule_for_all};
 use crate::generators::language::script::Script;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, Cluster, Fault, Rule, Verdict};
 use crate::scenarios::scalar::Target;
+use std::ops::RangeInclusive;
 
 /// The kinds of messages whose delay or duplication can reveal a bug, with the weights by which they are drawn.
-const LATE_MESSAGE_KINDS: [(MessageKind, u32); 10] = [
+const LATE_MESSAGE_KINDS: Weighted<MessageKind> = &[
     (MessageKind::AppendReply, 4),
     (MessageKind::AppendEntries, 4),
     (MessageKind::TimeoutNow, 4),
@@ -25,17 +27,27 @@ const LATE_MESSAGE_KINDS: [(MessageKind, u32); 10] = [
     (MessageKind::Stale, 1),
 ];
 
+const DIVERGED_LOGS: Odds = OneIn(4);
+const ISOLATION_AT_START: Odds = OneIn(2);
+const LATE_MESSAGES: Odds = OneIn(3);
+const LATE_KINDS_PER_RUN: RangeInclusive<u64> = 1..=3;
+const STICKY_WRITERS: Weighted<u32> = &[(0, 3), (1, 2), (2, 1)];
+const ISOLATE_ALL_NODES: Odds = OneIn(3);
+const LATE_FROM_ONE_SENDER: Odds = OneIn(2);
+const DELAY_INSTEAD_OF_DUPLICATE: Weighted<bool> = &[(true, 1), (false, 2)];
+
 impl Script<'_> {
-    pub(super) fn rare_conditions(&mut self, ShortFaults { nemeses, rules, actions }: &mut ShortFaults) {
-        if 1 < self.scenario.cluster.nodes && self.draw.one_in(4) {
-            self.start_from_any_logs(Odds::Always);
-            if self.draw.one_in(2) {
+    pub(super) fn rare_conditions(&mut self, faults: &mut ShortFaults) {
+        let ShortFaults { nemeses, rules, actions } = faults;
+        if 1 < self.scenario.cluster.nodes && self.draw.happens(DIVERGED_LOGS) {
+            self.start_from_any_logs(Always);
+            if self.draw.happens(ISOLATION_AT_START) {
                 *actions = self.draw.initial_isolation(&self.scenario.cluster, self.scenario.duration);
             }
         }
         let Scenario { cluster, workload, duration, .. } = &mut self.scenario;
-        if 1 < cluster.nodes && self.draw.one_in(3) {
-            let count = self.draw.between(1, 3);
+        if 1 < cluster.nodes && self.draw.happens(LATE_MESSAGES) {
+            let count = self.draw.in_range(LATE_KINDS_PER_RUN);
             for _ in 0..count {
                 let rule = self.draw.late_messages(cluster, *duration);
                 // Of two rules for the same kind, the second might never apply.
@@ -53,7 +65,7 @@ impl Script<'_> {
         }
         if let Some(workload) = workload {
             let rest = workload.clients - workload.sticky_readers;
-            workload.sticky_writers = self.draw.of(&[(0, 3), (1, 2), (2, 1)]).min(rest.saturating_sub(1));
+            workload.sticky_writers = self.draw.of(STICKY_WRITERS).min(rest.saturating_sub(1));
         }
     }
 }
@@ -62,27 +74,29 @@ impl Draw {
     /// Isolates one node or all nodes at the start. A single one returns with its old log when the others have appended
     /// more, and may need a snapshot. If all are isolated, the diverged logs are what the first election starts from.
     fn initial_isolation(&mut self, cluster: &Cluster, duration: Span) -> Vec<(u64, Action)> {
-        let count = if self.one_in(3) { cluster.nodes } else { 1 };
+        let count = if self.happens(ISOLATE_ALL_NODES) { cluster.nodes } else { 1 };
         let first = self.below(cluster.nodes);
-        let back = self.between(1, millis(duration) - 1);
-        let isolate = |place| Action::Isolate(Target::Node((first + place) % cluster.nodes + 1));
-        (0..count).map(|place| (0, isolate(place))).chain([(back, Action::Heal {})]).collect()
+        let healing = self.between(1, millis(duration) - 1);
+        let mut actions = Vec::new();
+        for offset in 0..count {
+            let node = (first + offset) % cluster.nodes + 1;
+            actions.push((0, Action::Isolate(Target::Node(node))));
+        }
+        actions.push((healing, Action::Heal {}));
+        actions
     }
 
     /// A rule that delays or duplicates messages of one kind for so long that their sender may have lost the leadership
     /// and won it again.
     fn late_messages(&mut self, cluster: &Cluster, duration: Span) -> Rule {
-        let kind = self.of(&LATE_MESSAGE_KINDS);
-        let from = self.one_in(2).then(|| self.between(1, cluster.nodes));
-        let late = Span(cluster.election_timeout_min.0 * self.between(1, 30) / 2);
-        // Delaying all messages of a frequent kind would stop the cluster: of these, one is delayed or all are
-        // duplicated.
-        let rare = matches!(kind, MessageKind::TimeoutNow | MessageKind::Stale);
-        let (nth, verdict) = match self.below(3) {
-            0 if rare => (None, Verdict::Delay(late)),
-            0 => (Some(self.between(1, 40)), Verdict::Delay(late)),
-            _ => (None, Verdict::Duplicate(late)),
-        };
+        let kind = self.of(LATE_MESSAGE_KINDS);
+        let from = self.happens(LATE_FROM_ONE_SENDER).then(|| self.between(1, cluster.nodes));
+        let late = cluster.election_timeout_min * self.between(1, 30) / 2;
+        // Delaying all messages of a frequent kind would stop the cluster, so only one of them is delayed.
+        let is_rare = matches!(kind, MessageKind::TimeoutNow | MessageKind::Stale);
+        let is_delayed = self.of(DELAY_INSTEAD_OF_DUPLICATE);
+        let verdict = if is_delayed { Verdict::Delay(late) } else { Verdict::Duplicate(late) };
+        let nth = if is_delayed && !is_rare { Some(self.between(1, 40)) } else { None };
         Rule { from: from.map(Target::Node), kind: Some(kind), nth, ..rule_for_all(duration, verdict) }
     }
 }

@@ -4,29 +4,78 @@ use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::base::version::Version;
-use crate::generators::language::draw::Odds::AllButOneIn;
+use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
+use crate::generators::language::draw::Weighted;
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::SurvivingQuorum;
 use crate::scenarios::model::{Action, CRASH_POINTS, Distribution, FileFault};
 use crate::scenarios::random_operations::COLD_KEY;
 use crate::scenarios::scalar::{Target, targets};
+use std::ops::RangeInclusive;
 
-/// Outlasts the 5 s after which ext4 has committed all names, but not the 30 s after which Linux writes data back.
+/// How long a sync hangs. This outlasts the 5 s after which ext4 has committed all names, but not the 30 s after which Linux writes
+/// data back.
 pub const HUNG_SYNC_TIME: Span = Span::seconds(6);
 
-/// A write without its value, and the read that shows it.
+/// The commands for cold keys, which the workload never uses. Each pair is a write without its value, and the read that shows it.
 const COLD_COMMANDS: [(&str, &str); 4] =
     [("SET KEY", "GET"), ("APPEND KEY", "GET"), ("HSET KEY field", "HGETALL"), ("SSET KEY", "SMEMBERS")];
 
-/// Enough to meet each of a few keys, if the system draws the commands.
+/// This many reads are likely to cover each of a few keys, even if the system draws its own commands.
 const COLD_READS: usize = 8;
+
+// The whole rollout.
+const PLANS: Weighted<Plan> = &[
+    (Plan::Rolling, 5),
+    (Plan::FullStop, 3),
+    (Plan::LongMixedPhase, 4),
+    (Plan::OldNodeLags, 3),
+    (Plan::NewNodeLags, 3),
+    (Plan::NewMember, 2),
+];
+const COLD_KEYS: RangeInclusive<u64> = 3..=6;
+const STOP_CLIENTS_BEFORE_INTERRUPTED_STARTS: Odds = AllButOneIn(8);
+const STOP_CLIENTS_BEFORE_UPGRADE: Odds = OneIn(2);
+const STAY_MIXED: Odds = OneIn(2);
+const DOWNGRADE: Odds = OneIn(3);
+const RESTART_ALL_AT_END: Odds = OneIn(4);
+
+// A downgrade.
+const DOWNGRADE_ALL_AT_ONCE: Odds = OneIn(3);
+const UPGRADE_AGAIN: Odds = OneIn(3);
+
+// Each change of version.
+const STOP_BEFORE_CHANGE: Odds = AllButOneIn(3);
+const CONTINUE_WITHOUT_RECOVERY: Odds = OneIn(8);
+const WAYS_TO_END: Weighted<FaultKind> = &[(FaultKind::Stop, 3), (FaultKind::Kill, 2), (FaultKind::Crash, 1)];
+
+// An interrupted start.
+const INTERRUPT_START: Odds = OneIn(4);
+const INTERRUPTIONS: Weighted<u64> = &[(1, 3), (2, 1)];
+const INTERRUPT_AT_CRASH_POINT: Odds = OneIn(3);
+const CRASH_AT_POINT_INSTEAD_OF_KILL: Odds = OneIn(2);
+const KILL_INSTEAD_OF_CRASH: Odds = OneIn(3);
+
+// The time between the changes.
+const LEAD_AFTER_CATCH_UP: Odds = AllButOneIn(4);
+const TASKS: Weighted<Task> = &[
+    (Task::Snapshot, 2),
+    (Task::LargeWrite, 1),
+    (Task::MembershipChange, 1),
+    (Task::ReplacementOrChange, 1),
+    (Task::Transfer, 1),
+    (Task::Restart, 1),
+    (Task::Replacement, 1),
+    (Task::Nothing, 4),
+];
+const CARRY_OUT_RESTART: Odds = OneIn(2);
 
 /// The order in which nodes get the new version.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Plan {
     Rolling,
     FullStop,
-    /// The same for a server, but the power fails during the first starts.
+    /// A full stop of a server, after which the power fails during the first starts.
     InterruptedStarts,
     /// Some nodes stay old for long, or to the end.
     LongMixedPhase,
@@ -34,18 +83,32 @@ enum Plan {
     OldNodeLags,
     /// A node falls behind old ones, and returns as the new version.
     NewNodeLags,
-    /// A new node with a blank disk comes to old ones.
+    /// A node with the new version and a blank disk joins old ones.
     NewMember,
+}
+
+/// Something that happens to a cluster while it works.
+#[derive(Clone, Copy)]
+enum Task {
+    Snapshot,
+    LargeWrite,
+    MembershipChange,
+    /// A member is replaced after it has lost its disk. Where that is not possible, the membership changes instead.
+    ReplacementOrChange,
+    Transfer,
+    Restart,
+    Replacement,
+    Nothing,
 }
 
 pub(super) struct Rollout<'s, 'a> {
     script: &'s mut Script<'a>,
-    /// About the time of an election.
+    /// The unit of all waits, which is about the time of an election.
     unit: Span,
     /// The nodes that have the old version, in the order of their upgrades.
     old: Vec<u64>,
     new: Vec<u64>,
-    /// The node that is meant to be down, which no chore may start.
+    /// The node that is meant to be down, so that no task may restart it.
     absent: Option<u64>,
     /// A command that reads each key that only the old version has written.
     cold_reads: Vec<String>,
@@ -62,18 +125,20 @@ impl<'s, 'a> Rollout<'s, 'a> {
         Self { script, unit, old, new: Vec::new(), absent: None, cold_reads: Vec::new(), quiet_since: None }
     }
 
-    /// Returns the time at which the workload must stop, if any.
+    /// Makes all moves. Returns the time at which the workload must stop, if any.
     pub(super) fn write(mut self) -> Option<Span> {
         let plan = self.begin();
         // Busy clients replace the old data before all nodes have had to read it. The other plans need writes.
         let is_quiet = match plan {
-            Plan::InterruptedStarts => !self.script.draw.one_in(8),
-            Plan::Rolling | Plan::FullStop | Plan::NewMember => self.script.draw.one_in(2),
+            Plan::InterruptedStarts => self.script.draw.happens(STOP_CLIENTS_BEFORE_INTERRUPTED_STARTS),
+            Plan::Rolling | Plan::FullStop | Plan::NewMember => {
+                self.script.draw.happens(STOP_CLIENTS_BEFORE_UPGRADE)
+            }
             _ => false,
         };
         if is_quiet {
             self.quiet_since = Some(self.script.schedule.now);
-            self.wait(2, 4);
+            self.wait_tenths(2, 4);
         }
         match plan {
             Plan::Rolling => {}
@@ -100,18 +165,19 @@ impl<'s, 'a> Rollout<'s, 'a> {
             Plan::NewMember => self.add_new_member(),
         }
         let may_go_back = self.script.system.supports(FaultKind::Downgrade);
-        let stays_mixed = plan != Plan::Rolling && !self.new.is_empty() && self.script.draw.one_in(2);
+        let stays_mixed =
+            plan != Plan::Rolling && !self.new.is_empty() && self.script.draw.happens(STAY_MIXED);
         if !stays_mixed {
             self.roll_until(0);
         }
-        if may_go_back && self.script.draw.one_in(3) {
+        if may_go_back && self.script.draw.happens(DOWNGRADE) {
             self.go_back();
         }
-        self.work(1, 2);
-        if self.script.draw.one_in(4) {
+        self.work(1..=2);
+        if self.script.draw.happens(RESTART_ALL_AT_END) {
             // Only now does the new version read what it has made of the old data.
             self.restart(Target::All);
-            self.work(2, 2);
+            self.work(2..=2);
         }
         self.read_cold_data();
         if !self.old.is_empty() && !self.new.is_empty() {
@@ -124,24 +190,12 @@ impl<'s, 'a> Rollout<'s, 'a> {
     /// Chooses the plan and the first versions, and lets the old version work.
     fn begin(&mut self) -> Plan {
         use Plan::*;
-        let (system, nodes) = (self.script.system, self.script.scenario.cluster.nodes);
-        let (several, can_restart) = (u32::from(1 < nodes), system.supports(FaultKind::Upgrade));
-        let lag = several * u32::from(can_restart) * 3;
-        let plans = [
-            (Rolling, 5),
-            (FullStop, 3),
-            (LongMixedPhase, 4 * several),
-            (OldNodeLags, lag),
-            (NewNodeLags, lag),
-        ];
-        let plan = self.script.draw.of(&[&plans[..], &[(NewMember, 2 * several)]].concat());
-        let can_interrupt = system.declaration.server.is_some()
-            && [FaultKind::Upgrade, FaultKind::Crash, FaultKind::SlowDisk]
-                .iter()
-                .all(|kind| system.supports(*kind));
-        // The seed decides, and no draw, so that each short sweep has this plan.
-        let plan = if can_interrupt && self.script.seed % 4 == 3 { InterruptedStarts } else { plan };
-        let mut spares = Vec::from_iter(nodes + 1..=self.script.scenario.cluster.servers());
+        let system = self.script.system;
+        let nodes = self.script.scenario.cluster.nodes;
+        let servers = self.script.scenario.cluster.servers();
+        let can_restart = system.supports(FaultKind::Upgrade);
+        let plan = self.choose_plan();
+        let mut spares = Vec::from_iter(nodes + 1..=servers);
         if plan == NewMember && spares.is_empty() {
             self.absent = self.old.pop();
             self.script.scenario.late_nodes.extend(self.absent);
@@ -153,28 +207,45 @@ impl<'s, 'a> Rollout<'s, 'a> {
             self.old.splice(..0, spares.drain(..));
         }
         if system.declaration.design.upgrades {
-            let old = (1..=self.script.scenario.cluster.servers()).filter(|node| self.old.contains(node));
-            self.script.scenario.old_nodes =
-                match self.old.len() as u64 == self.script.scenario.cluster.servers() {
-                    true => vec![Target::All],
-                    false => old.map(Target::Node).collect(),
-                };
+            self.script.scenario.old_nodes = if self.old.len() as u64 == servers {
+                vec![Target::All]
+            } else {
+                (1..=servers).filter(|node| self.old.contains(node)).map(Target::Node).collect()
+            };
         }
-        self.wait(20, 20);
+        self.wait_tenths(20, 20);
         // A large cluster may still be taking in its members.
         let long = if 3 < nodes { 7 } else { 1 };
         let (least, most) = self.script.draw.of(&[((1, 2), 4), ((3, 5), 3), ((10, 12), long)]);
         self.write_cold_data();
-        self.work(least, most);
+        self.work(least..=most);
         plan
+    }
+
+    fn choose_plan(&mut self) -> Plan {
+        let system = self.script.system;
+        let has_several_nodes = 1 < self.script.scenario.cluster.nodes;
+        let mut plans = PLANS.to_vec();
+        plans.retain(|(plan, _)| match plan {
+            Plan::Rolling | Plan::FullStop | Plan::InterruptedStarts => true,
+            Plan::LongMixedPhase | Plan::NewMember => has_several_nodes,
+            Plan::OldNodeLags | Plan::NewNodeLags => has_several_nodes && system.supports(FaultKind::Upgrade),
+        });
+        let plan = self.script.draw.of(&plans);
+        let can_interrupt = system.declaration.server.is_some()
+            && [FaultKind::Upgrade, FaultKind::Crash, FaultKind::SlowDisk]
+                .iter()
+                .all(|kind| system.supports(*kind));
+        // Every fourth seed has this plan, so that even a short sweep includes it.
+        if can_interrupt && self.script.seed % 4 == 3 { Plan::InterruptedStarts } else { plan }
     }
 
     /// One client writes keys that the workload does not use. A system with commands of its own gets any writes instead.
     fn write_cold_data(&mut self) {
-        for number in 0..self.script.draw.between(3, 6) {
+        for number in 0..self.script.draw.in_range(COLD_KEYS) {
             let (write, read) = self.script.draw.any_of(&COLD_COMMANDS);
-            let (key, value) =
-                (format!("{COLD_KEY}{number}"), "v".repeat(self.script.draw.any_magnitude(8) as usize));
+            let key = format!("{COLD_KEY}{number}");
+            let value = "v".repeat(self.script.draw.any_magnitude(8) as usize);
             let node = Target::Node(self.script.any_node());
             self.script.schedule.ask_as(0, format!("{} {value}", write.replace("KEY", &key)), node);
             self.cold_reads.push(format!("{read} {key}"));
@@ -186,10 +257,10 @@ impl<'s, 'a> Rollout<'s, 'a> {
             let node = Target::Node(self.script.any_node());
             self.script.schedule.ask_as(0, read.clone(), node);
         }
-        self.wait(5, 5);
+        self.wait_tenths(5, 5);
     }
 
-    /// Upgrades one node after the other, until so many are left.
+    /// Upgrades one node after the other, until only `remaining` old ones are left.
     fn roll_until(&mut self, remaining: usize) {
         while remaining < self.old.len() {
             self.change(vec![self.old[0]], Version::New);
@@ -197,42 +268,51 @@ impl<'s, 'a> Rollout<'s, 'a> {
     }
 
     fn go_back(&mut self) {
-        self.work(1, 2);
-        if self.script.draw.one_in(3) {
+        self.work(1..=2);
+        if self.script.draw.happens(DOWNGRADE_ALL_AT_ONCE) {
             self.change(self.new.clone(), Version::Old);
         }
         while let Some(node) = self.new.last() {
             self.change(vec![*node], Version::Old);
         }
-        if self.script.draw.one_in(3) {
-            self.work(1, 2);
+        if self.script.draw.happens(UPGRADE_AGAIN) {
+            self.work(1..=2);
             self.roll_until(0);
         }
     }
 
-    /// Restarts nodes as a version, and mostly gives the cluster time to answer again, as an operator does.
+    /// Restarts nodes with `version`. Like an operator, it then mostly gives the cluster time to answer again.
     fn change(&mut self, nodes: Vec<u64>, version: Version) {
-        if !self.script.draw.one_in(3) {
+        if self.script.draw.happens(STOP_BEFORE_CHANGE) {
             self.take_down(targets(&nodes));
             let longest = self.script.draw.any_of(&[1, 10]);
-            self.wait(1, longest);
+            self.wait_tenths(1, longest);
         }
         self.start_as(nodes, version);
-        if self.script.draw.one_in(8) { self.wait(1, 5) } else { self.work(1, 2) }
+        if self.script.draw.happens(CONTINUE_WITHOUT_RECOVERY) {
+            self.wait_tenths(1, 5)
+        } else {
+            self.work(1..=2)
+        }
     }
 
     fn start_as(&mut self, nodes: Vec<u64>, version: Version) {
         let targets = targets(&nodes);
-        let (from, to, action): (_, _, fn(_) -> _) = match version {
-            Version::Old => (&mut self.new, &mut self.old, Action::Downgrade),
-            Version::New => (&mut self.old, &mut self.new, Action::Upgrade),
+        let (from, to) = match version {
+            Version::Old => (&mut self.new, &mut self.old),
+            Version::New => (&mut self.old, &mut self.new),
         };
         from.retain(|node| !nodes.contains(node));
         to.extend(&nodes);
-        self.script.schedule.act(action(targets.clone()));
-        if self.script.draw.one_in(4) {
+        self.script.schedule.act(match version {
+            Version::Old => Action::Downgrade(targets.clone()),
+            Version::New => Action::Upgrade(targets.clone()),
+        });
+        if self.script.draw.happens(INTERRUPT_START) {
             let node = self.script.draw.any_of(&targets);
-            (0..self.script.draw.of(&[(1, 3), (2, 1)])).for_each(|_| self.interrupt_start(node));
+            for _ in 0..self.script.draw.of(INTERRUPTIONS) {
+                self.interrupt_start(node);
+            }
         }
     }
 
@@ -246,16 +326,18 @@ impl<'s, 'a> Rollout<'s, 'a> {
         let is_server = script.system.declaration.server.is_some();
         let syncs = script.draw.any_of(if is_server { &[1, 4, 16] } else { &[0, 1, 2] });
         script.schedule.wait(Span::micros(script.draw.between(0, syncs * sync.0 / 1_000)));
-        if script.scenario.disk.files && script.draw.one_in(3) {
+        if script.scenario.disk.files && script.draw.happens(INTERRUPT_AT_CRASH_POINT) {
             let point = script.draw.any_of(&CRASH_POINTS);
-            script.schedule.act(match script.draw.one_in(2) {
-                true => Action::CrashAt { node, point },
-                false => Action::KillAt { node, point },
+            let crashes = script.draw.happens(CRASH_AT_POINT_INSTEAD_OF_KILL);
+            script.schedule.act(if crashes {
+                Action::CrashAt { node, point }
+            } else {
+                Action::KillAt { node, point }
             });
-            self.wait(2, 2);
+            self.wait_tenths(2, 2);
         } else {
             let kills = script.system.supports(FaultKind::Kill)
-                && (!script.system.supports(FaultKind::Crash) || script.draw.one_in(3));
+                && (!script.system.supports(FaultKind::Crash) || script.draw.happens(KILL_INSTEAD_OF_CRASH));
             script.schedule.act(if kills { Action::Kill(vec![node]) } else { Action::Crash(vec![node]) });
         }
         self.script.schedule.act(Action::Restart(vec![node]));
@@ -267,7 +349,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
         let nodes = targets(&self.old);
         self.new.append(&mut self.old);
         self.take_down(nodes.clone());
-        self.wait(5, 10);
+        self.wait_tenths(5, 10);
         for nth in 1..=self.script.draw.any_of(&[1, 2, 4]) {
             let schedule = &mut self.script.schedule;
             for node in &nodes {
@@ -284,20 +366,22 @@ impl<'s, 'a> Rollout<'s, 'a> {
             } else {
                 Action::Restart(nodes.clone())
             });
-            schedule.wait(Span(self.unit.0 + HUNG_SYNC_TIME.0));
+            schedule.wait(self.unit + HUNG_SYNC_TIME);
             schedule.act(Action::Crash(nodes.clone()));
         }
         self.script.schedule.act(Action::Restart(nodes));
-        self.work(1, 2);
+        self.work(1..=2);
     }
 
     /// Stops nodes in any way that the system is meant to survive.
     fn take_down(&mut self, nodes: Vec<Target>) {
         let script = &mut *self.script;
-        let ways = [(FaultKind::Stop, 3), (FaultKind::Kill, 2), (FaultKind::Crash, 1)];
-        let ways = Vec::from_iter(ways.into_iter().filter(|(kind, _)| script.system.supports(*kind)));
-        let how = if ways.is_empty() { FaultKind::Crash } else { script.draw.of(&ways) };
-        Action::ending(how, nodes).into_iter().for_each(|action| script.schedule.act(action));
+        let mut ways = WAYS_TO_END.to_vec();
+        ways.retain(|(kind, _)| script.system.supports(*kind));
+        let way = if ways.is_empty() { FaultKind::Crash } else { script.draw.of(&ways) };
+        for action in Action::ending(way, nodes) {
+            script.schedule.act(action);
+        }
     }
 
     fn restart(&mut self, node: Target) {
@@ -305,7 +389,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
         self.script.schedule.act(Action::Restart(vec![node]));
     }
 
-    /// Each version leads the other.
+    /// Nodes of the two versions take turns at leading.
     fn mixed_phase(&mut self) {
         for _ in 0..self.script.draw.between(1, 2) {
             for node in [self.new.first().copied(), self.old.first().copied()].into_iter().flatten() {
@@ -318,21 +402,21 @@ impl<'s, 'a> Rollout<'s, 'a> {
     fn fall_behind(&mut self, node: u64) {
         self.take_down(vec![Target::Node(node)]);
         self.absent = Some(node);
-        self.work(2, 4);
+        self.work(2..=4);
         self.compact();
     }
 
     fn compact(&mut self) {
         self.script.schedule.act(Action::TakeSnapshot(Target::All));
         self.operate();
-        self.wait(1, 3);
+        self.wait_tenths(1, 3);
     }
 
-    /// What a node has made of the data that it was sent shows when it leads.
+    /// The node usually leads after it has caught up, because only that shows whether it has understood the data that it received.
     fn catch_up_and_lead(&mut self, node: u64) {
         self.absent = None;
-        self.work(1, 2);
-        if !self.script.draw.one_in(4) {
+        self.work(1..=2);
+        if self.script.draw.happens(LEAD_AFTER_CATCH_UP) {
             self.lead(node);
         }
     }
@@ -341,7 +425,8 @@ impl<'s, 'a> Rollout<'s, 'a> {
         self.compact();
         let cluster = &self.script.scenario.cluster;
         let node = self.absent.unwrap_or(cluster.servers());
-        let (target, voters) = (Target::Node(node), &mut self.script.voters);
+        let target = Target::Node(node);
+        let voters = &mut self.script.voters;
         if self.absent.is_some() {
             self.script.schedule.act(Action::Restart(vec![target]));
         } else if !voters.contains(&node)
@@ -358,7 +443,8 @@ impl<'s, 'a> Rollout<'s, 'a> {
 
     /// Tries to make a node the leader, and lets it work. A server chooses its next leader itself.
     fn lead(&mut self, node: u64) {
-        let (script, target) = (&mut *self.script, Target::Node(node));
+        let script = &mut *self.script;
+        let target = Target::Node(node);
         if script.system.has(Feature::LeadershipTransfer) {
             script.schedule.act(Action::TransferLeadership(target));
         } else {
@@ -366,49 +452,55 @@ impl<'s, 'a> Rollout<'s, 'a> {
             if script.system.declaration.server.is_none() {
                 script.schedule.act(Action::Campaign(target));
             }
-            self.wait(10, 15);
+            self.wait_tenths(10, 15);
             self.script.schedule.act(Action::Heal {});
         }
-        self.work(1, 2);
+        self.work(1..=2);
     }
 
-    /// Lets some units pass, in each of which an operator may do a chore.
-    fn work(&mut self, least: u64, most: u64) {
-        for _ in 0..self.script.draw.between(least, most) {
-            self.wait(5, 8);
-            self.chore();
-            self.wait(2, 5);
+    /// Lets the cluster work for some units of time, in each of which a task may happen.
+    fn work(&mut self, units: RangeInclusive<u64>) {
+        for _ in 0..self.script.draw.in_range(units) {
+            self.wait_tenths(5, 8);
+            self.any_task();
+            self.wait_tenths(2, 5);
         }
     }
 
-    fn chore(&mut self) {
-        let node = self.script.any_node();
+    fn any_task(&mut self) {
+        let node = Target::Node(self.script.any_node());
         let is_server = self.script.system.declaration.server.is_some();
-        match self.script.draw.below(12) {
-            0..4 if is_server => self.operate(),
-            4 | 7 if self.can_replace_a_member() => {
-                self.script.schedule.act(Action::Wipe(Target::Node(node)))
+        match self.script.draw.of(TASKS) {
+            // A server has its own commands for such things.
+            Task::Snapshot | Task::LargeWrite | Task::MembershipChange if is_server => self.operate(),
+            Task::Replacement | Task::ReplacementOrChange if self.can_replace_a_member() => {
+                self.script.schedule.act(Action::Wipe(node))
             }
-            0 | 1 => self.script.schedule.act(Action::TakeSnapshot(Target::Node(node))),
-            2 if self.quiet_since.is_none() => {
+            Task::Snapshot => self.script.schedule.act(Action::TakeSnapshot(node)),
+            Task::LargeWrite if self.quiet_since.is_none() => {
                 let length = self.script.draw.any_magnitude(10);
-                self.script.schedule.write_bytes(Target::Node(node), length);
+                self.script.schedule.write_bytes(node, length);
             }
-            3 | 4 if self.script.system.has(Feature::MembershipChanges) => {
+            Task::MembershipChange | Task::ReplacementOrChange
+                if self.script.system.has(Feature::MembershipChanges) =>
+            {
                 self.script.change_membership(false)
             }
-            5 => self.script.schedule.act(Action::TransferLeadership(Target::Node(node))),
-            6 if self.absent.is_none() && self.script.draw.one_in(2) => self.restart(Target::Node(node)),
+            Task::Transfer => self.script.schedule.act(Action::TransferLeadership(node)),
+            Task::Restart if self.absent.is_none() && self.script.draw.happens(CARRY_OUT_RESTART) => {
+                self.restart(node)
+            }
             _ => {}
         }
     }
 
-    /// A founder that starts late must find the members that it was founded with.
+    /// No member is replaced while a founding member has yet to start, because that node must find the original members.
     fn can_replace_a_member(&self) -> bool {
         let system = &self.script.system.declaration;
         system.changes_members() && !system.survives_lost_disk() && self.script.scenario.late_nodes.is_empty()
     }
 
+    /// Runs one of the system's operator commands, if it has any.
     fn operate(&mut self) {
         let commands = self.script.system.declaration.operator_commands();
         if !commands.is_empty() {
@@ -418,8 +510,8 @@ impl<'s, 'a> Rollout<'s, 'a> {
         }
     }
 
-    /// Waits for some tenths of a unit, in whole milliseconds.
-    fn wait(&mut self, least: u64, most: u64) {
+    /// Waits for `least` to `most` tenths of a unit, in whole milliseconds.
+    fn wait_tenths(&mut self, least: u64, most: u64) {
         let nanos = self.script.draw.between(least * self.unit.0, most * self.unit.0) / 10;
         self.script.schedule.wait(Span::millis(nanos / 1_000_000));
     }

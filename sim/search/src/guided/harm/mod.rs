@@ -1,12 +1,13 @@
-//! Follows a broken rule to its harm: keeps a run until the rule is broken, and searches its continuations.
+//! Follows a broken rule to its harm, such as a wrong answer or lost data. The search keeps a run up to the moment at which the rule
+//! is broken, and tries many continuations from there.
 //!
-//! Only a harm ends a continuation, but the checkers note each rule that it breaks on the way. Such a moment is a
-//! [`Lead`], from which further continuations begin: a forgotten vote leads to a second vote, that to a second
-//! leader, and that to lost data. Elections are leads, too.
+//! Only a harm ends a continuation, but the checkers note each rule that it breaks on the way. Such a moment is a [`ForkPoint`],
+//! from which further continuations begin. For example, a forgotten vote leads to a second vote, that to a second leader, and that
+//! to lost data. Elections are fork points too.
 //!
 //! The result is a function of the scenario, the seed and the number of runs. It does not depend on the number of threads.
 
-mod leads;
+mod fork_points;
 
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::{Property, PropertyRule};
@@ -18,26 +19,31 @@ use crate::scenarios::Scenario;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::simulator::{RunRequest, Simulator};
 use crate::sweep::{Panic, run_parallel_ordered};
-use leads::{Lead, Leads};
+use fork_points::{ForkPoint, ForkPoints};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::sync::atomic::AtomicBool;
 
-/// How many runs start from the same leads, and can therefore run in parallel.
+/// How many runs start from the same fork points, and can therefore run in parallel.
 const RUNS_PER_ROUND: u64 = 32;
 
-/// The most steps by which a continuation without a liveness phase is longer than the given run.
+/// How many more steps than the given run a continuation may take, if it has no liveness phase.
 const FURTHER_STEPS_MAX: u64 = 10_000;
 
 /// The least time to recover after the last fault, in the longest election timeouts. The given run may have needed none.
 const TIMEOUTS_TO_RECOVER: u64 = 20;
 
-/// A cluster that has not recovered in time gets so many times as long, because it may only have had more to do.
+/// A cluster that has not recovered in time gets this many times as long, because it may only have had more to do.
 const WAIT_FACTOR: u64 = 4;
 
-/// After one of these, the search goes on for so many runs, in the hope of a wrong answer or lost data.
+/// The liveness phase takes long, so only one in this many continuations has it.
+const CONTINUATIONS_PER_LIVENESS_PHASE: u64 = 8;
+
+/// After a weak harm, the search goes on for this many runs, in the hope of finding a wrong answer or lost data.
 const RUNS_AFTER_WEAK_HARM: u64 = 3_000;
-const PANICS_AND_STANDSTILLS: [Property; 8] = [
+
+/// Panics and stalls are weak harms, because an unrelated bug could cause them too.
+const WEAK_HARMS: [Property; 8] = [
     Property::NoPanic,
     Property::Liveness,
     Property::Availability,
@@ -59,7 +65,7 @@ pub enum NoBrokenRule {
 }
 
 pub struct HarmSearch<'a> {
-    /// With all checks.
+    /// The simulator with all checks enabled.
     simulator: &'a Simulator,
     scenario: Scenario,
     seed: u64,
@@ -72,7 +78,7 @@ pub struct HarmSearch<'a> {
 /// How a search has ended.
 pub struct Followed {
     pub runs: u64,
-    /// The scenario, and its violation if it is judged by harms alone.
+    /// The scenario that has a harm, and the violation that its run reports if only harms are checked.
     pub harm: Option<(Scenario, FoundViolation)>,
     /// The number of runs at which the search ends by itself.
     last_run: u64,
@@ -81,19 +87,24 @@ pub struct Followed {
 /// What one run has shown.
 enum Outcome {
     Harm(Box<Scenario>, FoundViolation),
-    Leads(Vec<Lead>),
+    ForkPoints(Vec<ForkPoint>),
 }
 
 impl<'a> HarmSearch<'a> {
-    /// The search after the first violation of this run.
+    /// Prepares a search from the first violation of this run.
     pub fn new(simulator: &'a Simulator, scenario: &Scenario, seed: u64) -> Result<Self, NoBrokenRule> {
         let mut scenario = Scenario { expect: Vec::new(), seeds: Vec::new(), ..scenario.clone() };
         let report = catch_panic(|| simulator.run(&scenario, seed)).map_err(NoBrokenRule::Panics)?;
         let rule = report.evidence().rule;
         let broken = report.violation.clone().ok_or(NoBrokenRule::Passes(report.verdict))?;
-        let own = simulator.system().declaration.design.timeouts.map_or(Span::ZERO, |own| own.election_max);
-        let least =
-            Span(TIMEOUTS_TO_RECOVER * own.max(scenario.cluster.election_timeout_max).0).min(MAX_SPAN);
+        let declared = simulator
+            .system()
+            .declaration
+            .design
+            .timeouts
+            .map_or(Span::ZERO, |timeouts| timeouts.election_max);
+        let election_timeout = declared.max(scenario.cluster.election_timeout_max);
+        let least = (election_timeout * TIMEOUTS_TO_RECOVER).min(MAX_SPAN);
         if scenario.time_to_recover() < least {
             scenario.liveness.within = Some(least);
         }
@@ -106,24 +117,31 @@ impl<'a> HarmSearch<'a> {
         }
     }
 
-    /// Searches until a run has a harm, or `goes_on` says no after a number of runs. The first run is the given one.
+    /// Searches until a run has a harm, or until `goes_on`, which gets the number of runs so far, returns false. The first run is
+    /// the given one.
     pub fn run(&self, jobs: NonZeroUsize, goes_on: &mut dyn FnMut(u64) -> bool) -> Followed {
         let mut followed = Followed { runs: 0, harm: None, last_run: u64::MAX };
-        let (mut leads, mut draw) = (Leads::new(self.first_lead()), Draw::seeded(self.seed));
-        let mut found = self.count(self.examine(self.scenario.clone(), &leads, false), &mut followed);
+        let mut points = ForkPoints::new(self.first_fork_point());
+        let mut draw = Draw::seeded(self.seed);
+        let first_outcome = self.examine(self.scenario.clone(), &points, false);
+        let mut found = self.count(first_outcome, &mut followed);
         let mut may_go_on = |followed: &Followed| followed.runs < followed.last_run && goes_on(followed.runs);
         let mut is_over = !may_go_on(&followed);
         while !is_over {
-            leads.add(std::mem::take(&mut found));
+            points.add(std::mem::take(&mut found));
             let round =
-                Vec::from_iter((0..RUNS_PER_ROUND).map(|_| (leads.choose(&mut draw), draw.below(u64::MAX))));
-            let (has_harm, runs_before) = (followed.harm.is_some(), followed.runs);
+                Vec::from_iter((0..RUNS_PER_ROUND).map(|_| (points.choose(&mut draw), draw.below(u64::MAX))));
+            let has_harm = followed.harm.is_some();
+            let runs_before = followed.runs;
             let work = |number: u64| {
-                let (lead, seed) = &round[number as usize];
-                Some(self.examine(self.continuation(lead, *seed, has_harm)?, &leads, has_harm))
+                let (point, seed) = &round[number as usize];
+                let scenario = self.continuation(point, *seed, has_harm)?;
+                Some(self.examine(scenario, &points, has_harm))
             };
             run_parallel_ordered(RUNS_PER_ROUND, jobs, &AtomicBool::new(false), &work, &mut |_, outcome| {
-                found.extend(outcome.into_iter().flat_map(|outcome| self.count(outcome, &mut followed)));
+                if let Some(outcome) = outcome {
+                    found.extend(self.count(outcome, &mut followed));
+                }
                 is_over = !may_go_on(&followed);
                 if is_over { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             });
@@ -133,11 +151,11 @@ impl<'a> HarmSearch<'a> {
         followed
     }
 
-    /// Counts a run, and returns its leads.
-    fn count(&self, outcome: Outcome, followed: &mut Followed) -> Vec<Lead> {
+    /// Counts a run, and returns its fork points.
+    fn count(&self, outcome: Outcome, followed: &mut Followed) -> Vec<ForkPoint> {
         followed.runs += 1;
         match outcome {
-            Outcome::Leads(leads) => return leads,
+            Outcome::ForkPoints(points) => return points,
             Outcome::Harm(_, harm) if followed.harm.is_some() && self.is_weak(&harm) => {}
             Outcome::Harm(scenario, harm) => {
                 followed.last_run =
@@ -150,7 +168,7 @@ impl<'a> HarmSearch<'a> {
 
     /// Whether a harm may well come from another bug of the system. An injected one can be removed to rule that out.
     fn is_weak(&self, harm: &FoundViolation) -> bool {
-        self.scenario.injected.is_empty() && PANICS_AND_STANDSTILLS.contains(&harm.property)
+        self.scenario.injected.is_empty() && WEAK_HARMS.contains(&harm.property)
     }
 
     /// The names of the rules that a run breaks before its harm, in their order.
@@ -178,43 +196,47 @@ impl<'a> HarmSearch<'a> {
         report.violation.clone().filter(|found| found.evidence.rule == Some(self.rule))
     }
 
-    fn first_lead(&self) -> Lead {
+    fn first_fork_point(&self) -> ForkPoint {
         let (_, recording) =
             self.simulator.execute(RunRequest::new(&self.scenario, self.seed).with_records(u64::MAX, None));
-        Lead::first(&self.scenario, self.rule.name, &self.broken, &recording.records)
+        ForkPoint::first(&self.scenario, self.rule.name, &self.broken, &recording.records)
     }
 
-    fn continuation(&self, lead: &Lead, seed: u64, has_harm: bool) -> Option<Scenario> {
-        let mut scenario = lead.continuation(self.simulator.system(), seed)?;
-        // The phase takes long.
-        scenario.liveness.check &= !has_harm && seed.is_multiple_of(8);
+    fn continuation(&self, point: &ForkPoint, seed: u64, has_harm: bool) -> Option<Scenario> {
+        let mut scenario = point.continuation(self.simulator.system(), seed)?;
+        scenario.liveness.check &= !has_harm && seed.is_multiple_of(CONTINUATIONS_PER_LIVENESS_PHASE);
         Some(scenario)
     }
 
-    /// If the search `has_harm` already, a weak one does not count.
-    fn examine(&self, mut scenario: Scenario, leads: &Leads, has_harm: bool) -> Outcome {
+    /// Runs a scenario, and returns its harm or its fork points. If the search `has_harm` already, a weak harm does not count.
+    fn examine(&self, mut scenario: Scenario, points: &ForkPoints, has_harm: bool) -> Outcome {
         let (simulator, broken_rules) = self.simulator.noting_broken_rules();
         let further = if scenario.liveness.check { MAX_STEPS } else { FURTHER_STEPS_MAX };
         let (report, mut recording) = simulator
             .execute(RunRequest::new(&scenario, self.seed).with_records(self.broken.step + further, None));
         let mut notes = std::mem::take(&mut *broken_rules.notes());
         let avoided = notes.iter().position(|note| self.avoided.contains(&note.rule.name));
-        if let Some(end) = avoided.and_then(|position| notes.drain(position..).next()?.at) {
-            recording.records.retain(|(at, _)| *at < end);
-            notes.retain(|note| note.at < Some(end));
-        }
-        if notes.first().is_none_or(|first| first.rule.name != self.rule.name) {
-            return Outcome::Leads(Vec::new());
-        }
-        let wanted = report.violation.filter(|harm| avoided.is_none() && !(has_harm && self.is_weak(harm)));
-        match wanted.and_then(|_| self.harm_in(&scenario)) {
-            Some(harm) => Outcome::Harm(Box::new(scenario), harm),
-            None => {
-                // Its continuations may have the liveness phase that this one lacks.
-                scenario.liveness.check = self.scenario.liveness.check;
-                Outcome::Leads(leads.in_run(scenario, &notes, &recording.records))
+        if let Some(position) = avoided {
+            // The run counts only until it breaks an avoided rule.
+            let end = notes[position].at;
+            notes.truncate(position);
+            if let Some(end) = end {
+                recording.records.retain(|(at, _)| *at < end);
+                notes.retain(|note| note.at < Some(end));
             }
         }
+        if notes.first().is_none_or(|first| first.rule.name != self.rule.name) {
+            return Outcome::ForkPoints(Vec::new());
+        }
+        let is_wanted = |harm: FoundViolation| avoided.is_none() && !(has_harm && self.is_weak(&harm));
+        if report.violation.is_some_and(is_wanted)
+            && let Some(harm) = self.harm_in(&scenario)
+        {
+            return Outcome::Harm(Box::new(scenario), harm);
+        }
+        // The continuations of this scenario may have the liveness phase that it lacks.
+        scenario.liveness.check = self.scenario.liveness.check;
+        Outcome::ForkPoints(points.in_run(scenario, &notes, &recording.records))
     }
 
     /// The harm in the run of `scenario`, if the rule is broken first, and the faults alone do not explain it.
@@ -225,12 +247,12 @@ impl<'a> HarmSearch<'a> {
         self.same_rule_in(scenario, self.seed)?;
         let passes_without_bugs =
             || scenario.injected.is_empty() || run(&scenario.without_bugs()).verdict == Verdict::Ok;
-        let lasts = || {
+        let is_not_just_slow = || {
             let mut longer = scenario.clone();
             longer.change_time_to_recover(|time| time * WAIT_FACTOR);
             harm.at.0 < scenario.duration.0 + scenario.time_to_recover().0
                 || run(&longer).verdict == Verdict::Violation
         };
-        (passes_without_bugs() && lasts()).then_some(harm)
+        (passes_without_bugs() && is_not_just_slow()).then_some(harm)
     }
 }

@@ -1,4 +1,4 @@
-//! An impairment with its start and end, and the rule or the actions that stand for it in a scenario.
+//! An impairment with its start and end, and its translation into a rule or actions of a scenario.
 
 use super::{Impairment, Messages, SYNC, rule_for_all};
 use crate::base::time::Span;
@@ -14,20 +14,20 @@ pub(super) struct Period {
 }
 
 impl Period {
-    /// No message that is sent from then on is affected.
+    /// Ends the impairment, so that it affects no message that is sent from `end` on.
     pub(super) fn end_at(&mut self, end: Span) {
         self.end = Some(end);
         if let Impairment::Drop(messages) | Impairment::Hold(messages) | Impairment::Repeat(messages) =
             &mut self.impairment
         {
-            messages.within = messages.within.map(|within| within.min(Span(end.0 - self.start.0)));
+            messages.within = messages.within.map(|within| within.min(end - self.start));
         }
     }
 
-    /// The rule of an impairment of messages.
-    pub(super) fn rule(&self, last: Span) -> Option<Rule> {
-        let end = self.end.unwrap_or(last);
-        let length = Span(end.0 - self.start.0);
+    /// The rule for an impairment of messages, or `None` for any other impairment.
+    pub(super) fn rule(&self, end_of_faults: Span) -> Option<Rule> {
+        let end = self.end.unwrap_or(end_of_faults);
+        let length = end - self.start;
         let (messages, verdict) = match self.impairment {
             Impairment::Drop(messages) => (messages, Verdict::Drop),
             Impairment::Hold(messages) => (messages, Verdict::Delay(length)),
@@ -44,14 +44,15 @@ impl Period {
         })
     }
 
-    /// Adds the actions that begin and end any other impairment.
-    pub(super) fn add_actions(&self, last: Span, events: &mut Vec<TimelineEvent>) {
+    /// Adds the actions that begin and end the impairment, unless it is one that a rule expresses.
+    pub(super) fn add_actions(&self, end_of_faults: Span, events: &mut Vec<TimelineEvent>) {
         // An impairment of a fixed length may outlast the faults.
-        let end = self.end.map_or(last, |end| end.min(last));
+        let end = self.end.map_or(end_of_faults, |end| end.min(end_of_faults));
+        let length = end - self.start;
         let slow_disk =
             |node, sync| Action::SlowDisk { node: Target::Node(node), sync: Distribution::Constant(sync) };
-        // The end of the impairment shortens the sync in progress.
-        let stall = |node| slow_disk(node, Span(end.0 - self.start.0 + SYNC.0));
+        // A stall is a sync that outlasts the impairment. Restoring the disk's speed then completes it.
+        let stall = |node| slow_disk(node, length + SYNC);
         let nodes = |node| vec![Target::Node(node)];
         let (begin, ending) = match self.impairment {
             Impairment::Drop(_) | Impairment::Hold(_) | Impairment::Repeat(_) => return,

@@ -1,10 +1,11 @@
-//! A commotion: dozens of small faults and requests that overlap, while messages are late enough to race with the timers.
+//! A fault burst: dozens of small faults and requests that overlap, while messages are late enough to race with the timers.
 //!
-//! A plot makes a few events happen in one order, and waits for each to take effect. A commotion plans nothing. Its events come so
+//! A plot makes a few events happen in one order, and waits for each to take effect. A burst plans nothing. Its events come so
 //! quickly that each finds the earlier ones unfinished, so one run tries many combinations that no plot has. All its times are
-//! shares of the election timeout.
+//! relative to the election timeout.
 
-use super::draw::whole_micros;
+use super::draw::Odds::{self, AllButOneIn, OneIn};
+use super::draw::{Weighted, whole_micros};
 use super::episodes::KEYS;
 use super::schedule::{Impairment, Messages};
 use super::script::Script;
@@ -25,9 +26,29 @@ const EVENT_COUNTS: [u64; 3] = [10, 30, 60];
 /// The shortest fault, in percent of the election timeout. The longest is 32 times as long.
 const SHORTEST_FAULTS: [u64; 2] = [4, 12];
 
+/// The shortest time that a message or a sync takes.
 const FASTEST: Span = Span::micros(100);
 
-/// The kinds that a fault of messages may single out in a Raft.
+/// Each burst multiplies the usual weight of each kind of event by one of these.
+const WEIGHT_FACTORS: [u32; 3] = [0, 1, 3];
+
+/// The longest sync of a slow disk, in percent of the latency.
+const SYNCS: [u64; 2] = [30, 100];
+
+// The odds of a whole burst.
+const UNIFORM_LATENCY: Odds = OneIn(2);
+const SLOW_DISKS: Odds = OneIn(2);
+
+// The odds of each event.
+const NEW_VICTIM: Odds = OneIn(10);
+const ISOLATE_LEADER_AFTER_HEALING: Odds = AllButOneIn(3);
+const CHANGE_ONLY_ONE_VOTE: Odds = OneIn(2);
+const NEW_CLIENT: Odds = OneIn(2);
+const READER_STAYS_WITH_NODE: Odds = OneIn(2);
+const SCOPES: Weighted<Scope> =
+    &[(Scope::OneKindOnLinks, 1), (Scope::OneKindEverywhere, 1), (Scope::AllKindsOnLinks, 3)];
+
+/// The kinds of messages that a fault may single out in a Raft.
 const KINDS: [MessageKind; 8] = [
     MessageKind::AppendEntries,
     MessageKind::AppendReply,
@@ -58,8 +79,16 @@ enum Event {
     Episode,
 }
 
+/// Which messages a fault affects.
+#[derive(Clone, Copy)]
+enum Scope {
+    OneKindOnLinks,
+    OneKindEverywhere,
+    AllKindsOnLinks,
+}
+
 impl Script<'_> {
-    pub(crate) fn commotion(&mut self) {
+    pub(crate) fn fault_burst(&mut self) {
         let latency = percent(self.timeouts(1), self.draw.any_of(&LATENCIES));
         let pause = percent(latency, self.draw.any_of(&PAUSES));
         let shortest_fault = percent(self.timeouts(1), self.draw.any_of(&SHORTEST_FAULTS));
@@ -67,7 +96,7 @@ impl Script<'_> {
         self.slow_down(latency);
         for _ in 0..self.draw.any_of(&EVENT_COUNTS) {
             let event = self.draw.of(&events);
-            let length = Span(shortest_fault.0 * self.draw.any_magnitude(5));
+            let length = shortest_fault * self.draw.any_magnitude(5);
             self.cause(event, length);
             let wait = percent(pause, self.draw.below(200));
             self.schedule.wait(wait);
@@ -75,8 +104,8 @@ impl Script<'_> {
         self.schedule.wait(latency);
     }
 
-    /// Each commotion leaves out some kinds of events and has many of others, so that some repeat one kind often enough to reach a
-    /// limit.
+    /// Each burst leaves out some kinds of events and has many of others, so that some bursts repeat one kind often enough to reach
+    /// a limit.
     fn weighted_events(&mut self) -> Vec<(Event, u32)> {
         let if_has = |feature, weight| if self.system.has(feature) { weight } else { 0 };
         let usual = [
@@ -96,18 +125,18 @@ impl Script<'_> {
             (Event::Snapshot, if_has(Feature::Snapshots, 3)),
             (Event::Episode, 2),
         ];
-        let drawn = usual.map(|(event, weight)| (event, weight * self.draw.any_of(&[0, 1, 3])));
+        let drawn = usual.map(|(event, weight)| (event, weight * self.draw.any_of(&WEIGHT_FACTORS)));
         // Without clients, few faults have any effect.
         [(Event::Write, 2), (Event::Read, 1)].into_iter().chain(drawn).collect()
     }
 
     /// Messages take up to about `latency` and overtake each other. Syncs are often slow too.
     fn slow_down(&mut self, latency: Span) {
-        let even = Distribution::Uniform { min: FASTEST, max: latency.max(FASTEST) };
+        let uniform = Distribution::Uniform { min: FASTEST, max: latency.max(FASTEST) };
         let skewed = Distribution::LogNormal { median: percent(latency, 25), p99: percent(latency, 300) };
-        self.schedule.act(Action::Latency(if self.draw.one_in(2) { even } else { skewed }));
-        if self.draw.one_in(2) {
-            let max = percent(latency, self.draw.any_of(&[30, 100])).max(FASTEST);
+        self.schedule.act(Action::Latency(if self.draw.happens(UNIFORM_LATENCY) { uniform } else { skewed }));
+        if self.draw.happens(SLOW_DISKS) {
+            let max = percent(latency, self.draw.any_of(&SYNCS)).max(FASTEST);
             let sync = Distribution::Uniform { min: FASTEST, max };
             self.schedule.act(Action::SlowDisk { node: Target::All, sync });
         }
@@ -116,7 +145,7 @@ impl Script<'_> {
     /// Makes one event happen, mostly to the victim. A fault that lasts ends after `length`.
     fn cause(&mut self, event: Event, length: Span) {
         let servers = self.scenario.cluster.servers();
-        if self.draw.one_in(10) {
+        if self.draw.happens(NEW_VICTIM) {
             self.victim = self.draw.between(1, servers);
         }
         let any = self.draw.between(1, servers);
@@ -159,7 +188,7 @@ impl Script<'_> {
             }
             Event::CutOffLeader => {
                 self.schedule.act(Action::Heal {});
-                if !self.draw.one_in(3) {
+                if self.draw.happens(ISOLATE_LEADER_AFTER_HEALING) {
                     self.schedule.act(Action::Isolate(Target::Leader));
                 }
             }
@@ -168,7 +197,9 @@ impl Script<'_> {
                 self.make_leader(node);
             }
             Event::Transfer => self.schedule.act(Action::TransferLeadership(Target::Node(node))),
-            Event::MembershipChange if self.draw.one_in(2) => self.change_one_vote(Some(Target::Leader)),
+            Event::MembershipChange if self.draw.happens(CHANGE_ONLY_ONE_VOTE) => {
+                self.change_one_vote(Some(Target::Leader))
+            }
             Event::MembershipChange => self.change_roles(Target::Leader),
             Event::Snapshot => {
                 let node = self.draw.any_of(&[target, Target::Leader, Target::All]);
@@ -181,7 +212,7 @@ impl Script<'_> {
     /// A client that has written before already has a session, so its write costs only one entry.
     fn write_any_key(&mut self) {
         let new = self.schedule.next_client();
-        let client = if self.draw.one_in(2) { new } else { self.draw.below(3) as u32 };
+        let client = if self.draw.happens(NEW_CLIENT) { new } else { self.draw.below(3) as u32 };
         let command = format!("SET a{} v{new}", self.draw.below(KEYS));
         self.schedule.ask_as(client, command, Target::Leader);
     }
@@ -193,15 +224,15 @@ impl Script<'_> {
             (ReadModeName::Lease, 3 * u32::from(self.scenario.cluster.lease_drift.is_some())),
         ]);
         self.schedule.read(node, mode);
-        if self.draw.one_in(2) {
+        if self.draw.happens(READER_STAYS_WITH_NODE) {
             self.schedule.insist();
         }
     }
 
-    /// The messages of one or all links of `node`, or those of one kind.
+    /// Draws the messages of one or all links of `node`, or the messages of one kind.
     fn any_messages_of(&mut self, node: u64) -> Messages {
         let servers = self.scenario.cluster.servers();
-        let other = (node + self.draw.below(servers.max(2) - 1)) % servers + 1;
+        let other = self.draw.other_node(node, servers);
         let links = self.draw.any_of(&[
             Messages::to(node),
             Messages::from(node),
@@ -209,9 +240,11 @@ impl Script<'_> {
             Messages::of_link(other, node),
         ]);
         let kind = Some(self.draw.any_of(&KINDS));
-        match self.draw.below(5) {
-            0 if self.system.shows_raft_state() => Messages { kind, ..links },
-            1 if self.system.shows_raft_state() => Messages { from: None, to: None, kind, within: None },
+        match self.draw.of(SCOPES) {
+            Scope::OneKindOnLinks if self.system.shows_raft_state() => Messages { kind, ..links },
+            Scope::OneKindEverywhere if self.system.shows_raft_state() => {
+                Messages { from: None, to: None, kind, within: None }
+            }
             _ => links,
         }
     }
@@ -219,5 +252,5 @@ impl Script<'_> {
 
 /// A share of `span` in whole microseconds, and at least one.
 fn percent(span: Span, percent: u64) -> Span {
-    whole_micros(Span(span.0 / 100 * percent))
+    whole_micros(span / 100 * percent)
 }

@@ -1,0 +1,150 @@
+//! The moments from which continuations begin. For each rule and kind of cluster state, the search keeps the fork point that a run
+//! reaches soonest.
+
+use super::super::ATTEMPTS;
+use super::super::cluster_summary::{ClusterSummary, SummaryReader};
+use super::super::mutation::{Change, Parent};
+use crate::base::property::broken_rules::BrokenRule;
+use crate::base::shared_sort::SharedSort;
+use crate::base::time::Time;
+use crate::engine::report::FoundViolation;
+use crate::engine::trace::Record;
+use crate::generators::language::draw::Draw;
+use crate::generators::language::draw::Odds::{self, OneIn};
+use crate::scenarios::{Scenario, SystemDescription};
+use seaworthy_core::role::Role;
+use std::sync::Arc;
+
+/// How many records a fork point may come after the first one, because each continuation has to repeat them.
+const FURTHER_RECORDS_MAX: usize = 4_000;
+
+/// The stand-in for a rule at a fork point where none is broken. Most harms need a few elections first, each in the right state.
+const ELECTION: &str = "an election";
+
+const CHOOSE_FIRST_POINT: Odds = OneIn(4);
+
+/// How many fork points are compared to find a rare one.
+const SAMPLE_SIZES: [u64; 2] = [2, 8];
+
+/// A moment of a run at which a rule is broken, or at which a leader is elected afterwards.
+#[derive(Clone)]
+pub(super) struct ForkPoint {
+    rule: &'static str,
+    summary: ClusterSummary,
+    /// `None` if a similar fork point is already known, and comes no later.
+    parent: Option<Arc<Parent>>,
+}
+
+struct KnownPoint {
+    point: ForkPoint,
+    /// How often a run has reached this point or continued from it.
+    visits: u64,
+}
+
+pub(super) struct ForkPoints {
+    first: ForkPoint,
+    /// One list for each rule. None of them is empty.
+    by_rule: Vec<Vec<KnownPoint>>,
+}
+
+impl ForkPoint {
+    /// The fork point at the violation of the given run. If that comes after the faults have ended, the point is moved back to their
+    /// end, because no action can be added later.
+    pub(super) fn first(
+        scenario: &Scenario,
+        rule: &'static str,
+        broken: &FoundViolation,
+        records: &[(Time, Record)],
+    ) -> Self {
+        let at = broken.at.min(Time::ZERO + scenario.duration);
+        let summary = SummaryReader::new(records, scenario.cluster.servers()).summary_at(at, broken.node);
+        let parent = Parent::new(scenario.clone(), summary.clone());
+        Self { rule, parent: Some(Arc::new(parent)), summary }
+    }
+
+    /// Draws a scenario whose run is the same until this point. Returns `None` if no attempt gives a valid one.
+    pub(super) fn continuation(&self, system: &SystemDescription, seed: u64) -> Option<Scenario> {
+        let parent = self.parent.as_deref()?;
+        let mut draw = Draw::seeded(seed);
+        (0..ATTEMPTS).find_map(|_| parent.mutant(Change::Splits, system, draw.below(u64::MAX)))
+    }
+
+    fn is_like(&self, other: &Self) -> bool {
+        self.summary.kind == other.summary.kind && self.rule == other.rule
+    }
+}
+
+impl ForkPoints {
+    pub(super) fn new(first: ForkPoint) -> Self {
+        Self { first, by_rule: Vec::new() }
+    }
+
+    /// Finds the first fork point of each kind in a run.
+    pub(super) fn in_run(
+        &self,
+        scenario: Scenario,
+        notes: &[BrokenRule],
+        records: &[(Time, Record)],
+    ) -> Vec<ForkPoint> {
+        let mut reader = SummaryReader::new(records, scenario.cluster.servers());
+        let mut found: Vec<ForkPoint> = Vec::new();
+        let mut moments =
+            Vec::from_iter(notes.iter().filter_map(|note| Some((note.at?, note.node, note.rule.name))));
+        let first_violation = moments.first().map_or(Time::ZERO, |(at, ..)| *at);
+        moments.extend(records.iter().filter_map(|(at, record)| match record {
+            Record::Became { node, role: Role::Leader, .. } if first_violation < *at => {
+                Some((*at, Some(*node), ELECTION))
+            }
+            _ => None,
+        }));
+        moments.sort_shared_by_key(|(at, ..)| *at);
+        for (at, node, rule) in
+            moments.into_iter().take_while(|(at, ..)| at.since_start() <= scenario.duration)
+        {
+            let mut point = ForkPoint { rule, summary: reader.summary_at(at, node), parent: None };
+            if self.first.summary.records + FURTHER_RECORDS_MAX < point.summary.records {
+                break;
+            }
+            if !found.iter().any(|other| other.is_like(&point)) {
+                let known = self.by_rule.iter().flatten().find(|known| known.point.is_like(&point));
+                if known.is_none_or(|known| point.summary.records < known.point.summary.records) {
+                    point.parent = Some(Arc::new(Parent::new(scenario.clone(), point.summary.clone())));
+                }
+                found.push(point);
+            }
+        }
+        found
+    }
+
+    pub(super) fn add(&mut self, found: Vec<ForkPoint>) {
+        for point in found {
+            let Some(points) = self.by_rule.iter_mut().find(|known| known[0].point.rule == point.rule) else {
+                self.by_rule.push(vec![KnownPoint { point, visits: 1 }]);
+                continue;
+            };
+            match points.iter_mut().find(|known| known.point.is_like(&point)) {
+                Some(known) => {
+                    known.visits += 1;
+                    if point.summary.records < known.point.summary.records {
+                        known.point = point;
+                    }
+                }
+                None => points.push(KnownPoint { point, visits: 1 }),
+            }
+        }
+    }
+
+    /// Chooses either the first fork point, or a rarely visited one of a random rule.
+    pub(super) fn choose(&mut self, draw: &mut Draw) -> ForkPoint {
+        if self.by_rule.is_empty() || draw.happens(CHOOSE_FIRST_POINT) {
+            return self.first.clone();
+        }
+        let rule = draw.below(self.by_rule.len() as u64) as usize;
+        let known = &mut self.by_rule[rule];
+        let sample_size = draw.any_of(&SAMPLE_SIZES);
+        let sample = (0..sample_size).map(|_| draw.below(known.len() as u64) as usize);
+        let rarest = sample.min_by_key(|position| known[*position].visits).expect("the sample is not empty");
+        known[rarest].visits += 1;
+        known[rarest].point.clone()
+    }
+}
