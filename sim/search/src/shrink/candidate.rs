@@ -1,4 +1,4 @@
-//! A failing run that the search has found, and the order of preference among these.
+//! A failing run that the search has found, and the order of preference among such runs.
 
 use super::{Size, steps_of_wait};
 use crate::engine::report::RunReport;
@@ -38,11 +38,11 @@ pub(super) struct MeasuredRun {
     pub(super) size: Size,
     /// The steps after the faults have ended.
     steps_of_wait: u64,
-    /// The scenario that was run, if it was then cut off at the failure without another run.
+    /// The scenario that was really run, if the candidate's was cut off at the failure without being run again.
     pub(super) uncut: Option<Arc<Scenario>>,
 }
 
-/// The most steps of a run, if its wait after the last fault were `wait_factor` times as long.
+/// A limit on the steps that a run would take if its wait after the last fault were `wait_factor` times as long.
 #[derive(Clone, Copy)]
 pub(super) struct StepLimit {
     pub(super) wait_factor: u64,
@@ -56,8 +56,8 @@ impl StepLimit {
 }
 
 impl MeasuredRun {
-    /// Repeats a run that is known to take about so many `steps`.
-    pub(super) fn repeat(simulator: &Simulator, (scenario, seed): (&Scenario, u64), steps: u64) -> Self {
+    /// Repeats a run that is known to take about this many `steps`, and records it unless it is long.
+    pub(super) fn repeat(simulator: &Simulator, scenario: &Scenario, seed: u64, steps: u64) -> Self {
         if is_worth_recording(steps) {
             Self::new(scenario, record(simulator, scenario, seed))
         } else {
@@ -73,8 +73,10 @@ impl MeasuredRun {
 
     pub(super) fn unrecorded(scenario: &Scenario, report: RunReport) -> Self {
         let size = Size::of_unrecorded(scenario, &report);
-        let wait = report.virtual_time.0.saturating_sub(scenario.duration.0);
-        let steps_of_wait = wait / (report.virtual_time.0 / report.steps.max(1)).max(1);
+        // Without a recording, the steps of the wait are estimated from the average time per step.
+        let wait = report.virtual_time - scenario.duration;
+        let nanos_per_step = (report.virtual_time.0 / report.steps.max(1)).max(1);
+        let steps_of_wait = wait.0 / nanos_per_step;
         Self { report, recording: None, size, steps_of_wait, uncut: None }
     }
 
@@ -84,24 +86,27 @@ impl MeasuredRun {
         simulator: &Simulator,
         scenario: &Scenario,
     ) -> Option<Arc<Recording>> {
-        let record_now = || {
-            // The details take more memory than the lines, and only tell kinds of messages apart for the shrinker.
-            let options = Options { details: false, ..Options::default() };
-            let request = RunRequest::new(scenario, self.report.seed).with_options(options);
-            Arc::new(simulator.execute(request.recorded_in_any_process()).1)
+        let recording = match &self.recording {
+            Some(recording) => Arc::clone(recording),
+            None if RECORDABLE_STEPS < self.report.steps => return None,
+            None => {
+                // The details take more memory than the lines, and the shrinker needs them only to tell kinds of messages apart.
+                let options = Options { details: false, ..Options::default() };
+                let request = RunRequest::new(scenario, self.report.seed).with_options(options);
+                Arc::new(simulator.execute(request.recorded_in_any_process()).1)
+            }
         };
-        let recording =
-            self.recording.clone().or_else(|| (self.report.steps <= RECORDABLE_STEPS).then(record_now));
-        recording.filter(|recording| recording.omitted.until.is_none())
+        let is_whole = recording.omitted.until.is_none();
+        is_whole.then_some(recording)
     }
 
-    /// The run also stands for the scenario without all that follows the failure.
+    /// Measures a run of the whole `scenario`, to use it for a candidate that is cut off at the failure.
     pub(super) fn uncut(scenario: Scenario, run: (RunReport, Recording)) -> Self {
         let run = Self::new(&scenario, run);
         Self { uncut: Some(Arc::new(scenario)), ..run }
     }
 
-    /// An estimate of its steps if the wait after the last fault were `factor` times as long.
+    /// Estimates the run's steps if the wait after the last fault were `factor` times as long.
     pub(super) fn steps_with_longer_wait(&self, factor: u64) -> u64 {
         self.size.steps + (factor - 1) * self.steps_of_wait
     }
@@ -122,7 +127,7 @@ impl Candidate {
         self.any_seed && self.run.size.actions() <= FEW_ACTIONS
     }
 
-    /// Whether, in addition, the explanation is short.
+    /// Whether the candidate is [small](Self::is_small) and has a short explanation.
     pub(super) fn is_short(&self) -> bool {
         self.is_small() && self.run.size.events <= FEW_EVENTS
     }

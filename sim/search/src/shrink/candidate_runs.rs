@@ -14,7 +14,7 @@ use std::sync::Mutex;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 /// If this many seeds give the same run, the scenario is assumed not to depend on randomness.
-const ALIKE: usize = 3;
+const EQUAL_RUNS: usize = 3;
 
 /// The reports of all runs so far, by a hash of scenario and seed.
 #[derive(Default)]
@@ -53,9 +53,9 @@ impl NewRuns {
 }
 
 impl CandidateRuns<'_> {
-    /// Whether `judge` accepts the run at each of these seeds. If the first [`ALIKE`] runs are equal, the others are
+    /// Whether `judge` accepts the run at each of these seeds. If the first [`EQUAL_RUNS`] runs are equal, the others are
     /// skipped: the scenario does not depend on randomness.
-    pub(super) fn at_all(
+    pub(super) fn holds_at_all_seeds(
         &mut self,
         scenario: &Scenario,
         seeds: &[u64],
@@ -66,7 +66,8 @@ impl CandidateRuns<'_> {
         let hash = xxh3_64(scenario.flat_json().as_bytes());
         let mut fingerprints = Vec::new();
         for seed in seeds {
-            if fingerprints.len() == ALIKE && fingerprints.iter().all(|other| *other == fingerprints[0]) {
+            if fingerprints.len() == EQUAL_RUNS && fingerprints.iter().all(|other| *other == fingerprints[0])
+            {
                 break;
             }
             let key = xxh3_64_with_seed(&seed.to_le_bytes(), hash);
@@ -86,20 +87,19 @@ impl CandidateRuns<'_> {
         if let Some(report) = self.known.0.get(&key).filter(|report| is_long_enough(report)) {
             return report;
         }
-        let recent = || self.recent.lock().expect("nothing panics while it holds the lock");
+        let shared = self.recent;
+        let recent = || shared.lock().expect("nothing panics while it holds the lock");
         let found = recent().0.get(&key).filter(|report| is_long_enough(report)).cloned();
         let report = found.unwrap_or_else(|| {
             // A run may fail in its last step.
             let options = WorldOptions { max_steps: max_steps + 1, ..WorldOptions::default() };
+            let request = RunRequest::new(scenario, seed).with_options(options);
             let report = if records {
-                self.recorded
-                    .insert(self.simulator.execute(
-                        RunRequest::new(scenario, seed).with_options(options).recorded_in_any_process(),
-                    ))
-                    .0
-                    .clone()
+                let (report, recording) = self.simulator.execute(request.recorded_in_any_process());
+                self.recorded = Some((report.clone(), recording));
+                report
             } else {
-                self.simulator.execute(RunRequest::new(scenario, seed).with_options(options)).0
+                self.simulator.execute(request).0
             };
             recent().0.insert(key, Box::new(report.clone()));
             Box::new(report)
@@ -121,8 +121,8 @@ pub fn has_last_phase(scenario: &Scenario) -> bool {
 }
 
 /// The scenario without everything that is scheduled after the violation at `at`.
-pub(super) fn ending(simulator: &Simulator, scenario: Scenario, at: Time) -> Scenario {
-    let duration = Span((at.0 / 1_000_000 + 1) * 1_000_000);
+pub(super) fn ending_after(simulator: &Simulator, scenario: Scenario, at: Time) -> Scenario {
+    let duration = Span::millis(at.0 / 1_000_000 + 1);
     if has_last_phase(&scenario) || scenario.duration <= duration {
         return scenario;
     }
@@ -133,8 +133,10 @@ pub(super) fn ending(simulator: &Simulator, scenario: Scenario, at: Time) -> Sce
     if simulator.system().validate(&shorter).is_ok() { shorter } else { scenario }
 }
 
-/// A run goes on to the violation that its scenario expects. But a regression test expects none, and must fail for the
-/// reason that was shrunk. Without CheckQuorum, availability is checked only if its violation is expected.
+/// Returns the scenario without its expected violations, so that its run ends at the first one.
+///
+/// A run would otherwise go on to the violation that it expects. But a regression test expects none, and must still fail for the
+/// reason that was shrunk. The exception is availability without CheckQuorum, which is checked only if its violation is expected.
 pub(super) fn ending_at_first_violation(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
     if scenario.cluster.check_quorum || !scenario.expects_violation_of(Property::Availability) {
@@ -143,7 +145,7 @@ pub(super) fn ending_at_first_violation(scenario: &Scenario) -> Scenario {
     scenario
 }
 
-/// With more steps, a run that ended in a livelock might have gone on too.
+/// Whether the run might have gone on with a higher limit on its steps. That includes a run that was reported as a livelock.
 fn may_have_run_out_of_steps(report: &RunReport) -> bool {
     matches!(report.cutoff, Some(Cutoff::Steps | Cutoff::Unsupported))
         || report.evidence().rule == Some(NO_LIVELOCK)

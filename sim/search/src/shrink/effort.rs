@@ -1,13 +1,13 @@
-//! How much work the search does. It counts candidates and steps, never time, so that each machine gets the same result.
+//! Limits how much work the search does. It counts candidates and steps, never time, so that each machine gets the same result.
 
 use super::{CANDIDATES, Options};
 
-/// The steps without a smaller result after which the search gives up: a few seconds' worth, for a system whose steps are
-/// cheap and for any other.
+/// The allowance is how many steps the search may spend without finding a smaller result. It is a few seconds' worth, so it is
+/// larger for a system whose steps are cheap.
 const ALLOWANCE_WITH_CHEAP_STEPS: u64 = 1_000_000;
 const ALLOWANCE: u64 = 25_000;
 
-/// However long the runs are, so many get a chance.
+/// The allowance always covers this many runs, however long they are.
 const RUNS_IN_ALLOWANCE: u64 = 40;
 
 /// The start of a run costs about as much as this many steps.
@@ -20,7 +20,8 @@ const MOST_STEPS_FOR_SEEDS: u64 = 8_000;
 /// The start of a server's node costs about as much as this many steps.
 const STEPS_PER_NODE: u64 = 50;
 
-/// Once a result is easy to read, the search of Linux programs ends at the cost of so many given runs. It always gets a few seconds.
+/// Once the result for a Linux program is easy to read, the search ends when it has cost this many times as much as the given run.
+/// It always gets a few seconds, though.
 const RUNS_FOR_READABLE_RESULT: u64 = 18;
 const COST_FOR_READABLE_RESULT_MIN: u64 = 8_000;
 
@@ -32,20 +33,21 @@ pub(super) fn cost_of_run(steps: u64, nodes: u64) -> u64 {
 pub struct Effort {
     /// The [cost](cost_of_run) of all candidates so far.
     pub cost: u64,
-    /// The other seeds for each candidate of a required stage.
+    /// At how many other seeds each candidate of a required stage is tried.
     pub further_seeds: u64,
     /// The number of candidates tried so far.
     pub(super) candidates: u64,
-    /// The number at which the current attempt ends, and that at which the search does.
+    /// The number of candidates at which the current attempt ends.
     candidate_limit: u64,
+    /// The number of candidates at which the whole search ends.
     candidates_max: u64,
     allowance: u64,
     /// The allowance as a multiple of the default.
     pub multiple: u64,
-    /// The steps since the search has gained something, or a required stage has begun.
+    /// The steps since the search last found a smaller result, or since a required stage began.
     fruitless_steps: u64,
-    /// The stages since the last gain that have used up their allowance. Each halves that of the next.
-    setbacks: u32,
+    /// How many stages have used up their allowance since the last smaller result. Each halves the allowance of the next stage.
+    exhausted_stages: u32,
     /// Whether the search has a result, and hopes for a better one at other seeds.
     is_optional: bool,
     /// Whether the search goes through a finite list of removals, each of which would be a gain. That needs no allowance.
@@ -66,7 +68,7 @@ impl Effort {
             allowance: allowance.saturating_mul(multiple),
             multiple,
             fruitless_steps: 0,
-            setbacks: 0,
+            exhausted_stages: 0,
             is_optional: false,
             is_thorough: false,
         }
@@ -89,17 +91,17 @@ impl Effort {
         self.is_thorough = is_thorough && !self.is_optional;
     }
 
-    /// The runs have about `run_steps` steps.
+    /// Begins a stage whose runs have about `run_steps` steps.
     pub(super) fn on_stage(&mut self, run_steps: u64) {
         if !self.is_optional {
-            self.setbacks += u32::from(self.steps_left(run_steps) == 0);
+            self.exhausted_stages += u32::from(self.steps_left(run_steps) == 0);
             self.fruitless_steps = 0;
         }
     }
 
     /// Whether a stage has ended for lack of allowance, and nothing was gained afterwards.
     pub(super) fn has_given_up(&self) -> bool {
-        0 < self.setbacks
+        0 < self.exhausted_stages
     }
 
     pub(super) fn on_candidate(&mut self, steps: u64, nodes: u64) {
@@ -109,10 +111,11 @@ impl Effort {
     }
 
     pub(super) fn on_gain(&mut self) {
-        (self.fruitless_steps, self.setbacks) = (0, 0);
+        self.fruitless_steps = 0;
+        self.exhausted_stages = 0;
     }
 
-    /// The cost that is left for a result that is easy to read already.
+    /// How much more the search may cost, once its result is easy to read.
     pub(super) fn cost_left(&self, given_cost: u64) -> u64 {
         let most = (RUNS_FOR_READABLE_RESULT * given_cost).max(COST_FOR_READABLE_RESULT_MIN);
         most.saturating_mul(self.multiple).saturating_sub(self.cost)
@@ -127,7 +130,7 @@ impl Effort {
         if self.is_thorough {
             return u64::MAX;
         }
-        let halvings = if self.is_optional { 0 } else { self.setbacks.min(u64::BITS - 1) };
+        let halvings = if self.is_optional { 0 } else { self.exhausted_stages.min(u64::BITS - 1) };
         (self.allowance.max(RUNS_IN_ALLOWANCE * run_steps) >> halvings).saturating_sub(self.fruitless_steps)
     }
 

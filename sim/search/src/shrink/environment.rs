@@ -8,7 +8,7 @@ use crate::scenarios::model::{Distribution, Network, Rule, Scenario, Verdict};
 use crate::scenarios::scalar::Ppm;
 use crate::scenarios::scalar::Target;
 
-/// The constant duration `wanted`. If that would be slower than `before`, it is the median of `before`, rounded down to one digit.
+/// Returns `wanted`, unless that would be slower than `before`. Then it returns the median of `before`, rounded down to one digit.
 pub(super) fn constant_at_most(wanted: Span, before: &Distribution) -> Span {
     let median = median(before);
     let unit = 10_u64.pow(median.0.checked_ilog10().unwrap_or(0));
@@ -32,53 +32,73 @@ pub(super) fn is_worse(candidate: &Scenario, before: &Scenario) -> bool {
         return false;
     }
     let nodes = || 1..=candidate.cluster.servers();
-    let (new, old) = (&candidate.network, &before.network);
     let is_link_worse = |from, to| {
-        let (new, old) = (link(new, from, to), link(old, from, to));
-        from != to && (is_slower(new.0, old.0) || old.1 < new.1 || old.2 < new.2)
+        let new = LinkQuality::of(&candidate.network, from, to);
+        let old = LinkQuality::of(&before.network, from, to);
+        from != to
+            && (is_slower(new.latency, old.latency) || old.loss < new.loss || old.duplicate < new.duplicate)
     };
     nodes().any(|node| is_slower(sync_of(candidate, node), sync_of(before, node)))
         || nodes().any(|from| nodes().any(|to| is_link_worse(from, to)))
-        || is_slower(&new.client_latency, &old.client_latency)
+        || is_slower(&candidate.network.client_latency, &before.network.client_latency)
         || harms_more_messages(&candidate.rules, &before.rules)
 }
 
-/// Latency, loss and duplication of a link.
-fn link(network: &Network, from: u64, to: u64) -> (&Distribution, Ppm, Ppm) {
-    let link = network.links.iter().find(|link| (link.from, link.to) == (from, to));
-    (
-        link.and_then(|link| link.latency.as_ref()).unwrap_or(&network.latency),
-        link.and_then(|link| link.loss).unwrap_or(network.loss),
-        link.and_then(|link| link.duplicate).unwrap_or(network.duplicate),
-    )
+/// The settings of one direction of a link, with the network's own where the link has none.
+struct LinkQuality<'a> {
+    latency: &'a Distribution,
+    loss: Ppm,
+    duplicate: Ppm,
 }
 
-/// Whether a rule for many messages is new or wider, or has lost an exception. Rules for single messages repeat what a run did.
+impl<'a> LinkQuality<'a> {
+    fn of(network: &'a Network, from: u64, to: u64) -> Self {
+        let link = network.links.iter().find(|link| (link.from, link.to) == (from, to));
+        Self {
+            latency: link.and_then(|link| link.latency.as_ref()).unwrap_or(&network.latency),
+            loss: link.and_then(|link| link.loss).unwrap_or(network.loss),
+            duplicate: link.and_then(|link| link.duplicate).unwrap_or(network.duplicate),
+        }
+    }
+}
+
+/// Whether a rule for many messages is new or wider, or has lost an exception. Rules for single messages don't count, because they
+/// only repeat what a run did.
 fn harms_more_messages(new: &[Rule], old: &[Rule]) -> bool {
-    let delivers = |rule: &&Rule| rule.verdict == Verdict::Deliver;
-    let is_lasting_harm = |(_, rule): &(usize, &Rule)| rule.nth.is_none() && !delivers(rule);
-    new.iter().enumerate().filter(is_lasting_harm).any(|(position, rule)| {
-        let exceptions = |earlier: &[Rule]| {
-            let meet = |one: Option<Target>, other: Option<Target>| match (one, other) {
-                (Some(Target::Node(one)), Some(Target::Node(other))) => one == other,
-                _ => true,
-            };
-            earlier
-                .iter()
-                .filter(delivers)
-                .filter(|other| meet(other.from, rule.from) && meet(other.to, rule.to))
-                .count()
-        };
-        let has_same_messages = |other: &Rule| {
-            let moved = Rule { after: other.after, before: other.before, ..rule.clone() };
-            *other == Rule { verdict: other.verdict.clone(), ..moved } && lasts_no_longer(rule, other)
-        };
-        let former = old.iter().position(has_same_messages);
-        former.is_none_or(|former| exceptions(&new[..position]) < exceptions(&old[..former]))
-    })
+    for (position, rule) in new.iter().enumerate() {
+        if rule.nth.is_some() || rule.verdict == Verdict::Deliver {
+            continue;
+        }
+        let Some(former) = old.iter().position(|former| is_no_wider(rule, former)) else { return true };
+        if exceptions_to(rule, &new[..position]) < exceptions_to(rule, &old[..former]) {
+            return true;
+        }
+    }
+    false
 }
 
-/// Whether a rule has the limits in time that `former` has, and at most as much time between them. Cuts move these limits.
+/// Whether `rule` selects the same kind of messages as `former`, and for no longer.
+fn is_no_wider(rule: &Rule, former: &Rule) -> bool {
+    let with_former_effect =
+        Rule { after: former.after, before: former.before, verdict: former.verdict.clone(), ..rule.clone() };
+    with_former_effect == *former && lasts_no_longer(rule, former)
+}
+
+/// Counts the `earlier` rules that may deliver some of the messages that `rule` selects.
+fn exceptions_to(rule: &Rule, earlier: &[Rule]) -> usize {
+    let may_overlap = |one: Option<Target>, other: Option<Target>| match (one, other) {
+        (Some(Target::Node(one)), Some(Target::Node(other))) => one == other,
+        _ => true,
+    };
+    let is_exception = |other: &&Rule| {
+        other.verdict == Verdict::Deliver
+            && may_overlap(other.from, rule.from)
+            && may_overlap(other.to, rule.to)
+    };
+    earlier.iter().filter(is_exception).count()
+}
+
+/// Whether `rule` has a start and an end where `former` does, and is no longer. The times may differ, because cuts move them.
 fn lasts_no_longer(rule: &Rule, former: &Rule) -> bool {
     let length = |rule: &Rule| rule.before.map(|end| end.0.saturating_sub(rule.after.unwrap_or_default().0));
     let limits = |rule: &Rule| (rule.after.is_some(), rule.before.is_some());

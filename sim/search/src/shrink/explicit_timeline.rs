@@ -24,20 +24,29 @@ use crate::scenarios::validation::MAX_TIMELINE_EVENTS;
 use seaworthy_core::types::NodeId;
 use std::cell::OnceCell;
 
-/// Election timeouts that never elapse in a run that is short enough to read.
-const NEVER: (Span, Span) = (Span::seconds(60), Span::seconds(120));
+/// An election timeout that never elapses in a run that is short enough to read.
+const ENDLESS_TIMEOUT: Span = Span::seconds(60);
 
-/// Pairs of constant durations for messages and syncs, with fast and with slow disks. Links and disks that are faster stay so.
-const DELAYS: [(Span, Span); 5] = [
-    (Span::millis(5), Span::millis(1)),
-    (Span::millis(5), Span::millis(20)),
-    (Span::millis(1), Span::micros(10)),
-    (Span::millis(20), Span::millis(1)),
-    (Span::millis(5), Span::millis(100)),
+/// Constant durations for all messages and all syncs. Links and disks that are already faster stay so.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Delays {
+    latency: Span,
+    sync: Span,
+}
+
+const USUAL_DELAYS: Delays = Delays { latency: Span::millis(5), sync: Span::millis(1) };
+
+/// The delays to try, with fast and with slow disks.
+const DELAYS: [Delays; 5] = [
+    USUAL_DELAYS,
+    Delays { latency: Span::millis(5), sync: Span::millis(20) },
+    Delays { latency: Span::millis(1), sync: Span::micros(10) },
+    Delays { latency: Span::millis(20), sync: Span::millis(1) },
+    Delays { latency: Span::millis(5), sync: Span::millis(100) },
 ];
 
 /// The duration of a sync on a slow disk.
-const SLOW: Span = Span::millis(200);
+const SLOW_SYNC: Span = Span::millis(200);
 
 /// The most rules of a candidate. More would be too many to read.
 const MAX_RULES: usize = 900;
@@ -58,9 +67,9 @@ struct TimelineOptions {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Campaigns {
-    /// Each is on the timeline; PreVote and CheckQuorum are off.
+    /// All campaigns are on the timeline, and PreVote and CheckQuorum are off.
     Plain,
-    /// Each is on the timeline.
+    /// All campaigns are on the timeline.
     Written,
     /// Nodes campaign when their election timeouts elapse.
     ByTimeout,
@@ -68,9 +77,9 @@ enum Campaigns {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Messages {
-    /// All messages take the same time, and all syncs do, too: the entry of [`DELAYS`] with this index.
-    Alike(usize),
-    /// As `Alike`, but each disk has another speed, and the disk of this node is slow.
+    /// All messages take the same time, and so do all syncs.
+    Alike(Delays),
+    /// All messages take the same time, but each disk has a different speed, and the disk of this node is slow.
     Uneven(NodeId),
     /// All messages take the same time, except those with a rule.
     ByRule,
@@ -98,19 +107,23 @@ pub(super) fn write_out(search: &mut Search<'_>) {
 
 fn write(search: &mut Search<'_>) {
     let Some((report, recording)) = search.recorded() else { return };
-    let run = ReadRun::new(&search.best, &recording, &report);
+    let run = RecordedRun::new(&search.best, &recording, &report);
     let operations = run.operations();
-    // Most of a candidate may be its operations, so it only gets them for its trial.
+    // The operations may be most of a candidate, so they are added to its draft only when it is tried.
     let mut drafts: Vec<(Scenario, bool)> = Vec::new();
     for writing in ways_to_write(search, &report) {
-        let has_operations = writing.clients && !operations.is_empty();
         if search.is_over() {
             return;
-        } else if has_operations && MAX_TIMELINE_EVENTS < operations.len() {
+        }
+        let has_operations = writing.clients && !operations.is_empty();
+        if has_operations && MAX_TIMELINE_EVENTS < operations.len() {
             continue;
         }
-        let draft = run.draft(writing).map(|draft| (draft, has_operations));
-        drafts.extend(draft.filter(|draft| !drafts.contains(draft)));
+        let Some(scenario) = run.draft(writing) else { continue };
+        let draft = (scenario, has_operations);
+        if !drafts.contains(&draft) {
+            drafts.push(draft);
+        }
     }
     let build = |_: &Scenario, number: usize| {
         let (draft, has_operations) = &drafts[number];
@@ -121,24 +134,24 @@ fn write(search: &mut Search<'_>) {
     }
 }
 
-/// Those that leave the least to chance come first.
+/// All ways to write the run on the timeline. Those that leave the least to chance come first.
 fn ways_to_write(search: &Search<'_>, report: &RunReport) -> Vec<TimelineOptions> {
     let violating_node = report.violation.as_ref().and_then(|found| found.node);
-    let healed = search.best.liveness.check
+    let may_write_end = search.best.liveness.check
         && report.violated().is_some_and(|property| property != Property::Liveness);
-    let ends: &[bool] = if healed { &[true, false] } else { &[false] };
+    let ends: &[bool] = if may_write_end { &[true, false] } else { &[false] };
     // If election timeouts never elapse, a cluster may make no progress without any bug. And a scenario cannot change
     // those that a system has built in.
     let system = search.system();
-    let keeps_timeouts = !search.can_judge_liveness()
-        || system.declaration.design.timeouts.is_some() && !system.shows_raft_state();
+    let has_built_in_timeouts = system.declaration.design.timeouts.is_some() && !system.shows_raft_state();
+    let keeps_timeouts = !search.can_judge_liveness() || has_built_in_timeouts;
     let mut ways = Vec::new();
     for (end, clients) in ends.iter().flat_map(|end| [(*end, true), (*end, false)]) {
         for campaigns in [Campaigns::Plain, Campaigns::Written, Campaigns::ByTimeout] {
             if campaigns != Campaigns::ByTimeout && keeps_timeouts {
                 continue;
             }
-            let alike = (0..DELAYS.len()).map(Messages::Alike);
+            let alike = DELAYS.into_iter().map(Messages::Alike);
             let slow = violating_node.map(Messages::Uneven);
             for messages in alike.chain(slow).chain([Messages::ByRule, Messages::Unchanged]) {
                 for instructions in [true, false] {
@@ -161,9 +174,9 @@ fn drop_kinds(search: &mut Search<'_>) {
         kinds
     };
     search.minimize(&|scenario| kinds(scenario).len(), &|scenario, range| {
-        let out = &kinds(scenario)[range];
+        let removed = &kinds(scenario)[range];
         let mut fewer = scenario.clone();
-        fewer.timeline.retain(|event| !kinds_of(&event.action).iter().any(|kind| out.contains(kind)));
+        fewer.timeline.retain(|event| !kinds_of(&event.action).iter().any(|kind| removed.contains(kind)));
         Some(fewer)
     });
 }
@@ -181,34 +194,39 @@ fn kinds_of(action: &Action) -> Vec<String> {
     }
 }
 
-/// `scenario` with the faults of its run on the timeline, and with the same network and disks. The flags are those of
-/// [`TimelineOptions`].
+/// Returns `scenario` with the faults of its run on the timeline, and with the same network and disks. [`TimelineOptions`] explains
+/// `clients` and `end`.
 pub fn written_unchanged(
     scenario: &Scenario,
     recording: &Recording,
     report: &RunReport,
     [clients, end]: [bool; 2],
 ) -> Scenario {
-    let (campaigns, messages) = (Campaigns::ByTimeout, Messages::Unchanged);
-    let writing = TimelineOptions { clients, campaigns, instructions: false, end, messages };
-    let run = ReadRun::new(scenario, recording, report);
+    let writing = TimelineOptions {
+        clients,
+        campaigns: Campaigns::ByTimeout,
+        instructions: false,
+        end,
+        messages: Messages::Unchanged,
+    };
+    let run = RecordedRun::new(scenario, recording, report);
     let operations = if clients { run.operations() } else { Vec::new() };
-    completed(run.draft(writing).expect("it gets no rules"), &operations)
+    completed(run.draft(writing).expect("unchanged messages need no new rules"), &operations)
 }
 
-/// The run of a scenario. Each list of events takes a pass over the recording, so the ways to write the run share them.
-struct ReadRun<'a> {
+/// A recorded run, from which drafts are made. Each list of events takes a pass over the recording, so the drafts share them.
+struct RecordedRun<'a> {
     scenario: &'a Scenario,
     recording: &'a Recording,
     report: &'a RunReport,
-    /// By `end`, and then by `instructions`.
+    /// The cached actions, indexed by [`TimelineOptions::end`] and then by [`TimelineOptions::instructions`].
     actions: [[OnceCell<Vec<TimelineEvent>>; 2]; 2],
-    /// By whether they are plain.
+    /// The cached campaigns, indexed by whether they are [plain](Campaigns::Plain).
     campaigns: [OnceCell<Vec<TimelineEvent>>; 2],
     rules: OnceCell<Vec<Rule>>,
 }
 
-impl<'a> ReadRun<'a> {
+impl<'a> RecordedRun<'a> {
     fn new(scenario: &'a Scenario, recording: &'a Recording, report: &'a RunReport) -> Self {
         Self {
             scenario,
@@ -238,30 +256,34 @@ impl<'a> ReadRun<'a> {
             self.write_campaigns(&mut written, writing.campaigns == Campaigns::Plain);
         }
         match writing.messages {
-            Messages::Alike(timing) => make_delays_constant(&mut written, DELAYS[timing]),
-            Messages::ByRule | Messages::Uneven(_) => make_delays_constant(&mut written, DELAYS[0]),
+            Messages::Alike(delays) => make_delays_constant(&mut written, delays),
+            Messages::ByRule | Messages::Uneven(_) => make_delays_constant(&mut written, USUAL_DELAYS),
             Messages::Unchanged => {}
         }
         if let Messages::Uneven(slow) = writing.messages {
-            let sync = |node| if node == slow.get() { SLOW } else { Span::millis(10 * node) };
+            let sync = |node| if node == slow.get() { SLOW_SYNC } else { Span::millis(10 * node) };
             let disk = |node| Disk {
                 node,
                 sync: Distribution::Constant(constant_at_most(sync(node), sync_of(scenario, node))),
             };
             written.disk.nodes = (1..=written.cluster.servers()).map(disk).collect();
         }
-        if let (Messages::ByRule, &Distribution::Constant(usual)) =
-            (writing.messages, &written.network.latency)
+        if writing.messages == Messages::ByRule
+            && let Distribution::Constant(usual) = written.network.latency
         {
             let rules = self.rules.get_or_init(|| message_rules(recording, usual));
-            written.rules = (rules.len() <= MAX_RULES).then(|| rules.clone())?;
+            if MAX_RULES < rules.len() {
+                return None;
+            }
+            written.rules = rules.clone();
         }
         order_timeline(&mut written);
         Some(written)
     }
 
     /// The faults and the requests of operators.
-    fn actions(&self, TimelineOptions { end, instructions, .. }: TimelineOptions) -> Vec<TimelineEvent> {
+    fn actions(&self, writing: TimelineOptions) -> Vec<TimelineEvent> {
+        let TimelineOptions { end, instructions, .. } = writing;
         let read = || {
             let mut events = timeline_of(&self.recording.applied, end);
             if end {
@@ -283,23 +305,27 @@ impl<'a> ReadRun<'a> {
         events
     }
 
-    /// The workload that stays beside those operations. Operations at the end that are never answered show that the cluster
-    /// makes no progress.
+    /// The workload that starts when the faults end, and that stays beside the written operations. A violation of liveness needs
+    /// it, because its unanswered operations show that the cluster makes no progress.
     fn last_clients(&self) -> Option<Workload> {
         let clients = self.scenario.workload.as_ref()?.clients;
         let last = || Workload { clients, start: self.scenario.duration, ..Workload::default() };
         (self.report.violated() == Some(Property::Liveness)).then(last)
     }
 
+    /// Renumbers the clients of `events`, because the workload's clients have the lowest numbers.
     fn make_room_for_last_clients(&self, events: &mut [TimelineEvent]) {
         if let Some(last) = self.last_clients() {
-            events.iter_mut().for_each(|event| renumber(&mut event.action, |client| client + last.clients));
+            for event in events {
+                renumber(&mut event.action, |client| client + last.clients);
+            }
         }
     }
 
     fn write_campaigns(&self, written: &mut Scenario, plain: bool) {
         let cluster = &mut written.cluster;
-        (cluster.election_timeout_min, cluster.election_timeout_max) = NEVER;
+        cluster.election_timeout_min = ENDLESS_TIMEOUT;
+        cluster.election_timeout_max = ENDLESS_TIMEOUT * 2;
         if plain {
             cluster.pre_vote = false;
             cluster.check_quorum = false;
@@ -314,30 +340,36 @@ impl<'a> ReadRun<'a> {
     }
 }
 
-fn make_delays_constant(written: &mut Scenario, (latency, sync): (Span, Span)) {
+fn make_delays_constant(written: &mut Scenario, delays: Delays) {
+    let Delays { mut latency, mut sync } = delays;
     let network = &mut written.network;
     network.loss = Ppm::ZERO;
     network.duplicate = Ppm::ZERO;
     network.client_loss = Ppm::ZERO;
     make_constant(&mut network.client_latency, CLIENT_LATENCY);
-    let exceptions = network.links.drain(..).filter_map(|link| link.latency);
-    make_constant(&mut network.latency, exceptions.fold(latency, |least, own| constant_at_most(least, &own)));
+    // No link or disk may get slower, so the fastest exception limits the common speed.
+    for link_latency in network.links.drain(..).filter_map(|link| link.latency) {
+        latency = constant_at_most(latency, &link_latency);
+    }
+    make_constant(&mut network.latency, latency);
     network.capacity = None;
-    let sync = written.disk.nodes.drain(..).fold(sync, |least, own| constant_at_most(least, &own.sync));
+    for disk in written.disk.nodes.drain(..) {
+        sync = constant_at_most(sync, &disk.sync);
+    }
     make_constant(&mut written.disk.sync, sync);
     written
         .timeline
         .retain(|event| !matches!(event.action, Action::Loss(_) | Action::Duplicate(_) | Action::Latency(_)));
 }
 
-/// A [draft](ReadRun::draft) with its operations.
+/// A [draft](RecordedRun::draft) with its operations.
 fn completed(mut draft: Scenario, operations: &[TimelineEvent]) -> Scenario {
     draft.timeline.extend_from_slice(operations);
     order_timeline(&mut draft);
     without_cuts_of_absent_clients(draft)
 }
 
-/// At the same time, actions come before operations.
+/// Sorts the timeline, and drops the events after the scenario's end. At equal times, other actions come before operations.
 fn order_timeline(written: &mut Scenario) {
     written.timeline.sort_shared_by_key(|event| (event.at, matches!(event.action, Action::Invoke { .. })));
     written.timeline.retain(|event| event.at <= written.duration);

@@ -1,7 +1,7 @@
 //! Reduces the rules for fault points to the firings that a failure needs.
 //!
-//! A rule that means "the 15th question" keeps all events before it from being removed. So events are removed while
-//! points still fire by probability, and single firings are named last.
+//! A rule that fires the 15th time a node passes its point keeps all earlier events from being removed. So events are removed
+//! while the points still fire by probability, and single firings are named last.
 
 use super::drop_events::{drop_rules, drop_timeline_events};
 use super::search::Search;
@@ -12,14 +12,14 @@ use crate::scenarios::scalar::Ppm;
 /// The most firings that are written out.
 const MAX_FIRINGS: usize = 900;
 
-/// With more firings, trying each of them at earlier questions would take too many candidates.
+/// With more firings than this, trying to move each of them earlier would take too many candidates.
 const FEW_FIRINGS: usize = 8;
 
-/// The questions at which a firing is tried instead of a later one.
-const EARLY: u64 = 8;
+/// A late firing is tried at each of this many first passes of its point.
+const EARLY_PASSES: usize = 8;
 
-/// Probabilities at which a failure needs a shorter run, the highest first.
-const HIGH: [Ppm; 3] = [Ppm::ONE, Ppm::new(500_000), Ppm::new(250_000)];
+/// With a higher probability, a failure needs a shorter run. The highest comes first.
+const HIGH_PROBABILITIES: [Ppm; 3] = [Ppm::ONE, Ppm::new(500_000), Ppm::new(250_000)];
 
 /// Switches off the points that the failure does not need, and lets the others fire as often as it allows.
 pub(super) fn drop_points(search: &mut Search<'_>) {
@@ -29,10 +29,14 @@ pub(super) fn drop_points(search: &mut Search<'_>) {
         return;
     }
     for position in 0..search.best.fault_points.len() {
-        search.take(HIGH.len(), &|scenario, number| {
+        search.take(HIGH_PROBABILITIES.len(), &|scenario, number| {
+            let higher = HIGH_PROBABILITIES[number];
+            if higher <= scenario.fault_points[position].probability? {
+                return None;
+            }
             let mut changed = scenario.clone();
-            let probability = changed.fault_points[position].probability.as_mut()?;
-            (std::mem::replace(probability, HIGH[number]) < HIGH[number]).then_some(changed)
+            changed.fault_points[position].probability = Some(higher);
+            Some(changed)
         });
     }
 }
@@ -44,7 +48,9 @@ pub(super) fn name_firings(search: &mut Search<'_>) {
     }
     drop_firings(search);
     if search.best.fault_points.len() <= FEW_FIRINGS {
-        (0..search.best.fault_points.len()).for_each(|position| fire_earlier(search, position));
+        for position in 0..search.best.fault_points.len() {
+            fire_earlier(search, position);
+        }
         drop_firings(search);
         drop_timeline_events(search);
         drop_rules(search);
@@ -63,7 +69,8 @@ pub fn write_firings(search: &mut Search<'_>) -> bool {
     let Some((_, recording)) = search.recorded() else { return false };
     let rule = |Firing { name, node, nth, .. }: &Firing| {
         let mut rule = FaultPointRule::named(name);
-        (rule.node, rule.nth) = (Some(node.get()), Some(*nth));
+        rule.node = Some(node.get());
+        rule.nth = Some(*nth);
         rule
     };
     let rules: Vec<FaultPointRule> = recording.firings.iter().map(rule).collect();
@@ -82,10 +89,15 @@ pub(super) fn drop_firings(search: &mut Search<'_>) {
     });
 }
 
-/// Moves a firing to the earliest question at which the run still fails.
+/// Moves a firing to the earliest pass of its point with which the run still fails.
 fn fire_earlier(search: &mut Search<'_>, position: usize) {
-    search.take(EARLY as usize, &|scenario, number| {
-        let (mut changed, earlier) = (scenario.clone(), number as u64 + 1);
-        (earlier < changed.fault_points[position].nth.replace(earlier)?).then_some(changed)
+    search.take(EARLY_PASSES, &|scenario, number| {
+        let earlier = number as u64 + 1;
+        if scenario.fault_points[position].nth? <= earlier {
+            return None;
+        }
+        let mut changed = scenario.clone();
+        changed.fault_points[position].nth = Some(earlier);
+        Some(changed)
     });
 }

@@ -1,5 +1,5 @@
-//! In a system without elections, a `campaign` only makes timers expire. A scenario says that better by waiting, or by a jump
-//! of the clock.
+//! Replaces campaigns in a system without elections, where a `campaign` only makes timers expire. A wait or a jump of the clock says
+//! that more clearly.
 
 use super::search::Search;
 use crate::base::time::{Span, Time};
@@ -15,12 +15,15 @@ pub(super) fn replace_ignored_campaigns(search: &mut Search<'_>) {
     for number in (0..search.best.timeline.len()).rev() {
         let Some(event) = search.best.timeline.get(number).cloned() else { continue };
         let Action::Campaign(node) = event.action else { continue };
-        let Some((_, recording)) = search.recorded().filter(|(_, run)| !has_elections(run)) else { return };
-        let jumps = recording.trace.iter().filter_map(|line| match line.record? {
+        let Some((_, recording)) = search.recorded() else { return };
+        if has_elections(&recording) {
+            return;
+        }
+        let recorded_jumps = recording.trace.iter().filter_map(|line| match line.record? {
             Record::ClockJumped { by, .. } if line.at == Time::ZERO + event.at => Some(by.0),
             _ => None,
         });
-        let Some(jump) = jumps.reduce(u64::saturating_add) else { continue };
+        let Some(jump) = recorded_jumps.reduce(u64::saturating_add) else { continue };
         // A random timer needs a longer jump at other seeds.
         let jumps = [Span::millis(jump.div_ceil(1_000_000)), search.best.cluster.election_timeout_max];
         search.take(WAITS.len() + jumps.len(), &|scenario, choice| {
@@ -42,8 +45,10 @@ fn has_elections(recording: &Recording) -> bool {
 
 /// The scenario in which time passes instead of the event `number`.
 fn waiting(scenario: &Scenario, number: usize, wait: Span) -> Scenario {
-    let mut waiting = Scenario { duration: Span(scenario.duration.0 + wait.0), ..scenario.clone() };
+    let mut waiting = Scenario { duration: scenario.duration + wait, ..scenario.clone() };
     waiting.timeline.remove(number);
-    waiting.timeline[number..].iter_mut().for_each(|event| event.at = Span(event.at.0 + wait.0));
+    for event in &mut waiting.timeline[number..] {
+        event.at += wait;
+    }
     waiting
 }

@@ -7,7 +7,7 @@
 use crate::engine::report::{RunReport, Verdict};
 use crate::scenarios::model::{Purpose, Scenario};
 
-/// The number of seeds among which one is looked for that meets the expectation.
+/// How many seeds are tried in search of one that meets the expectation.
 const SEEDS: u64 = 16;
 
 /// Runs a scenario with a seed.
@@ -80,8 +80,8 @@ fn repairs(scenario: &Scenario) -> usize {
 
 /// The scenario with only the requests of clients and operators.
 fn with_requests_only(scenario: &Scenario) -> Scenario {
-    let mut calm = scenario.clone().without_faults(&[Purpose::Load, Purpose::Request]);
-    calm.expect.clone_from(&scenario.expect);
-    calm.network.links.clear();
-    calm
+    let mut fault_free = scenario.clone().without_faults(&[Purpose::Load, Purpose::Request]);
+    fault_free.expect.clone_from(&scenario.expect);
+    fault_free.network.links.clear();
+    fault_free
 }

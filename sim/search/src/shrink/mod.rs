@@ -1,9 +1,9 @@
 //! Shrinks a failing run: finds a scenario that violates the same property with as few nodes, faults and operations as
 //! possible, all of them at fixed times on the timeline.
 //!
-//! A scenario of the swarm describes many runs, and one of them fails. The shrinker replaces random events by those
-//! that happened in this run, and removes what the failure does not need. Each candidate is run, and is accepted if it has
-//! the `same_failure`. So that the cause stays the same, its `environment` is no worse.
+//! A generated scenario describes many runs, and one of them fails. The shrinker replaces the random events by those that
+//! happened in this run, and removes what the failure does not need. Each candidate is run, and is accepted if it fails in the
+//! same way (`same_failure`). Its links and disks must be no worse than before (`environment`), or the cause could change.
 //!
 //! The steps, in the order in which to read them:
 //!
@@ -22,11 +22,11 @@
 //! on randomness, and [`ShrunkScenario::any_seed`] is true. Bugs that depend on a random outcome of a disk may never
 //! get there.
 //!
-//! A missed expectation keeps its times and values, see `missed_expectation`. The violation of a server has other steps, which
-//! need far fewer runs: its [`Subject`](crate::subject::Subject) supplies them.
+//! A scenario that misses an expectation keeps its times and values (`missed_expectation`). A server's violation is shrunk in
+//! other steps, which need far fewer runs, and which its [`Subject`](crate::subject::Subject) supplies.
 //!
-//! The result is a function of the scenario, the seed and the number of candidates. It does not depend on the number of
-//! threads, but on when the shrinker is stopped.
+//! The result is a function of the scenario, the seed and the number of candidates, unless the shrinker is stopped early. It
+//! does not depend on the number of threads.
 
 mod name_and_claim;
 mod raft_settings;
@@ -76,7 +76,7 @@ use timing::Timing;
 /// The default number of candidates to try. Trying more has rarely produced a smaller run.
 pub const CANDIDATES: NonZeroU64 = NonZeroU64::new(20_000).expect("it is not zero");
 
-/// The most runs of the reduced scenario that are written out. The first with a short explanation ends the search.
+/// How many runs of the reduced scenario are tried as a starting point. The first that gives a short explanation ends the search.
 const ATTEMPTS: u64 = 6;
 
 /// The most candidates for each of these runs. The best run gets all remaining candidates.
@@ -128,11 +128,14 @@ impl Failure {
 
     /// Whether the failure ends a run early, so that the run's length doesn't matter.
     fn ends_run(&self) -> bool {
-        !matches!(self, Self::Misses(expectation) if expectation.at.is_none() && !expectation.is_time_limit())
+        match self {
+            Self::Violates(_) => true,
+            Self::Misses(expectation) => expectation.at.is_some() || expectation.is_time_limit(),
+        }
     }
 
-    /// The scenario with no other expectations.
-    fn alone_in(&self, scenario: &Scenario) -> Scenario {
+    /// Returns the scenario with this failure as its only expectation.
+    fn as_only_expectation_of(&self, scenario: &Scenario) -> Scenario {
         let expectation = match self {
             Self::Violates(property) => Expectation { at: None, that: Predicate::Violated(*property) },
             Self::Misses(expectation) => expectation.clone(),
@@ -173,7 +176,7 @@ pub struct ShrunkScenario {
     pub failure: Failure,
     /// The size of the scenario.
     pub size: Size,
-    /// The `faults` of that size, without the repairs.
+    /// The number of faults in `size`, not counting repairs.
     pub injected_faults: u64,
     /// The number of candidates tried.
     pub candidates: u64,
@@ -227,7 +230,7 @@ pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<S
 /// Says whether the failure of a scenario with a seed counts.
 pub type Premise<'a> = &'a (dyn Fn(&Scenario, u64) -> bool + Sync);
 
-/// As [`shrink`], but each candidate must also meet a `premise`, as the given run does.
+/// Like [`shrink`], but each candidate must also meet a `premise`, as the given run does.
 pub fn shrink_with_premise(
     scenario: &Scenario,
     seed: u64,
@@ -265,7 +268,9 @@ pub fn shrink_with_premise(
 
 /// How the violations of one kind of system are shrunk.
 pub struct Shrinker {
+    /// Runs all steps on the search's best scenario.
     pub reduce: fn(&mut Search<'_>),
+    /// Whether a run costs far more than recording it, as for a server.
     pub has_slow_runs: bool,
     /// Rewrites a scenario that fails at a seed, so that it keeps failing when the program changes. Returns `None` if nothing helps.
     pub pin: fn(&Simulator, &Scenario, u64) -> Option<Scenario>,
@@ -299,7 +304,7 @@ pub(crate) fn reduce(search: &mut Search<'_>) {
     search.restore(simplified.into_iter().min_by_key(Candidate::cost).expect("there are two"));
 }
 
-/// Starts again from the `given` run, and lets candidates fail at any seed. Returns `best`, or a better result.
+/// Starts again from the `given` run, and lets candidates fail at other seeds too. Returns `best`, or a better result.
 fn try_other_seeds(search: &mut Search<'_>, given: Candidate, mut best: Candidate) -> Candidate {
     search.restore(given);
     search.effort.set_optional(true);

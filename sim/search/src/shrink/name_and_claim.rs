@@ -61,7 +61,7 @@ pub(super) fn regression_claim(
 
 /// The name of a regression test: the property, and the first faults, as in `durability-after-isolate-and-crash`.
 pub(super) fn regression_name(scenario: &Scenario, property: Property) -> String {
-    let of_timeline = scenario.timeline.iter().map(|event| &event.action).filter(|action| {
+    let scheduled_faults = scenario.timeline.iter().map(|event| &event.action).filter(|action| {
         !matches!(
             action,
             Action::Invoke { .. }
@@ -74,7 +74,7 @@ pub(super) fn regression_name(scenario: &Scenario, property: Property) -> String
                 | Action::ReleaseSyncs(_)
         )
     });
-    let of_rules = scenario.rules.iter().filter_map(|rule| {
+    let message_faults = scenario.rules.iter().filter_map(|rule| {
         let fault = match rule.verdict {
             Verdict::Drop => "lost",
             Verdict::Delay(_) => "late",
@@ -86,9 +86,9 @@ pub(super) fn regression_name(scenario: &Scenario, property: Property) -> String
             |kind| format!("{fault} {}", separated(&kind.to_string())),
         ))
     });
-    let of_nemeses = scenario.nemesis.iter().map(|nemesis| serialized_name(&nemesis.fault));
+    let random_faults = scenario.nemesis.iter().map(|nemesis| serialized_name(&nemesis.fault));
     let mut faults: Vec<String> = Vec::new();
-    for fault in of_timeline.map(kind).chain(of_rules).chain(of_nemeses) {
+    for fault in scheduled_faults.map(kind).chain(message_faults).chain(random_faults) {
         if faults.len() < MAX_NAMED_FAULTS && !faults.contains(&fault) {
             faults.push(fault);
         }
@@ -103,16 +103,23 @@ fn kind(action: &Action) -> String {
     json.split('"').nth(1).unwrap_or_default().to_owned()
 }
 
-/// `Start View` for `StartView`.
+/// Puts a space before each capital letter, so that the words of `StartView` become separate.
 fn separated(name: &str) -> String {
-    name.chars().flat_map(|letter| letter.is_uppercase().then_some(' ').into_iter().chain([letter])).collect()
+    let mut separated = String::new();
+    for letter in name.chars() {
+        if letter.is_uppercase() {
+            separated.push(' ');
+        }
+        separated.push(letter);
+    }
+    separated
 }
 
 fn statement(system: &SystemDescription, property: Property) -> String {
     statement_for(property, system.shows_raft_state())
 }
 
-/// The facts that contradict each other, without a full stop.
+/// The first line of the violation's text, without a full stop.
 fn detail(report: &RunReport) -> String {
     let detail = report.violation.as_ref().map(FoundViolation::text).unwrap_or_default();
     let detail: String = detail.lines().next().unwrap_or("").chars().take(MAX_DETAIL).collect();
@@ -146,7 +153,5 @@ fn words(action: &Action) -> String {
         return format!("c{client} sends {command}");
     }
     let json = serde_json::to_string(action).expect("an action is plain data");
-    let plain =
-        |c: char| if "{}\"".contains(c) { None } else { Some(if "_:".contains(c) { ' ' } else { c }) };
-    json.chars().filter_map(plain).collect::<String>().trim_end().replace(',', ", ")
+    json.replace(['{', '}', '"'], "").replace(['_', ':'], " ").trim_end().replace(',', ", ")
 }

@@ -5,14 +5,15 @@ use crate::engine::report::RunReport;
 use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
 
-/// For a system that is no Raft: the scenario with the defaults of PreVote and CheckQuorum, if its run stays the same.
+/// Restores the defaults of PreVote and CheckQuorum if the system is not a Raft, and its run stays the same.
 pub(super) fn without_raft_settings(
     simulator: &Simulator,
     scenario: Scenario,
     report: &RunReport,
 ) -> Scenario {
     let mut plain = scenario.clone();
-    (plain.cluster.pre_vote, plain.cluster.check_quorum) = (true, true);
+    plain.cluster.pre_vote = true;
+    plain.cluster.check_quorum = true;
     let is_same = || catch_panic(|| simulator.run(&plain, report.seed)).is_ok_and(|again| again == *report);
     if !simulator.system().shows_raft_state() && plain != scenario && is_same() { plain } else { scenario }
 }

@@ -1,4 +1,4 @@
-//! Reads the events of a recorded run in the form in which scenarios have them: actions, operations, campaigns and rules.
+//! Converts the events of a recorded run into the parts of a scenario: actions, operations, campaigns and rules.
 
 use crate::base::history::{ClientId, HistoryEvent, RecordedEvent};
 use crate::base::sorted_map::SortedMap;
@@ -12,34 +12,33 @@ use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 
-/// The applied actions with their times, with or without those of the recovery check. A `heal` of a nemesis only
-/// restores the links that this nemesis has cut, but a `heal` on the timeline restores all links. Therefore the cuts of
-/// others are repeated after it.
+/// The applied actions with their times, with or without those of the recovery check.
+///
+/// A `heal` of a nemesis restores only the links that this nemesis has cut, but a `heal` on the timeline restores all links. So
+/// the cuts of others are repeated after it. The same holds for `unclog`.
 pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Vec<TimelineEvent> {
     let mut events: Vec<TimelineEvent> = Vec::new();
     let mut in_force: Vec<&AppliedAction> = Vec::new();
     for applied in actions.iter().filter(|applied| recovery_check || applied.owner != Owner::RecoveryCheck) {
-        events.push(TimelineEvent { at: applied.at - Time::ZERO, action: applied.action.clone() });
-        let cuts = |action: &Action| action.facts().begins == Some(Lasting::Cut);
-        let clogs = |action: &Action| action.facts().begins == Some(Lasting::Clogged);
-        let undone: Option<&dyn Fn(&Action) -> bool> = match applied.action {
-            Action::Heal {} => Some(&cuts),
-            Action::Unclog {} => Some(&clogs),
-            _ => None,
-        };
-        match undone {
-            Some(undone) => {
-                in_force.retain(|other| {
-                    !undone(&other.action) || applied.owner != Owner::Timeline && other.owner != applied.owner
-                });
-                let again = in_force.iter().filter(|other| undone(&other.action));
-                events.extend(again.map(|other| TimelineEvent {
-                    at: applied.at - Time::ZERO,
-                    action: other.action.clone(),
-                }));
+        let at = applied.at - Time::ZERO;
+        events.push(TimelineEvent { at, action: applied.action.clone() });
+        let repaired = match applied.action {
+            Action::Heal {} => Lasting::Cut,
+            Action::Unclog {} => Lasting::Clogged,
+            _ => {
+                if matches!(applied.action.facts().begins, Some(Lasting::Cut | Lasting::Clogged)) {
+                    in_force.push(applied);
+                }
+                continue;
             }
-            None if cuts(&applied.action) || clogs(&applied.action) => in_force.push(applied),
-            None => {}
+        };
+        let is_of_repaired_kind =
+            |fault: &AppliedAction| fault.action.facts().begins.as_ref() == Some(&repaired);
+        let is_covered =
+            |fault: &AppliedAction| applied.owner == Owner::Timeline || fault.owner == applied.owner;
+        in_force.retain(|fault| !(is_of_repaired_kind(fault) && is_covered(fault)));
+        for fault in in_force.iter().filter(|fault| is_of_repaired_kind(fault)) {
+            events.push(TimelineEvent { at, action: fault.action.clone() });
         }
     }
     events
@@ -50,16 +49,15 @@ pub(super) fn healing(recording: &Recording) -> Vec<TimelineEvent> {
     let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
     let Some(at) = healed.map(|line| line.at - Time::ZERO) else { return Vec::new() };
     let begun = recording.applied.iter().filter_map(|applied| applied.action.facts().begins);
-    let undone = begun
-        .filter(|it| {
-            matches!(
-                it,
-                Lasting::Paused(_) | Lasting::FullDisk(_) | Lasting::HeldMessages | Lasting::HeldSyncs(_)
-            )
-        })
-        .filter_map(Lasting::repair);
+    let needs_own_repair = |fault: &Lasting| {
+        matches!(
+            fault,
+            Lasting::Paused(_) | Lasting::FullDisk(_) | Lasting::HeldMessages | Lasting::HeldSyncs(_)
+        )
+    };
+    let repairs = begun.filter(needs_own_repair).filter_map(Lasting::repair);
     let mut actions: Vec<Action> = Vec::new();
-    for action in undone.chain([Action::Heal {}, Action::Unclog {}, Action::Restart(vec![Target::All])]) {
+    for action in repairs.chain([Action::Heal {}, Action::Unclog {}, Action::Restart(vec![Target::All])]) {
         if !actions.contains(&action) {
             actions.push(action);
         }
@@ -80,17 +78,14 @@ pub(super) fn write_instructions(events: &mut Vec<TimelineEvent>, recording: &Re
     });
     let mut previous = None;
     for (at, node) in requests {
-        let change = changes.partition_point(|change| change.at <= at).checked_sub(1);
-        let Some((number, Action::ChangeMembership { add, learn, remove, .. })) =
-            change.map(|number| (number, &changes[number].action))
-        else {
-            continue;
-        };
+        // The request belongs to the latest change that had begun by then.
+        let Some(number) = changes.partition_point(|change| change.at <= at).checked_sub(1) else { continue };
+        let Action::ChangeMembership { add, learn, remove, .. } = &changes[number].action else { continue };
         let node = Some(node.into());
         // The first request adds new voters as learners.
-        let first = !add.is_empty() && previous != Some(number);
+        let adds_learners = !add.is_empty() && previous != Some(number);
         previous = Some(number);
-        let action = if first {
+        let action = if adds_learners {
             Action::ChangeMembership { add: Vec::new(), learn: add.clone(), remove: Vec::new(), node }
         } else {
             Action::ChangeMembership { add: add.clone(), learn: learn.clone(), remove: remove.clone(), node }
@@ -129,17 +124,18 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
     let to_timeline = |event: &RecordedEvent| {
         let HistoryEvent::Invoked { operation, client, command, mode, at } = event else { return None };
         let until = ends.get(operation).copied().unwrap_or(Time(u64::MAX));
-        let of_client = asked.get(client).map(Vec::as_slice).unwrap_or_default();
-        let first = of_client.partition_point(|(when, _)| when < at);
-        let end = of_client.partition_point(|(when, _)| *when <= until);
-        let mut last = of_client[first..end].iter().rev().peekable();
-        let node = last.peek().map(|(_, node)| *node);
+        let all_requests = asked.get(client).map(Vec::as_slice).unwrap_or_default();
+        let first = all_requests.partition_point(|(when, _)| when < at);
+        let end = all_requests.partition_point(|(when, _)| *when <= until);
+        let requests = &all_requests[first..end];
+        let node = requests.last().map(|(_, node)| *node);
         let at = if recording.is_of_server {
             *at - Time::ZERO
         } else {
-            // The time from which the client asked only that node.
-            let (first, _) = last.take_while(|(_, other)| Some(*other) == node).last()?;
-            Span((*first - Time::ZERO).0 - (*first - *at).min(REQUEST_LATENCY).0)
+            // The operation begins just in time for the request from which on the client asked only that node.
+            let (arrival, _) = requests.iter().rev().take_while(|(_, other)| Some(*other) == node).last()?;
+            let latency = (*arrival - *at).min(REQUEST_LATENCY);
+            (*arrival - Time::ZERO) - latency
         };
         (client.0 <= clients)
             .then(|| TimelineEvent { at, action: invoke(*client, &command.text, *mode, node) })
@@ -164,9 +160,12 @@ pub fn renumber(action: &mut Action, number: impl FnOnce(u32) -> u32) {
     }
 }
 
-/// Removes the cuts of clients that are gone, with which the scenario would not be valid.
+/// Removes the `cut_client` actions of clients that are gone, because they would make the scenario invalid.
 pub fn without_cuts_of_absent_clients(scenario: Scenario) -> Scenario {
-    let stays = |event: &&TimelineEvent| !matches!(event.action, Action::CutClient { client, .. } if !scenario.has_client(client));
+    let stays = |event: &&TimelineEvent| match event.action {
+        Action::CutClient { client, .. } => scenario.has_client(client),
+        _ => true,
+    };
     Scenario { timeline: scenario.timeline.iter().filter(stays).cloned().collect(), ..scenario }
 }
 
@@ -176,23 +175,9 @@ pub(super) fn campaigns(recording: &Recording, plain: bool) -> Vec<TimelineEvent
     let mut cause = None;
     for line in &recording.trace {
         let Some(record) = line.record else { continue };
-        let campaigns = match (record, cause) {
-            (Record::Became { role: Role::Candidate, node, .. }, cause) if plain => {
-                let transfer = |message: MessageFacts| message.kind == MessageKind::TimeoutNow;
-                (!matches!(cause, Some(Record::Delivered { message }) if transfer(message))).then_some(node)
-            }
-            (
-                Record::Became { role: Role::PreCandidate | Role::Candidate, .. },
-                Some(Record::Timeout { node }),
-            ) => (!plain).then_some(node),
-            (Record::Sent { message, .. } | Record::Lost { message, .. }, Some(Record::Timeout { node }))
-                if message.kind == MessageKind::PreVote && message.from == node =>
-            {
-                (!plain).then_some(node)
-            }
-            _ => None,
-        };
-        if let Some(node) = campaigns {
+        let candidate =
+            if plain { real_candidate(record, cause) } else { candidate_after_timeout(record, cause) };
+        if let Some(node) = candidate {
             events.push(TimelineEvent { at: line.at - Time::ZERO, action: Action::Campaign(node.into()) });
             cause = None;
         } else if begins_step(&record) {
@@ -200,6 +185,27 @@ pub(super) fn campaigns(recording: &Recording, plain: bool) -> Vec<TimelineEvent
         }
     }
     events
+}
+
+/// The node that becomes a candidate in `record`, unless a leadership transfer is the `cause`.
+fn real_candidate(record: Record, cause: Option<Record>) -> Option<NodeId> {
+    let Record::Became { role: Role::Candidate, node, .. } = record else { return None };
+    let is_transfer =
+        matches!(cause, Some(Record::Delivered { message }) if message.kind == MessageKind::TimeoutNow);
+    (!is_transfer).then_some(node)
+}
+
+/// The node whose timeout is the `cause`, if `record` shows that it begins an election or a PreVote round.
+fn candidate_after_timeout(record: Record, cause: Option<Record>) -> Option<NodeId> {
+    let Some(Record::Timeout { node }) = cause else { return None };
+    let campaigns = match record {
+        Record::Became { role: Role::PreCandidate | Role::Candidate, .. } => true,
+        Record::Sent { message, .. } | Record::Lost { message, .. } => {
+            message.kind == MessageKind::PreVote && message.from == node
+        }
+        _ => false,
+    };
+    campaigns.then_some(node)
 }
 
 /// Whether the record is the first of a step, and the cause of the records that follow.
@@ -219,9 +225,9 @@ fn begins_step(record: &Record) -> bool {
 /// A message between nodes.
 pub(super) struct SentMessage {
     pub(super) at: Time,
-    /// With the kind that rules see, such as `Message(Append)`.
+    /// The facts include the full kind that rules see, such as `Message(Append)`.
     pub(super) facts: MessageFacts,
-    /// What became of it; `None` if its link was cut, which is on the timeline.
+    /// What became of the message. This is `None` if its link was cut, because that cut is already on the timeline.
     verdict: Option<Verdict>,
 }
 
@@ -239,7 +245,7 @@ pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
     for (position, line) in recording.trace.iter().enumerate() {
         let at = line.at;
         let inner = inner_kinds.next_if(|(line, _)| *line == position).map(|(_, inner)| inner);
-        let whole = |message: MessageFacts| MessageFacts {
+        let with_full_kind = |message: MessageFacts| MessageFacts {
             kind: inner.map_or(message.kind, |inner| message.kind.wrapping(inner)),
             ..message
         };
@@ -248,7 +254,7 @@ pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
                 in_flight.push((arrival, message));
                 sent.push(SentMessage {
                     at,
-                    facts: whole(message),
+                    facts: with_full_kind(message),
                     verdict: Some(Verdict::Delay(arrival - at)),
                 });
             }
@@ -261,20 +267,21 @@ pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
             // The action that has dropped it stays on the timeline.
             Some(Record::Lost { cause: LossCause::Dropped, .. }) => {}
             Some(Record::Lost { message, cause }) => {
-                if let Some(arrived) = in_flight.iter().position(|way| *way == (at, message)) {
+                // A message that is lost on arrival was already listed when it was sent.
+                if let Some(arrived) = in_flight.iter().position(|flight| *flight == (at, message)) {
                     in_flight.swap_remove(arrived);
                     continue;
                 }
                 let is_dropped = matches!(cause, LossCause::Random | LossCause::Full | LossCause::Rule);
                 sent.push(SentMessage {
                     at,
-                    facts: whole(message),
+                    facts: with_full_kind(message),
                     verdict: is_dropped.then_some(Verdict::Drop),
                 });
             }
             // A message that was held back is never delivered at its time of arrival.
             Some(Record::Delivered { message }) => {
-                in_flight.retain(|way| at <= way.0 && *way != (at, message))
+                in_flight.retain(|&(arrival, other)| at <= arrival && (arrival, other) != (at, message))
             }
             _ => {}
         }
@@ -292,17 +299,20 @@ pub(super) fn message_rules(recording: &Recording, usual: Span) -> Vec<Rule> {
         }
     }
     let mut counts: SortedMap<(NodeId, NodeId, MessageKind), u64> = SortedMap::new();
-    let rule = |SentMessage { facts, verdict, .. }| {
+    let mut rules = Vec::new();
+    for SentMessage { facts, verdict, .. } in sent {
         // A rule for `Message` also counts each `Message(Append)`.
         for kind in kinds.iter().filter(|kind| kind.covers(facts.kind)) {
             *counts.get_or_default((facts.from, facts.to, *kind)) += 1;
         }
         let count = *counts.get_or_default((facts.from, facts.to, facts.kind));
-        verdict
-            .filter(|verdict| *verdict != Verdict::Delay(usual))
-            .map(|verdict| rule_for(&facts, count, verdict))
-    };
-    sent.into_iter().filter_map(rule).collect()
+        if let Some(verdict) = verdict
+            && verdict != Verdict::Delay(usual)
+        {
+            rules.push(rule_for(&facts, count, verdict));
+        }
+    }
+    rules
 }
 
 fn rule_for(message: &MessageFacts, nth: u64, verdict: Verdict) -> Rule {

@@ -14,17 +14,17 @@ use crate::scenarios::model::Expectation;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::simulator::{RunRequest, Simulator};
 
-/// The seeds that are tried, to find some at which the scenario fails.
-const TRIED: u64 = 200;
+/// How many seeds are tried in search of some at which the scenario fails.
+const SEEDS_TRIED: u64 = 200;
 
 /// The most seeds that a regression test lists.
-const KEPT: usize = 5;
+const SEEDS_KEPT: usize = 5;
 
-/// By so much, the test of a Linux program that ends outlasts the shrunk run.
+/// If a Linux program's process ends in the shrunk run, its regression test lasts this much longer.
 const SPARE_TIME: Span = Span::seconds(5);
 
 impl ShrunkScenario {
-    /// `scenario` as the result of shrinking, if it is one: the shrinker would give its run this very claim.
+    /// Returns `scenario` as a result of shrinking, if it already is one. The sign is that the shrinker would write the same claim.
     pub fn recognize(simulator: &Simulator, scenario: &Scenario, seed: u64) -> Option<Self> {
         if !scenario.expect.iter().any(Expectation::is_violation) {
             return None;
@@ -35,20 +35,21 @@ impl ShrunkScenario {
         .ok()?;
         let property = report.violated().filter(|property| scenario.expects_violation_of(*property))?;
         let size = Size::of(scenario, &report, &recording);
-        (labelled(simulator.system(), scenario.clone(), property, &report).claim == scenario.claim).then(
-            || Self {
-                scenario: scenario.clone(),
-                seed,
-                any_seed: scenario.seeds.is_empty(),
-                failure: Failure::Violates(property),
-                size,
-                injected_faults: size.faults - repairs_of_run(scenario, &recording),
-                candidates: 0,
-                stopped: false,
-                has_given_up: false,
-                given_fingerprint: None,
-            },
-        )
+        if labelled(simulator.system(), scenario.clone(), property, &report).claim != scenario.claim {
+            return None;
+        }
+        Some(Self {
+            scenario: scenario.clone(),
+            seed,
+            any_seed: scenario.seeds.is_empty(),
+            failure: Failure::Violates(property),
+            size,
+            injected_faults: size.faults - repairs_of_run(scenario, &recording),
+            candidates: 0,
+            stopped: false,
+            has_given_up: false,
+            given_fingerprint: None,
+        })
     }
 
     /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
@@ -86,19 +87,17 @@ impl ShrunkScenario {
         if (property == Property::NoPanic || scenario.has_setup())
             && simulator.system().declaration.has_machine()
         {
-            let longer = Scenario {
-                duration: Span(scenario.duration.0 + SPARE_TIME.0).min(MAX_SPAN),
-                ..scenario.clone()
-            };
+            let longer =
+                Scenario { duration: (scenario.duration + SPARE_TIME).min(MAX_SPAN), ..scenario.clone() };
             if fails_like(&report, simulator, &longer, self.seed) {
                 scenario = longer;
             }
         }
-        if let Some(pinned) = (simulator.system().subject.shrinker().pin)(simulator, &scenario, self.seed) {
-            let seeds = [self.seed].into_iter().chain(self.other_seeds(stop));
-            let seeds = Vec::from_iter(
-                seeds.filter(|seed| fails_like(&report, simulator, &pinned, *seed)).take(KEPT),
-            );
+        let pin = simulator.system().subject.shrinker().pin;
+        if let Some(pinned) = pin(simulator, &scenario, self.seed) {
+            let tried = [self.seed].into_iter().chain(self.other_seeds(stop));
+            let failing = tried.filter(|seed| fails_like(&report, simulator, &pinned, *seed));
+            let seeds = Vec::from_iter(failing.take(SEEDS_KEPT));
             if !seeds.is_empty() {
                 return Scenario { seeds, ..pinned };
             }
@@ -106,13 +105,13 @@ impl ShrunkScenario {
         if !self.any_seed {
             let others =
                 self.other_seeds(stop).filter(|seed| fails_like(&report, simulator, &scenario, *seed));
-            scenario.seeds = [self.seed].into_iter().chain(others).take(KEPT).collect();
+            scenario.seeds = [self.seed].into_iter().chain(others).take(SEEDS_KEPT).collect();
         }
         scenario
     }
 
     fn other_seeds(&self, stop: &dyn Fn() -> bool) -> impl Iterator<Item = u64> {
-        (0..TRIED).take_while(move |_| !has_ended_a_run() && !stop()).filter(|seed| *seed != self.seed)
+        (0..SEEDS_TRIED).take_while(move |_| !has_ended_a_run() && !stop()).filter(|seed| *seed != self.seed)
     }
 }
 

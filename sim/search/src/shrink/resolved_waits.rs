@@ -10,7 +10,7 @@ pub(super) struct ResolvedRun {
     pub(super) given_fingerprint: u64,
 }
 
-/// `None` if the scenario doesn't wait, or if its failure needs the waits. They are then shrunk like any other action.
+/// Returns `None` if the scenario has no waits, or if its failure needs them. They are then shrunk like any other action.
 pub(super) fn same_failure_without_waits(
     simulator: &Simulator,
     scenario: &Scenario,

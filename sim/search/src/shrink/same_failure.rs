@@ -19,14 +19,14 @@ pub(super) struct SameFailure<'a> {
     cause: Option<String>,
     /// For a missed expectation, the change under which candidates must meet it, if there is one.
     control: Option<Control>,
-    /// The injected bugs without each of which the original passes, if it has several.
+    /// If the original has several injected bugs, those that it needs in order to fail.
     needed_bugs: Vec<String>,
     /// The most steps of a run without the injected bugs.
     max_steps_without_bug: u64,
 }
 
 impl<'a> SameFailure<'a> {
-    /// The failure of the run `first` of `scenario`, which has no other expectation. `run` makes further runs.
+    /// Describes how `first`, a run of `scenario`, fails. The scenario must have no other expectation. `run` makes further runs.
     pub(super) fn new(
         failure: Failure,
         premise: Premise<'a>,
@@ -39,7 +39,11 @@ impl<'a> SameFailure<'a> {
         };
         Self {
             cause: first.cause(),
-            control: failure.property().map_or_else(|| Control::find(scenario, first.seed, run), |_| None),
+            control: if failure.property().is_some() {
+                None
+            } else {
+                Control::find(scenario, first.seed, run)
+            },
             needed_bugs: scenario.injected.iter().filter(is_needed).cloned().collect(),
             max_steps_without_bug: 20 * first.steps + 200_000,
             failure,
@@ -52,12 +56,13 @@ impl<'a> SameFailure<'a> {
         report.cause() == self.cause && (self.cause.is_some() || report.verdict == Verdict::Expectation)
     }
 
-    /// The latest time and step at which `candidate` fails, if it does at all seeds, and violates nothing without the injected
-    /// bugs. It was made from `best`.
-    pub(super) fn moment_in(
+    /// Returns the latest time and step at which `candidate`, which was made from `best`, fails. Returns `None` unless it fails at
+    /// all `seeds`, and passes without its injected bugs.
+    pub(super) fn moment_of_failure(
         &self,
         runs: &mut CandidateRuns<'_>,
-        [best, candidate]: [&Scenario; 2],
+        best: &Scenario,
+        candidate: &Scenario,
         seeds: &[u64],
         max_steps: u64,
     ) -> Option<(Time, u64)> {
@@ -65,14 +70,14 @@ impl<'a> SameFailure<'a> {
         let mut latest = Time::ZERO;
         let mut steps = 0;
         let run = |scenario: &Scenario, seed| simulator.run(scenario, seed);
-        let fails = runs.at_all(candidate, seeds, max_steps, &mut |report| {
+        let fails = runs.holds_at_all_seeds(candidate, seeds, max_steps, &mut |report| {
             latest = latest.max(Time::ZERO + report.virtual_time);
             steps = steps.max(report.steps);
             self.shows_in(report)
                 && (self.cause.is_some() || misses_alike(best, candidate, report, self.control, &run))
         });
-        let counts = || seeds.iter().all(|seed| (self.premise)(candidate, *seed));
-        (fails && counts() && self.needs_its_bugs(runs, candidate, seeds)).then_some((latest, steps))
+        let meets_premise = || seeds.iter().all(|seed| (self.premise)(candidate, *seed));
+        (fails && meets_premise() && self.needs_its_bugs(runs, candidate, seeds)).then_some((latest, steps))
     }
 
     /// Whether a scenario that violates the property passes without its injected bugs, and without each needed one.
@@ -82,17 +87,21 @@ impl<'a> SameFailure<'a> {
         scenario: &Scenario,
         seeds: &[u64],
     ) -> bool {
-        let has_bugs = !scenario.injected.is_empty() && self.cause.is_some();
-        let without_one = self.needed_bugs.iter().map(|bug| without_bug(scenario, bug));
-        has_bugs.then(|| scenario.without_bugs()).into_iter().chain(without_one).all(|control| {
-            runs.at_all(&control, seeds, self.max_steps_without_bug, &mut |report| {
+        let mut passes = |control: &Scenario| {
+            runs.holds_at_all_seeds(control, seeds, self.max_steps_without_bug, &mut |report| {
                 report.verdict == Verdict::Ok
             })
-        })
+        };
+        let has_bugs = !scenario.injected.is_empty() && self.cause.is_some();
+        if has_bugs && !passes(&scenario.without_bugs()) {
+            return false;
+        }
+        self.needed_bugs.iter().all(|bug| passes(&without_bug(scenario, bug)))
     }
 }
 
-/// The time of the last answer, if a workload is violated. Some of its rules are judged only at the end of a run, however late that is.
+/// The time of the last answer, if a workload's property is violated. The time of the violation says little then, because some of
+/// these properties are checked only at the end of a run.
 pub(super) fn last_answer_of_workload(report: &RunReport, recording: &Recording) -> Option<Time> {
     Kind::of(report.violated()?)?;
     recording.history.iter().rev().find_map(|event| match event {

@@ -1,10 +1,10 @@
-//! The search: of some candidates, the first that still fails becomes the best scenario.
+//! The state of the shrinker's search. Each step offers some candidates, and the first that still fails becomes the best scenario.
 
 mod result;
 
 use super::candidate::{Candidate, MeasuredRun, StepLimit, is_worth_recording, record};
 use super::candidate_runs::{
-    CandidateRuns, KnownRuns, NewRuns, ending, ending_at_first_violation, has_last_phase,
+    CandidateRuns, KnownRuns, NewRuns, ending_after, ending_at_first_violation, has_last_phase,
 };
 use super::effort::{Effort, cost_of_run};
 use super::environment::is_worse;
@@ -12,7 +12,7 @@ use super::missed_expectation::is_same_cluster;
 use super::same_failure::{SameFailure, last_answer_of_workload};
 use super::tail::without_long_tail;
 use super::test_setup::keeps_setup;
-use super::trials::{Failing, Outcome, Trial, outcomes};
+use super::trials::{Budget, Failing, Outcome, Trial, outcomes};
 use super::{Failure, Options, Premise, Progress, ShrinkError};
 use crate::base::interruption::has_ended_a_run;
 use crate::base::property::Property;
@@ -29,12 +29,13 @@ use std::sync::{Arc, Mutex};
 /// A scenario that fails at all of these seeds is assumed to fail at every seed.
 const SEEDS: [u64; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
 
-/// The number of seeds among which another failing run is looked for.
+/// How many seeds are tried in search of another failing run.
 pub(super) const SEEDS_PER_ATTEMPT: u64 = 50;
 
-/// The additional time for a candidate, compared with the best scenario.
+/// A candidate may need longer to fail than the best scenario, so it gets at least this much extra time.
 const GRACE: Span = Span::millis(500);
 
+// A run with at most this many operations and faults is easy to read.
 const READABLE_OPERATIONS: u64 = 6;
 const READABLE_FAULTS: u64 = 4;
 
@@ -45,21 +46,25 @@ pub struct Search<'a> {
     /// Whether `best` fails with every seed, in which case all later candidates must too.
     pub(super) any_seed: bool,
     pub effort: Effort,
-    /// Whether each candidate must be fit for a result, because no attempt follows that could shorten it.
+    /// Whether no attempt follows. Each candidate must then be short enough to be the result.
     pub is_last_attempt: bool,
+    /// The run of `best`.
     run: MeasuredRun,
     /// The search may pass through larger scenarios. This is the smallest whose run is no longer than the given one.
     smallest: Candidate,
     pub(super) given_fingerprint: u64,
+    /// The [cost](cost_of_run) of the given run.
     given_cost: u64,
     /// The step limit for a result.
-    given: StepLimit,
+    result_limit: StepLimit,
     /// The step limit for a candidate while the wait is shortened.
     short_wait: Option<StepLimit>,
-    /// The most time for a candidate. A longer run might only fail by waiting for a rare random event.
-    longest: Span,
-    same: SameFailure<'a>,
+    /// The longest duration of a candidate. A longer run might only fail by waiting for a rare random event.
+    duration_max: Span,
+    same_failure: SameFailure<'a>,
+    /// The runs of earlier rounds of trials.
     known: KnownRuns,
+    /// The runs of the current round, which all threads share.
     recent: Mutex<KnownRuns>,
     options: &'a Options<'a>,
     /// Whether a run costs far more than its recording. Then none is repeated to record it, and candidates get less extra time.
@@ -79,41 +84,44 @@ impl<'a> Search<'a> {
         premise: Premise<'a>,
         has_slow_runs: bool,
     ) -> Result<Self, ShrinkError> {
-        let (simulator, panics) = (options.simulator, |panic| ShrinkError::Panics { seed, panic });
-        let run = |scenario: &Scenario, seed| {
-            let scenario = ending_at_first_violation(scenario);
-            simulator.execute(RunRequest::new(&scenario, seed))
+        let simulator = options.simulator;
+        let panics = |panic| ShrinkError::Panics { seed, panic };
+        let no_failure =
+            || if has_ended_a_run() { ShrinkError::Stopped } else { ShrinkError::Holds { seed } };
+        let execute = |scenario: &Scenario, seed| {
+            simulator.execute(RunRequest::new(&ending_at_first_violation(scenario), seed))
         };
-        let first_run = || match has_slow_runs {
-            true => record(simulator, &ending_at_first_violation(scenario), seed),
-            false => run(scenario, seed),
+        let first_run = || {
+            if has_slow_runs {
+                record(simulator, &ending_at_first_violation(scenario), seed)
+            } else {
+                execute(scenario, seed)
+            }
         };
         let (first, recording) = catch_panic(first_run).map_err(panics)?;
-        let missed = recording.missed.clone().filter(|missed| !missed.is_violation()).map(Failure::Misses);
-        let nothing = || if has_ended_a_run() { ShrinkError::Stopped } else { ShrinkError::Holds { seed } };
-        let failure = first.violated().map(Failure::Violates).or(missed).ok_or_else(nothing)?;
-        let whole = failure.alone_in(scenario);
+        let failure = failure_of(&first, &recording).ok_or_else(no_failure)?;
+        let whole = failure.as_only_expectation_of(scenario);
         let short = if has_slow_runs { whole.clone() } else { without_long_tail(simulator, &whole, &first) };
-        let same = catch_panic(|| {
-            SameFailure::new(failure, premise, &short, &first, &|other, seed| run(other, seed).0)
-        });
-        let same = same.map_err(panics)?;
-        let cut = ending(simulator, short.clone(), Time::ZERO + first.virtual_time);
+        let report_of = |scenario: &Scenario, seed| execute(scenario, seed).0;
+        let same_failure =
+            catch_panic(|| SameFailure::new(failure, premise, &short, &first, &report_of)).map_err(panics)?;
+        let cut = ending_after(simulator, short.clone(), Time::ZERO + first.virtual_time);
         let (run, best) = if has_slow_runs && first.violation.is_some() {
             (MeasuredRun::uncut(whole, (first.clone(), recording)), cut)
         } else {
-            // What follows the failure should not matter, but there must be a result even if it does.
-            let mut runs = [cut, short, whole.clone()].into_iter().filter_map(|scenario| {
-                let run = if has_slow_runs {
-                    catch_panic(|| MeasuredRun::new(&scenario, record(simulator, &scenario, seed))).ok()?
-                } else if scenario == whole && !is_worth_recording(first.steps) {
-                    MeasuredRun::unrecorded(&scenario, first.clone())
+            let measure = |scenario: &Scenario| {
+                if has_slow_runs {
+                    catch_panic(|| MeasuredRun::new(scenario, record(simulator, scenario, seed))).ok()
+                } else if *scenario == whole && !is_worth_recording(first.steps) {
+                    Some(MeasuredRun::unrecorded(scenario, first.clone()))
                 } else {
-                    catch_panic(|| MeasuredRun::repeat(simulator, (&scenario, seed), first.steps)).ok()?
-                };
-                Some((run, scenario))
-            });
-            runs.find(|(run, _)| same.shows_in(&run.report)).ok_or_else(nothing)?
+                    catch_panic(|| MeasuredRun::repeat(simulator, scenario, seed, first.steps)).ok()
+                }
+            };
+            // What follows the failure should not matter, but there must be a result even if it does.
+            let shortest_first = [cut, short, whole.clone()].into_iter();
+            let mut runs = shortest_first.filter_map(|scenario| Some((measure(&scenario)?, scenario)));
+            runs.find(|(run, _)| same_failure.shows_in(&run.report)).ok_or_else(no_failure)?
         };
         let search = Self {
             smallest: Candidate { scenario: best.clone(), any_seed: false, run: run.clone() },
@@ -125,13 +133,13 @@ impl<'a> Search<'a> {
             given_fingerprint: first.fingerprint,
             given_cost: cost_of_run(first.steps, scenario.cluster.servers()),
             // An expectation is missed at a given time, however many steps there are until then.
-            given: StepLimit {
+            result_limit: StepLimit {
                 wait_factor: 1,
-                steps: if same.failure.ends_run() { first.steps } else { u64::MAX },
+                steps: if same_failure.failure.ends_run() { first.steps } else { u64::MAX },
             },
             short_wait: None,
-            longest: Span(2 * first.virtual_time.0 + GRACE.0),
-            same,
+            duration_max: first.virtual_time * 2 + GRACE,
+            same_failure,
             known: KnownRuns::default(),
             recent: Mutex::default(),
             options,
@@ -142,14 +150,14 @@ impl<'a> Search<'a> {
         Ok(search)
     }
 
-    /// If the given run fails without its injected bugs too, takes one that does not.
+    /// If the given run also fails without its injected bugs, switches to a run that needs them.
     pub(super) fn check_need_of_bugs(&mut self) -> Result<(), ShrinkError> {
-        let Failure::Violates(property) = self.same.failure else { return Ok(()) };
-        let needs_bugs = || self.same.needs_its_bugs(&mut self.runs(), &self.best, &[self.seed()]);
+        let Failure::Violates(property) = self.same_failure.failure else { return Ok(()) };
+        let needs_bugs = || self.same_failure.needs_its_bugs(&mut self.runs(), &self.best, &[self.seed()]);
         if catch_panic(needs_bugs) == Ok(true) {
             return Ok(());
         }
-        let without_phase = self.same.failure.without_liveness_phase(&self.best);
+        let without_phase = self.same_failure.failure.without_liveness_phase(&self.best);
         if self.take_with(1, &|_, _| Some(without_phase.clone()), SEEDS_PER_ATTEMPT / 2).is_none() {
             let is_stopped = (self.options.stop)();
             return Err(if is_stopped {
@@ -168,18 +176,19 @@ impl<'a> Search<'a> {
 
     /// The best scenario's longest election timeout, or the system's built-in one if that is longer.
     pub fn longest_election_timeout(&self) -> Span {
-        let own = self.system().declaration.design.timeouts.map_or(Span::ZERO, |own| own.election_max);
-        own.max(self.best.cluster.election_timeout_max)
+        let built_in =
+            self.system().declaration.design.timeouts.map_or(Span::ZERO, |timeouts| timeouts.election_max);
+        built_in.max(self.best.cluster.election_timeout_max)
     }
 
     /// How candidates must fail.
     pub(super) fn failure(&self) -> &Failure {
-        &self.same.failure
+        &self.same_failure.failure
     }
 
     /// Whether candidates must violate this property.
     pub fn is_about(&self, property: Property) -> bool {
-        self.same.failure == Failure::Violates(property)
+        self.same_failure.failure == Failure::Violates(property)
     }
 
     /// Whether a candidate can be judged if its timing changes. A liveness violation may only mean that the cluster
@@ -192,10 +201,10 @@ impl<'a> Search<'a> {
 
     /// When the property is checked, if it is a custom one.
     fn when(&self) -> Option<When> {
-        self.system().when(self.same.failure.property()?)
+        self.system().when(self.same_failure.failure.property()?)
     }
 
-    /// Begins a stage, whose name reports of progress show.
+    /// Begins a stage. Progress reports show its name.
     pub fn enter(&mut self, stage: &'static str) {
         self.stage = stage;
         self.effort.on_stage(self.run.size.steps);
@@ -206,14 +215,16 @@ impl<'a> Search<'a> {
 
     /// Whether the stage has to end.
     pub fn is_over(&self) -> bool {
-        self.effort_left().contains(&0) || (self.options.stop)()
+        let left = self.effort_left();
+        left.steps == 0 || left.candidates == 0 || (self.options.stop)()
     }
 
-    /// In steps and in candidates.
-    fn effort_left(&self) -> [u64; 2] {
-        let is_limited = self.system().declaration.has_machine() && self.is_readable();
-        let cost = if is_limited { self.effort.cost_left(self.given_cost) } else { u64::MAX };
-        [self.effort.steps_left(self.run.size.steps).min(cost), self.effort.candidates_left()]
+    fn effort_left(&self) -> Budget {
+        let mut steps = self.effort.steps_left(self.run.size.steps);
+        if self.system().declaration.has_machine() && self.is_readable() {
+            steps = steps.min(self.effort.cost_left(self.given_cost));
+        }
+        Budget { steps, candidates: self.effort.candidates_left() }
     }
 
     /// Whether the best run has few operations and faults.
@@ -230,7 +241,8 @@ impl<'a> Search<'a> {
         if self.is_over() {
             return None;
         }
-        Some((self.run.report.clone(), self.run.whole_recording(self.options.simulator, &self.best)?))
+        let recording = self.run.whole_recording(self.options.simulator, &self.best)?;
+        Some((self.run.report.clone(), recording))
     }
 
     /// The report of the best scenario's run.
@@ -245,7 +257,7 @@ impl<'a> Search<'a> {
     }
 
     /// Tries `count` candidates one after the other, and accepts each that lowers the cost.
-    pub(super) fn take_if_less(&mut self, count: usize, build: Build<'_>) {
+    pub(super) fn take_if_cheaper(&mut self, count: usize, build: Build<'_>) {
         for number in 0..count {
             let before = self.best_candidate();
             let taken = self.take(1, &|best, _| build(best, number));
@@ -255,32 +267,31 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// As [`Search::take`], with the number of other seeds.
-    pub fn take_with(&mut self, count: usize, build: Build<'_>, more: u64) -> Option<usize> {
+    /// Like [`Search::take`], but tries each candidate at this many other seeds.
+    pub fn take_with(&mut self, count: usize, build: Build<'_>, other_seeds: u64) -> Option<usize> {
         let mut trials = Vec::new();
         for candidate in 0..count {
             trials.push(Trial { candidate, seeds: self.seeds() });
             if !self.any_seed {
-                trials.extend(self.at_other_seeds(candidate, 0..more));
+                trials.extend(self.at_other_seeds(candidate, 0..other_seeds));
             }
         }
-        self.first(&trials, build, self.max_steps())
+        self.take_first_failing(&trials, build, self.max_steps())
     }
 
-    /// As [`Search::take`], at one given seed.
+    /// Like [`Search::take`], but tries only this seed.
     pub fn take_at(&mut self, seed: u64, count: usize, build: Build<'_>) -> Option<usize> {
         let trials = Vec::from_iter((0..count).map(|candidate| Trial { candidate, seeds: vec![seed] }));
-        self.first(&trials, build, self.max_steps())
+        self.take_first_failing(&trials, build, self.max_steps())
     }
 
-    /// As [`Search::take`], but accepts only a candidate that fails at every seed. From then on, all others must do so,
-    /// too.
+    /// Like [`Search::take`], but accepts only a candidate that fails at every seed. From then on, all others must do so too.
     pub fn take_for_any_seed(&mut self, count: usize, build: Build<'_>) -> Option<usize> {
-        // A candidate that fails only at the own seed is asked for next, and that run is then known.
-        let own = [self.seed()].into_iter();
-        let seeds = Vec::from_iter(own.chain(SEEDS.into_iter().filter(|seed| *seed != self.seed())));
+        // The current seed comes first. If no candidate fails at every seed, callers try that one next, and its run is then known.
+        let mut seeds = vec![self.seed()];
+        seeds.extend(SEEDS.into_iter().filter(|seed| *seed != self.seed()));
         let trials = Vec::from_iter((0..count).map(|candidate| Trial { candidate, seeds: seeds.clone() }));
-        self.first(&trials, build, self.max_steps())
+        self.take_first_failing(&trials, build, self.max_steps())
     }
 
     /// Removes as many parts of the best scenario as the failure allows. It has `len` parts, and `without` removes a
@@ -307,22 +318,25 @@ impl<'a> Search<'a> {
         self.effort.set_thorough(false);
     }
 
-    /// Takes the seed, among this many, at which the best scenario fails after the fewest steps.
+    /// Tries this many `seeds`, and switches to the one at which the best scenario fails after the fewest steps.
     pub(super) fn take_fastest_seed(&mut self, seeds: u64) {
         while !self.any_seed {
-            let (trials, steps) = (self.at_other_seeds(0, 0..seeds), self.run.size.steps);
-            let taken = self.first(&trials, &|best, _| Some(best.clone()), steps.saturating_sub(1));
+            let trials = self.at_other_seeds(0, 0..seeds);
+            let steps = self.run.size.steps;
+            let taken =
+                self.take_first_failing(&trials, &|best, _| Some(best.clone()), steps.saturating_sub(1));
             if taken.is_none() || steps <= self.run.size.steps {
                 break;
             }
         }
     }
 
-    /// Switches to another failing run of the best scenario, among so many `seeds` of the range with this number. Returns
-    /// whether there is one.
+    /// Switches to another failing run of the best scenario, and returns whether there is one. It tries this many `seeds`, which
+    /// differ for each `number`.
     pub fn take_another(&mut self, number: u64, seeds: u64) -> bool {
         let trials = self.at_other_seeds(0, 1_000 * number..1_000 * number + seeds);
-        !self.any_seed && self.first(&trials, &|best, _| Some(best.clone()), self.max_steps()).is_some()
+        !self.any_seed
+            && self.take_first_failing(&trials, &|best, _| Some(best.clone()), self.max_steps()).is_some()
     }
 
     /// The current state.
@@ -332,12 +346,14 @@ impl<'a> Search<'a> {
 
     /// Returns to an earlier state.
     pub fn restore(&mut self, candidate: Candidate) {
-        Candidate { scenario: self.best, any_seed: self.any_seed, run: self.run } = candidate;
+        self.best = candidate.scenario;
+        self.any_seed = candidate.any_seed;
+        self.run = candidate.run;
     }
 
     /// Returns to the smallest scenario, if the search has ended at a larger one.
     pub(super) fn take_smallest(&mut self) {
-        if !self.given.allows(&self.run) || self.smallest.is_clearly_smaller(&self.best_candidate()) {
+        if !self.result_limit.allows(&self.run) || self.smallest.is_clearly_smaller(&self.best_candidate()) {
             self.restore(self.smallest.clone());
         }
     }
@@ -348,12 +364,13 @@ impl<'a> Search<'a> {
             Some(StepLimit { wait_factor: factor, steps: self.run.steps_with_longer_wait(factor) });
     }
 
-    /// Forgets all scenarios so far, and takes `candidate` if it fails, or else `otherwise`. It runs even if the search is over.
+    /// Forgets all earlier scenarios, and takes `candidate` if it fails, or else `otherwise`. This works even if the search is over.
     pub(super) fn confirm(&mut self, candidate: Scenario, otherwise: Candidate) -> bool {
         self.short_wait = None;
         let seeds = self.seeds();
         let mut confirm = |seeds: &[u64]| {
-            let Outcome { runs, failing } = self.run_candidate(candidate.clone(), seeds, self.given.steps);
+            let Outcome { runs, failing } =
+                self.run_candidate(candidate.clone(), seeds, self.result_limit.steps);
             self.known.add(runs);
             failing.is_some_and(|failing| self.accept(*failing, seeds))
         };
@@ -379,28 +396,26 @@ impl<'a> Search<'a> {
 
     fn max_steps(&self) -> u64 {
         let steps = self.effort.max_steps(self.run.size.steps);
-        if self.is_last_attempt { steps.min(self.given.steps) } else { steps }
+        if self.is_last_attempt { steps.min(self.result_limit.steps) } else { steps }
     }
 
     fn runs(&self) -> CandidateRuns<'_> {
-        let (simulator, new) = (self.options.simulator, NewRuns::default());
         CandidateRuns {
-            simulator,
+            simulator: self.options.simulator,
             known: &self.known,
             recent: &self.recent,
-            new,
+            new: NewRuns::default(),
             records_next: false,
             recorded: None,
         }
     }
 
     /// Accepts the first trial that fails within `max_steps`. Returns the number of its candidate.
-    fn first(&mut self, trials: &[Trial], build: Build<'_>, max_steps: u64) -> Option<usize> {
+    fn take_first_failing(&mut self, trials: &[Trial], build: Build<'_>, max_steps: u64) -> Option<usize> {
         self.recent = Mutex::default();
         let attempt = |trial: &Trial| self.attempt(trial, build, max_steps);
-        for (trial, outcome) in
-            trials.iter().zip(outcomes(trials, self.effort_left(), self.options, &attempt))
-        {
+        let outcomes = outcomes(trials, self.effort_left(), self.options, &attempt);
+        for (trial, outcome) in trials.iter().zip(outcomes) {
             if 0 < outcome.runs.steps() {
                 self.effort.on_candidate(outcome.runs.steps(), self.run.size.nodes);
             }
@@ -414,14 +429,14 @@ impl<'a> Search<'a> {
 
     fn attempt(&self, trial: &Trial, build: Build<'_>, max_steps: u64) -> Outcome {
         let Some(mut scenario) = build(&self.best, trial.candidate) else { return Outcome::default() };
-        if !has_last_phase(&scenario) && self.same.failure.ends_run() {
+        if !has_last_phase(&scenario) && self.same_failure.failure.ends_run() {
             // The candidate may need more time than the best scenario, which ends when it fails.
-            let longest = self.longest.max(scenario.duration);
-            let more = if self.has_slow_runs { scenario.duration.0 / 8 } else { scenario.duration.0 };
-            scenario.duration = Span(scenario.duration.0 + more + GRACE.0).min(longest);
+            let longest = self.duration_max.max(scenario.duration);
+            let extra = if self.has_slow_runs { scenario.duration / 8 } else { scenario.duration };
+            scenario.duration = (scenario.duration + extra + GRACE).min(longest);
         }
         if self.system().validate(&scenario).is_err()
-            || self.drops_premise(&scenario)
+            || self.drops_precondition(&scenario)
             || !keeps_setup(&self.best, &scenario)
         {
             return Outcome::default();
@@ -430,52 +445,60 @@ impl<'a> Search<'a> {
     }
 
     fn run_candidate(&self, scenario: Scenario, seeds: &[u64], max_steps: u64) -> Outcome {
-        let records_next = self.has_slow_runs && self.same.failure.property().is_some() && seeds.len() == 1;
+        let records_next =
+            self.has_slow_runs && self.same_failure.failure.property().is_some() && seeds.len() == 1;
         let mut runs = CandidateRuns { records_next, ..self.runs() };
-        // A panic is another bug than the one that is shrunk.
-        let moment =
-            catch_panic(|| self.same.moment_in(&mut runs, [&self.best, &scenario], seeds, max_steps));
-        let failing = moment
-            .ok()
-            .flatten()
-            .map(|(at, steps)| Box::new(Failing { scenario, at, steps, run: runs.recorded }));
+        let failing = match catch_panic(|| {
+            self.same_failure.moment_of_failure(&mut runs, &self.best, &scenario, seeds, max_steps)
+        }) {
+            Ok(Some((at, steps))) => Some(Box::new(Failing { scenario, at, steps, run: runs.recorded })),
+            // A panic is a different bug from the one that is being shrunk.
+            Ok(None) | Err(_) => None,
+        };
         Outcome { runs: runs.new, failing }
     }
 
     /// Whether a candidate lacks something without which correct code would fail, too.
-    fn drops_premise(&self, candidate: &Scenario) -> bool {
+    fn drops_precondition(&self, candidate: &Scenario) -> bool {
         let drops = |has: fn(&Scenario) -> bool| has(&self.best) && !has(candidate);
-        let drops_protection =
-            drops(|scenario| scenario.cluster.pre_vote) || drops(|scenario| scenario.cluster.check_quorum);
+        let drops_pre_vote = drops(|scenario| scenario.cluster.pre_vote);
+        let drops_check_quorum = drops(|scenario| scenario.cluster.check_quorum);
+        let drops_recovery = drops(|scenario| scenario.liveness.check);
+        // Without a recovery, an application gets no time to repair what a suspect is about.
+        let is_suspect_of_application =
+            self.is_about(Property::SUSPECT) && self.system().declaration.has_services();
+        let needs_recovery = self.when() == Some(When::AtEnd) || is_suspect_of_application;
+        let needs_same_cluster = matches!(self.same_failure.failure, Failure::Misses(_));
         is_worse(candidate, &self.best)
-            || !self.can_judge_liveness() && drops_protection
-            // Without a recovery, an application gets no time to repair what a suspect is about.
-            || (self.when() == Some(When::AtEnd) || self.is_about(Property::SUSPECT) && self.system().declaration.has_services())
-                && drops(|scenario| scenario.liveness.check)
-            || self.is_about(Property::Availability) && drops(|scenario| scenario.cluster.check_quorum)
-            || matches!(self.same.failure, Failure::Misses(_)) && !is_same_cluster(candidate, &self.best)
+            || ((drops_pre_vote || drops_check_quorum) && !self.can_judge_liveness())
+            || (drops_recovery && needs_recovery)
+            || (drops_check_quorum && self.is_about(Property::Availability))
+            || (needs_same_cluster && !is_same_cluster(candidate, &self.best))
     }
 
-    /// Makes a candidate the best scenario. It fails at each of `seeds`.
-    fn accept(&mut self, Failing { scenario: uncut, at, steps, run }: Failing, seeds: &[u64]) -> bool {
-        let (simulator, any_seed) = (self.options.simulator, 1 < seeds.len());
-        let at = run
-            .as_ref()
-            .and_then(|(report, recording)| last_answer_of_workload(report, recording))
-            .unwrap_or(at);
-        let (scenario, seed) =
-            (ending(simulator, uncut.clone(), at), if any_seed { SEEDS[0] } else { seeds[0] });
+    /// Makes a candidate that fails at each of `seeds` the best scenario, cut off after its failure. Returns false if that loses
+    /// the failure, or if the run is too long.
+    fn accept(&mut self, failing: Failing, seeds: &[u64]) -> bool {
+        let Failing { scenario: uncut, at, steps, run } = failing;
+        let simulator = self.options.simulator;
+        let any_seed = 1 < seeds.len();
+        let last_answer =
+            run.as_ref().and_then(|(report, recording)| last_answer_of_workload(report, recording));
+        let scenario = ending_after(simulator, uncut.clone(), last_answer.unwrap_or(at));
+        let seed = if any_seed { SEEDS[0] } else { seeds[0] };
         let run = match run {
             Some(run) => MeasuredRun::uncut(uncut, run),
             None if self.has_slow_runs => MeasuredRun::new(&scenario, record(simulator, &scenario, seed)),
-            None => MeasuredRun::repeat(simulator, (&scenario, seed), steps),
+            None => MeasuredRun::repeat(simulator, &scenario, seed, steps),
         };
-        if !self.same.shows_in(&run.report) || self.short_wait.is_some_and(|limit| !limit.allows(&run)) {
+        if !self.same_failure.shows_in(&run.report)
+            || self.short_wait.is_some_and(|limit| !limit.allows(&run))
+        {
             return false;
         }
         let taken = Candidate { scenario, any_seed, run };
         self.restore(taken.clone());
-        if self.given.allows(&taken.run) && taken.cost() <= self.smallest.cost() {
+        if self.result_limit.allows(&taken.run) && taken.cost() <= self.smallest.cost() {
             if taken.cost() < self.smallest.cost() {
                 self.effort.on_gain();
             }
@@ -486,7 +509,17 @@ impl<'a> Search<'a> {
     }
 
     fn report_progress(&self) {
-        let (candidates, size) = (self.effort.candidates, self.smallest.run.size);
-        (self.options.progress)(&Progress { candidates, stage: self.stage, size });
+        let progress =
+            Progress { candidates: self.effort.candidates, stage: self.stage, size: self.smallest.run.size };
+        (self.options.progress)(&progress);
+    }
+}
+
+/// How a run fails, if it does. Missing an expected violation is not a failure that can be shrunk.
+fn failure_of(report: &RunReport, recording: &Recording) -> Option<Failure> {
+    match (report.violated(), &recording.missed) {
+        (Some(property), _) => Some(Failure::Violates(property)),
+        (None, Some(missed)) if !missed.is_violation() => Some(Failure::Misses(missed.clone())),
+        (None, _) => None,
     }
 }

@@ -66,10 +66,10 @@ fn change_rule(search: &mut Search<'_>, number: usize, change: fn(&mut Rule)) ->
     search.take(1, &changed).is_some()
 }
 
-/// Chooses the `after` of a rule, from the times of the message before its own and of its own.
+/// Chooses the time from which a rule counts. It gets the times of the previous matching message and of the rule's own.
 type Start = fn(Time, Time) -> Option<Span>;
 
-/// Lets all rules count from another time, and mean the same messages. Returns whether one has changed.
+/// Lets all rules count from another time, while they still select the same messages. Returns whether any rule has changed.
 fn recount(search: &mut Search<'_>, start: Start) -> bool {
     if search.best.rules.is_empty() {
         return false;
@@ -78,16 +78,16 @@ fn recount(search: &mut Search<'_>, start: Start) -> bool {
     let changed = |scenario: &Scenario, _| {
         let rules =
             scenario.rules.iter().map(|rule| recounted(rule, &sent, start).unwrap_or_else(|| rule.clone()));
-        Some(Scenario { rules: rules.collect(), ..scenario.clone() }).filter(|changed| changed != scenario)
+        let changed = Scenario { rules: rules.collect(), ..scenario.clone() };
+        (changed != *scenario).then_some(changed)
     };
     search.take(1, &changed).is_some()
 }
 
 fn recounted(rule: &Rule, sent: &[SentMessage], start: Start) -> Option<Rule> {
     let counts = |rule: &Rule, position: usize| matches(rule, sent[position].at, &sent[position].facts);
-    let own = (0..sent.len())
-        .filter(|position| counts(rule, *position))
-        .nth(usize::try_from(rule.nth? - 1).ok()?)?;
+    let skipped = usize::try_from(rule.nth? - 1).ok()?;
+    let own = (0..sent.len()).filter(|position| counts(rule, *position)).nth(skipped)?;
     let mut rule = Rule { after: None, ..rule.clone() };
     let previous = (0..own).rfind(|position| counts(&rule, *position));
     rule.after = previous.and_then(|previous| start(sent[previous].at, sent[own].at));

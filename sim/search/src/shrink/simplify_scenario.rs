@@ -33,7 +33,10 @@ const SIMPLIFICATIONS: [Simplification; 38] = [
     |scenario| scenario.disk.nodes.clear(),
     |scenario| make_constant(&mut scenario.disk.sync, SYNC),
     |scenario| scenario.disk.torn_sectors = !scenario.disk.files,
-    |scenario| (scenario.disk.files, scenario.disk.torn_sectors) = (false, Disks::default().torn_sectors),
+    |scenario| {
+        scenario.disk.files = false;
+        scenario.disk.torn_sectors = Disks::default().torn_sectors;
+    },
     |scenario| scenario.disk.sector_size = Disks::default().sector_size,
     |scenario| scenario.disk.segment_size = Disks::default().segment_size,
     |scenario| scenario.clocks.clear(),
@@ -67,8 +70,8 @@ const SIMPLIFICATIONS: [Simplification; 38] = [
     |scenario| {
         let think = Distribution::Uniform { min: Span::ZERO, max: Span::millis(50) };
         // Clients that think for less time issue more operations.
-        if let Some(workload) =
-            scenario.workload.as_mut().filter(|it| median(&it.think_time) <= median(&think))
+        if let Some(workload) = &mut scenario.workload
+            && median(&workload.think_time) <= median(&think)
         {
             workload.think_time = think;
         }
@@ -126,8 +129,8 @@ pub(super) fn drop_features(search: &mut Search<'_>) {
     }
 }
 
-/// Removes the liveness phase, which a violation in it may not need. If the property is liveness, shortens the run and that
-/// phase: a cluster that makes no progress often stops early.
+/// Removes the liveness phase, which even a violation during that phase may not need. If the property is liveness itself, it
+/// shortens the run and the phase instead, because a cluster that makes no progress often stalls early.
 fn shorten_run(search: &mut Search<'_>) {
     let without_phase = search.failure().without_liveness_phase(&search.best);
     if without_phase != search.best && !search.is_about(Property::Liveness) {
@@ -137,13 +140,13 @@ fn shorten_run(search: &mut Search<'_>) {
         return;
     }
     search.take(1, &|scenario, _| {
-        let within = scenario.liveness.within.map(|within| within.min(Liveness::USUAL_WITHIN));
-        Some(Scenario { liveness: Liveness { within, ..scenario.liveness.clone() }, ..scenario.clone() })
-            .filter(|changed| changed != scenario)
+        let mut changed = scenario.clone();
+        changed.liveness.within = scenario.liveness.within.map(|within| within.min(Liveness::USUAL_WITHIN));
+        (changed != *scenario).then_some(changed)
     });
-    const PARTS: [u64; 4] = [16, 8, 4, 2];
-    search.take(PARTS.len(), &|scenario, number| {
-        let duration = Span::millis((scenario.duration.0 / 1_000_000 / PARTS[number]).max(1));
+    const DIVISORS: [u64; 4] = [16, 8, 4, 2];
+    search.take(DIVISORS.len(), &|scenario, number| {
+        let duration = Span::millis((scenario.duration.0 / 1_000_000 / DIVISORS[number]).max(1));
         let shorter = truncated(scenario, duration);
         (shorter != *scenario).then_some(shorter)
     });
@@ -161,15 +164,20 @@ pub fn all_simplifications() -> Vec<Simplification> {
 
 fn drop_host_faults(search: &mut Search<'_>) {
     search.minimize(&|scenario| scenario.host_faults.len(), &|scenario, range| {
-        let (mut fewer, dropped) = (scenario.clone(), &scenario.host_faults[range]);
-        dropped.iter().for_each(|fault| fewer.disable_host_fault(*fault));
-        (!dropped.iter().any(|fault| fault.prevents_false_alarms())).then_some(fewer)
+        let mut fewer = scenario.clone();
+        for &fault in &scenario.host_faults[range] {
+            if fault.prevents_false_alarms() {
+                return None;
+            }
+            fewer.disable_host_fault(fault);
+        }
+        Some(fewer)
     });
 }
 
 /// Applies as many of these simplifications as possible.
 fn reset_some_settings(search: &mut Search<'_>, simplifications: &[Simplification]) {
-    let open = |scenario: &Scenario| {
+    let applicable = |scenario: &Scenario| {
         let changes = |simplify: &Simplification| {
             let mut changed = scenario.clone();
             simplify(&mut changed);
@@ -177,13 +185,15 @@ fn reset_some_settings(search: &mut Search<'_>, simplifications: &[Simplificatio
         };
         simplifications.iter().copied().filter(changes).collect::<Vec<_>>()
     };
-    search.minimize(&|scenario| open(scenario).len(), &|scenario, range| {
+    search.minimize(&|scenario| applicable(scenario).len(), &|scenario, range| {
         let mut simpler = scenario.clone();
-        open(scenario)[range].iter().for_each(|simplify| simplify(&mut simpler));
+        for simplify in &applicable(scenario)[range] {
+            simplify(&mut simpler);
+        }
         Some(simpler)
     });
-    for flags in [(false, false), (false, true), (true, false)] {
-        search.take(1, &|scenario, _| with_flags(scenario, flags));
+    for (keeps_pre_vote, keeps_check_quorum) in [(false, false), (false, true), (true, false)] {
+        search.take(1, &|scenario, _| without_election_guards(scenario, keeps_pre_vote, keeps_check_quorum));
     }
 }
 
@@ -217,19 +227,23 @@ const LIMITS: [fn(&mut Cluster, u64); 4] = [
     },
 ];
 
-/// Lowers `value` to `limit`, unless it is the default `usual`: then the failure does not need the limit.
-fn lower(value: &mut u64, usual: u64, limit: u64) {
-    if *value != usual {
+/// Lowers `value` to `limit`. A value that is still the `default` stays, because the failure doesn't need that limit.
+fn lower(value: &mut u64, default: u64, limit: u64) {
+    if *value != default {
         *value = limit.min(*value);
     }
 }
 
-/// The scenario without PreVote, CheckQuorum, or both, where a flag is `false`.
-fn with_flags(scenario: &Scenario, (pre_vote, check_quorum): (bool, bool)) -> Option<Scenario> {
+/// The scenario without PreVote, CheckQuorum, or both. Returns `None` if that changes nothing.
+fn without_election_guards(
+    scenario: &Scenario,
+    keeps_pre_vote: bool,
+    keeps_check_quorum: bool,
+) -> Option<Scenario> {
     let mut changed = scenario.clone();
     let cluster = &mut changed.cluster;
-    cluster.pre_vote &= pre_vote;
-    cluster.check_quorum &= check_quorum;
+    cluster.pre_vote &= keeps_pre_vote;
+    cluster.check_quorum &= keeps_check_quorum;
     if !cluster.check_quorum {
         without_leases(&mut changed);
     }
@@ -274,17 +288,17 @@ pub fn drop_clients(search: &mut Search<'_>) {
         search.take(1, &|scenario, _| {
             let start = scenario.duration;
             let last = Workload { clients: 1, start, ..Workload::default() };
-            let more = scenario.workload.as_ref()?.start < start;
-            more.then(|| {
+            let starts_earlier = scenario.workload.as_ref()?.start < start;
+            starts_earlier.then(|| {
                 without_cuts_of_absent_clients(Scenario { workload: Some(last), ..scenario.clone() })
             })
         });
     }
-    const COUNTS: [u32; 3] = [1, 2, 3];
-    search.take(COUNTS.len(), &|scenario, number| {
+    const CLIENT_COUNTS: [u32; 3] = [1, 2, 3];
+    search.take(CLIENT_COUNTS.len(), &|scenario, number| {
         let mut fewer = scenario.clone();
         let workload = fewer.workload.as_mut()?;
-        workload.clients = COUNTS[number].min(workload.clients);
+        workload.clients = CLIENT_COUNTS[number].min(workload.clients);
         workload.sticky_readers = workload.sticky_readers.min(workload.clients);
         workload.sticky_writers = workload.sticky_writers.min(workload.clients - workload.sticky_readers);
         (fewer != *scenario).then(|| without_cuts_of_absent_clients(fewer))
@@ -310,7 +324,7 @@ pub fn drop_nodes(search: &mut Search<'_>) {
 
 /// The scenario without the node `gone`. Higher numbers decrease by one.
 pub fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
-    let moved = |node: u64| if node > gone { Some(node - 1) } else { (node < gone).then_some(node) };
+    let renumbered = |node: u64| if node > gone { Some(node - 1) } else { (node < gone).then_some(node) };
     let mut fewer = scenario.clone();
     let cluster = &mut fewer.cluster;
     if gone <= cluster.nodes {
@@ -318,43 +332,53 @@ pub fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
     } else {
         cluster.spares -= 1;
     }
-    cluster.learners = cluster.learners.iter().filter_map(|node| moved(*node)).collect();
+    cluster.learners = cluster.learners.iter().filter_map(|node| renumbered(*node)).collect();
     cluster.initial.retain(|disk| disk.node != gone);
     for disk in &mut cluster.initial {
-        disk.node = moved(disk.node)?;
-        disk.vote = disk.vote.and_then(moved);
+        disk.node = renumbered(disk.node)?;
+        disk.vote = disk.vote.and_then(renumbered);
     }
     let Network { links, .. } = &mut fewer.network;
     links.retain(|link| link.from != gone && link.to != gone);
     for link in links {
-        (link.from, link.to) = (moved(link.from)?, moved(link.to)?);
+        link.from = renumbered(link.from)?;
+        link.to = renumbered(link.to)?;
     }
     fewer.disk.nodes.retain(|disk| disk.node != gone);
-    fewer.disk.nodes.iter_mut().try_for_each(|disk| moved(disk.node).map(|node| disk.node = node))?;
+    for disk in &mut fewer.disk.nodes {
+        disk.node = renumbered(disk.node)?;
+    }
     fewer.clocks.retain(|clock| clock.node != gone);
-    fewer.clocks.iter_mut().try_for_each(|clock| moved(clock.node).map(|node| clock.node = node))?;
+    for clock in &mut fewer.clocks {
+        clock.node = renumbered(clock.node)?;
+    }
     fewer.cpu.nodes.retain(|cpu| cpu.node != gone);
-    fewer.cpu.nodes.iter_mut().try_for_each(|cpu| moved(cpu.node).map(|node| cpu.node = node))?;
+    for cpu in &mut fewer.cpu.nodes {
+        cpu.node = renumbered(cpu.node)?;
+    }
     fewer.fault_points.retain(|rule| rule.node != Some(gone));
-    fewer.fault_points.iter_mut().for_each(|rule| rule.node = rule.node.and_then(moved));
-    fewer.rules = scenario.rules.iter().filter_map(|rule| moved_rule(rule, &moved)).collect();
-    let aim = &mut |target| match target {
-        Target::Node(node) => moved(node).map(Target::Node).into_iter().collect(),
+    for rule in &mut fewer.fault_points {
+        rule.node = rule.node.and_then(renumbered);
+    }
+    fewer.rules = scenario.rules.iter().filter_map(|rule| renumbered_rule(rule, &renumbered)).collect();
+    let renumbered_target = &mut |target| match target {
+        Target::Node(node) => renumbered(node).map(Target::Node).into_iter().collect(),
         role => vec![role],
     };
-    let aimed = |event: &TimelineEvent| {
-        let actions = event.action.map_targets(aim);
+    let renumbered_event = |event: &TimelineEvent| {
+        let actions = event.action.map_targets(renumbered_target);
         actions.into_iter().map(|action| TimelineEvent { at: event.at, action }).collect::<Vec<_>>()
     };
-    fewer.timeline = scenario.timeline.iter().flat_map(aimed).collect();
-    fewer.old_nodes = scenario.old_nodes.iter().copied().flat_map(aim).collect();
-    fewer.late_nodes = scenario.late_nodes.iter().filter_map(|node| moved(*node)).collect();
+    fewer.timeline = scenario.timeline.iter().flat_map(renumbered_event).collect();
+    fewer.old_nodes = scenario.old_nodes.iter().copied().flat_map(renumbered_target).collect();
+    fewer.late_nodes = scenario.late_nodes.iter().filter_map(|node| renumbered(*node)).collect();
     Some(fewer)
 }
 
-fn moved_rule(rule: &Rule, moved: &dyn Fn(u64) -> Option<u64>) -> Option<Rule> {
+/// Returns `None` if the rule is about the node that is gone.
+fn renumbered_rule(rule: &Rule, renumbered: &dyn Fn(u64) -> Option<u64>) -> Option<Rule> {
     let end = |target: Option<Target>| match target {
-        Some(Target::Node(node)) => moved(node).map(|node| Some(Target::Node(node))),
+        Some(Target::Node(node)) => renumbered(node).map(|node| Some(Target::Node(node))),
         other => Some(other),
     };
     Some(Rule { from: end(rule.from)?, to: end(rule.to)?, ..rule.clone() })

@@ -43,6 +43,7 @@ fn round_instants(search: &mut Search<'_>) {
         if search.best.timeline.len() <= number || search.is_over() {
             break;
         }
+        // Each unit gives two choices: rounding down, and rounding up.
         let rounded = |scenario: &Scenario, choice: usize| {
             let grain = GRAINS[choice / 2].0;
             let at = scenario.timeline[number].at.0;
@@ -69,7 +70,10 @@ fn round_delays(search: &mut Search<'_>) {
             match &mut changed.rules[number].verdict {
                 Verdict::Delay(span) | Verdict::Duplicate(span) => {
                     let grain = GRAINS[choice].0;
-                    *span = Some(Span(span.0 / grain * grain)).filter(|span| Span::ZERO < *span)?;
+                    if span.0 < grain {
+                        return None;
+                    }
+                    *span = Span(span.0 / grain * grain);
                 }
                 Verdict::Deliver | Verdict::Drop => {}
             }
@@ -83,22 +87,24 @@ fn round_delays(search: &mut Search<'_>) {
 pub fn shorten_names(search: &mut Search<'_>) {
     let renamed = |scenario: &Scenario, _| {
         let mut renamed = scenario.clone();
+        // The clients of the workload keep their numbers.
         let first = scenario.workload.as_ref().map_or(1, |workload| workload.clients + 1);
-        let (mut clients, mut words) = (Vec::new(), SortedMap::new());
+        let mut clients = Vec::new();
+        let mut names = ShortNames::default();
         for event in &mut renamed.timeline {
             renumber(&mut event.action, |client| {
                 if client < first {
                     return client;
                 }
                 let known = clients.iter().position(|other| *other == client);
-                let place = known.unwrap_or_else(|| {
+                let position = known.unwrap_or_else(|| {
                     clients.push(client);
                     clients.len() - 1
                 });
-                first + place as u32
+                first + position as u32
             });
             if let Action::Invoke { command, .. } = &mut event.action {
-                *command = short(command, &mut words);
+                *command = names.shorten(command);
             }
         }
         (renamed != *scenario).then_some(renamed)
@@ -106,28 +112,34 @@ pub fn shorten_names(search: &mut Search<'_>) {
     search.take(1, &renamed);
 }
 
-/// The command with a short key (its second word) and short values (all further words).
-fn short(command: &str, words: &mut SortedMap<(bool, String), String>) -> String {
-    let mut parts = command.split(' ').enumerate();
-    let mut next = |(place, word): (usize, &str)| match place {
-        0 => word.to_owned(),
-        place => {
-            let is_key = place == 1;
-            let count = words.keys().filter(|(key, _)| *key == is_key).count();
-            let fresh = if is_key {
-                char::from(b'a' + (count % 26) as u8).to_string()
-            } else {
-                format!("v{}", count + 1)
-            };
-            words.get_or_insert_with((is_key, word.to_owned()), || fresh).clone()
+/// The short names that the keys and the values of the commands have been given so far.
+#[derive(Default)]
+struct ShortNames {
+    keys: SortedMap<String, String>,
+    values: SortedMap<String, String>,
+}
+
+impl ShortNames {
+    /// Returns the command with a short key (its second word) and short values (all further words).
+    fn shorten(&mut self, command: &str) -> String {
+        let mut words = Vec::new();
+        for (position, word) in command.split(' ').enumerate() {
+            words.push(match position {
+                0 => word.to_owned(),
+                1 => self.key(word),
+                _ => self.value(word),
+            });
         }
-    };
-    let mut short = String::new();
-    for part in parts.by_ref() {
-        if part.0 > 0 {
-            short.push(' ');
-        }
-        short.push_str(&next(part));
+        words.join(" ")
     }
-    short
+
+    fn key(&mut self, key: &str) -> String {
+        let letter = char::from(b'a' + (self.keys.len() % 26) as u8);
+        self.keys.get_or_insert_with(key.to_owned(), || letter.to_string()).clone()
+    }
+
+    fn value(&mut self, value: &str) -> String {
+        let number = self.values.len() + 1;
+        self.values.get_or_insert_with(value.to_owned(), || format!("v{number}")).clone()
+    }
 }

@@ -32,14 +32,16 @@ impl Size {
         self.faults + self.operations
     }
 
-    /// In words, if so many of its `faults` are `injected` ones.
+    /// Describes the size in words, with only the `injected` faults and not their repairs.
     pub fn text(&self, injected: u64) -> String {
         self.words(&count(injected, "fault"))
     }
 
     fn words(&self, faults: &str) -> String {
-        let (operations, events) = (count(self.operations, "operation"), count(self.events, "event"));
-        format!("{}, {faults}, {operations}, {events}", count(self.nodes, "node"))
+        let nodes = count(self.nodes, "node");
+        let operations = count(self.operations, "operation");
+        let events = count(self.events, "event");
+        format!("{nodes}, {faults}, {operations}, {events}")
     }
 
     /// The size of a run of `scenario`.
@@ -50,14 +52,14 @@ impl Size {
                 && applied.owner != Owner::RecoveryCheck
         };
         let faults = recording.applied.iter().filter(is_fault).count() + recording.omitted.faults;
-        let tests = recording.applied.iter().filter(|it| matches!(it.action, Action::Test { .. }));
-        let invoked = |event: &&HistoryEvent<_, _>| matches!(event, HistoryEvent::Invoked { .. });
+        let tests =
+            recording.applied.iter().filter(|applied| matches!(applied.action, Action::Test { .. })).count();
+        let requests =
+            recording.history.iter().filter(|event| matches!(event, HistoryEvent::Invoked { .. })).count();
         Self {
             nodes: scenario.cluster.servers(),
             faults: (faults + scenario.rules.len() + recording.firings.len()) as u64,
-            operations: (recording.history.iter().filter(invoked).count()
-                + tests.count()
-                + recording.omitted.operations) as u64,
+            operations: (requests + tests + recording.omitted.operations) as u64,
             events: causal_depth(report, recording),
             steps: report.steps,
         }
@@ -78,8 +80,10 @@ impl Size {
 
 /// How many of the [`Size::faults`] of a run are repairs.
 pub(super) fn repairs_of_run(scenario: &Scenario, recording: &Recording) -> u64 {
-    let applied = recording.applied.iter();
-    applied.filter(|it| it.owner != Owner::RecoveryCheck && it.action.is_repair(scenario)).count() as u64
+    let is_repair = |applied: &&AppliedAction| {
+        applied.owner != Owner::RecoveryCheck && applied.action.is_repair(scenario)
+    };
+    recording.applied.iter().filter(is_repair).count() as u64
 }
 
 /// The steps of a run after its faults have ended.

@@ -17,12 +17,12 @@ use std::ops::Range;
 /// The least time that stays at both ends of a stretch, for the cluster to settle.
 const MARGIN_MIN: Span = Span::millis(500);
 
-/// Each further margin is so many times as long as the one before.
+/// Each further margin is this many times as long as the one before.
 const MARGIN_FACTOR: u64 = 4;
 
-/// In each round, the runs of one candidate together take the time of the long run divided by this. The cheap round finds a failure
-/// that the cut has only made less certain.
-const ROUNDS: [u64; 2] = [8, 1];
+/// The candidates are tried in two rounds. In each, the runs of one candidate together may take the time of the long run divided by
+/// this number. The cheap first round finds a failure that the cut has only made less certain.
+const TIME_DIVISORS: [u64; 2] = [8, 1];
 
 /// The most other seeds for a candidate.
 const SEEDS_MAX: u64 = 500;
@@ -33,7 +33,7 @@ const LARGE_COUNT: u64 = 100;
 /// A scenario with cuts.
 struct Shortened {
     scenario: Scenario,
-    /// About the virtual time of its run.
+    /// The approximate virtual time of its run, in nanoseconds.
     length: u64,
 }
 
@@ -59,7 +59,7 @@ fn cut_once(search: &mut Search<'_>) -> bool {
         candidates.extend(with_margin(&search.best, time, margin));
     }
     candidates.sort_shared_by_key(|candidate| candidate.length);
-    for divisor in ROUNDS {
+    for divisor in TIME_DIVISORS {
         for Shortened { scenario, length } in &candidates {
             let seeds = (time.0 / length / divisor).min(SEEDS_MAX);
             if search.take_with(1, &|_, _| Some(scenario.clone()), seeds).is_some() {
@@ -73,8 +73,8 @@ fn cut_once(search: &mut Search<'_>) -> bool {
     false
 }
 
-/// The ways to cut a scenario that fails at `time`: between all scheduled events, between two of them, or regardless of them. Each
-/// saves at least a quarter of the run.
+/// The ways to cut a scenario that fails at `time`: in all gaps between scheduled events, in one of these gaps, or in the middle
+/// regardless of the events. Each way saves at least a quarter of the run. All times are in nanoseconds.
 fn with_margin(scenario: &Scenario, time: Span, margin: u64) -> Vec<Shortened> {
     // The wait of the liveness phase cannot be cut.
     let end = time.min(scenario.duration).0;
@@ -101,7 +101,7 @@ fn with_margin(scenario: &Scenario, time: Span, margin: u64) -> Vec<Shortened> {
     all
 }
 
-/// In order, the times from 0 to `end` at which the scenario lets something begin or end.
+/// The times from 0 to `end` at which something in the scenario begins or ends, in order.
 fn scheduled_times(scenario: &Scenario, end: u64) -> Vec<u64> {
     let events = scenario.timeline.iter().map(|event| Some(event.at));
     let rules = scenario.rules.iter().flat_map(|rule| [rule.after, rule.before]);
@@ -113,7 +113,7 @@ fn scheduled_times(scenario: &Scenario, end: u64) -> Vec<u64> {
     times
 }
 
-/// Removes the `cuts`, which are in order, and the events in them. Everything later moves up.
+/// Removes the `cuts`, which are in order, and the events in them. Everything after a cut happens that much earlier.
 fn without_stretches(scenario: &Scenario, cuts: &[Range<u64>]) -> Scenario {
     let mut saved_before = vec![0];
     for (position, cut) in cuts.iter().enumerate() {
@@ -126,7 +126,7 @@ fn without_stretches(scenario: &Scenario, cuts: &[Range<u64>]) -> Scenario {
     with_times(&fewer, &|at| Span(start_of_cut(at).unwrap_or(at.0) - saved_before[next_cut(at)]))
 }
 
-/// A nemesis that waits for minutes would never act in the shorter run.
+/// Limits the pauses and durations of the nemeses to `longest`. A nemesis that waits for minutes would never act in the shorter run.
 fn with_prompt_nemeses(mut scenario: Scenario, longest: Span) -> Scenario {
     for time in scenario.nemesis.iter_mut().flat_map(|nemesis| [&mut nemesis.every, &mut nemesis.duration]) {
         if longest < median(time) {
@@ -136,12 +136,12 @@ fn with_prompt_nemeses(mut scenario: Scenario, longest: Span) -> Scenario {
     scenario
 }
 
-/// Divides the first large count of the rules, and keeps the distances of the others from it. `None` without such a count.
+/// Divides the lowest of the rules' large counts, and lowers the others by the same amount. Returns `None` if no count is large.
 fn with_lower_counts(scenario: &Scenario, divisor: u64) -> Option<Scenario> {
     let mut sooner = scenario.clone();
-    let of_rules = sooner.rules.iter_mut().map(|rule| &mut rule.nth);
-    let of_points = sooner.fault_points.iter_mut().map(|rule| &mut rule.nth);
-    let counts = Vec::from_iter(of_rules.chain(of_points).flatten().filter(|nth| LARGE_COUNT < **nth));
+    let rule_counts = sooner.rules.iter_mut().map(|rule| &mut rule.nth);
+    let point_counts = sooner.fault_points.iter_mut().map(|rule| &mut rule.nth);
+    let counts = Vec::from_iter(rule_counts.chain(point_counts).flatten().filter(|nth| LARGE_COUNT < **nth));
     let first = counts.iter().map(|nth| **nth).min()?;
     for nth in counts {
         *nth -= first - first.div_ceil(divisor);

@@ -5,18 +5,22 @@ use crate::engine::report::RunReport;
 use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
 
-/// The most time between the failure and the end of the `duration` that is left as it is.
+/// The tail is the time from the failure to the end of the scenario's `duration`. A tail up to this length is left as it is.
 const TAIL_MAX: Span = Span::seconds(10);
 
-/// The time that stays of a longer tail.
+/// A longer tail is cut to this length.
 const TAIL: Span = Span::seconds(1);
 
-/// `scenario` without most of the time after the failure in `report`. Unlike the tail, the liveness phase stays.
+/// Returns `scenario` without most of the time after the failure in `report`. The liveness phase stays.
 pub fn without_long_tail(simulator: &Simulator, scenario: &Scenario, report: &RunReport) -> Scenario {
     let failure = report.virtual_time;
-    let is_long = failure.0 + TAIL_MAX.0 < scenario.duration.0;
-    let shorter = is_long.then(|| truncated(scenario, Span(failure.0 + TAIL.0)));
-    shorter.filter(|shorter| simulator.system().validate(shorter).is_ok()).unwrap_or_else(|| scenario.clone())
+    if failure + TAIL_MAX < scenario.duration {
+        let shorter = truncated(scenario, failure + TAIL);
+        if simulator.system().validate(&shorter).is_ok() {
+            return shorter;
+        }
+    }
+    scenario.clone()
 }
 
 /// The scenario with a shorter `duration`, and without everything that is scheduled after it.

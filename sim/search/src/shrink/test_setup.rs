@@ -1,10 +1,10 @@
-//! What shrinking must leave of a run with the user's own tests. A command that finds no service fails under the same name as one
-//! that finds the bug. The run itself keeps the rules of the kinds.
+//! Protects the setup of a run with the user's own tests from being shrunk. A test command that finds no service fails under the
+//! same name as one that finds the bug. The order among the kinds of test commands needs no check here, because the run enforces it.
 
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Scenario, TimelineEvent};
 
-/// The time before which nothing may change; zero for a scenario without a setup.
+/// The time before which nothing may change. It is zero if the scenario has neither a setup nor tests.
 pub fn end_of_setup(scenario: &Scenario) -> Span {
     let shared = scenario.shared_start.filter(|_| scenario.has_setup()).map(|start| start.until);
     shared.or_else(|| tests(scenario).map(|event| event.at).min()).unwrap_or_default()
@@ -12,9 +12,9 @@ pub fn end_of_setup(scenario: &Scenario) -> Span {
 
 pub(super) fn keeps_setup(best: &Scenario, candidate: &Scenario) -> bool {
     let end = end_of_setup(best);
-    let fixed = |it: &Scenario| {
-        let early = Vec::from_iter(tests(it).filter(|event| event.at < end).cloned());
-        (it.setup, it.shared_start, it.cluster.nodes, early)
+    let fixed = |scenario: &Scenario| {
+        let early_tests = Vec::from_iter(tests(scenario).filter(|event| event.at < end).cloned());
+        (scenario.setup, scenario.shared_start, scenario.cluster.nodes, early_tests)
     };
     !best.has_setup() || fixed(best) == fixed(candidate)
 }

@@ -38,7 +38,7 @@ pub(super) enum Timing {
 }
 
 /// Long heartbeat intervals, the longest first.
-const RARE: [Span; 4] = [Span::seconds(10), Span::seconds(1), Span::millis(200), Span::millis(50)];
+const RARE_HEARTBEATS: [Span; 4] = [Span::seconds(10), Span::seconds(1), Span::millis(200), Span::millis(50)];
 
 /// Puts the same interval between all events, if the failure allows it.
 pub(super) fn space_evenly(search: &mut Search<'_>) {
@@ -48,14 +48,16 @@ pub(super) fn space_evenly(search: &mut Search<'_>) {
 fn with_even_spacing(scenario: &Scenario, number: usize) -> Option<Scenario> {
     let mut paced = scenario.clone();
     let mut at = Span::ZERO;
-    let mut before = None;
+    let mut previous = None;
     for event in &mut paced.timeline {
-        if before.is_some_and(|before| before < event.at) {
-            at = Span(at.0 + SPACINGS[number].0);
+        // Simultaneous events stay simultaneous.
+        if previous.is_some_and(|previous| previous < event.at) {
+            at += SPACINGS[number];
         }
-        before = Some(std::mem::replace(&mut event.at, at));
+        previous = Some(event.at);
+        event.at = at;
     }
-    let end = Span(at.0 + scenario.duration.0 - before.unwrap_or_default().0 + SPACINGS[number].0);
+    let end = at + scenario.duration - previous.unwrap_or_default() + SPACINGS[number];
     paced.duration = paced.duration.max(end);
     (paced.timeline != scenario.timeline).then_some(paced)
 }
@@ -73,7 +75,7 @@ pub(super) fn simplify_timing(search: &mut Search<'_>, timing: Timing) {
     search.take(1, &|scenario, _| {
         let last = scenario.timeline.last().map_or(Span::ZERO, |event| event.at);
         let mut shorter = scenario.clone();
-        shorter.duration = Span(last.0 + Span::seconds(1).0).min(scenario.duration);
+        shorter.duration = (last + Span::seconds(1)).min(scenario.duration);
         if let Some(workload) = &mut shorter.workload {
             workload.start = workload.start.min(shorter.duration);
         }
@@ -83,27 +85,25 @@ pub(super) fn simplify_timing(search: &mut Search<'_>, timing: Timing) {
 
 /// Makes heartbeats as rare as the failure allows.
 fn slow_heartbeats(search: &mut Search<'_>) {
-    search.take(RARE.len(), &with_rare_heartbeats);
+    search.take(RARE_HEARTBEATS.len(), &with_rare_heartbeats);
 }
 
 fn with_rare_heartbeats(scenario: &Scenario, number: usize) -> Option<Scenario> {
     let mut rarer = scenario.clone();
-    rarer.cluster.heartbeat_interval = RARE[number];
-    (scenario.cluster.heartbeat_interval < RARE[number]).then_some(rarer)
+    rarer.cluster.heartbeat_interval = RARE_HEARTBEATS[number];
+    (scenario.cluster.heartbeat_interval < RARE_HEARTBEATS[number]).then_some(rarer)
 }
 
 fn restore_default_timing(search: &mut Search<'_>) {
     let usual = Cluster::default();
-    let candidates: [&(dyn Fn(&mut Cluster) + Sync); 2] =
-        [&|cluster| cluster.heartbeat_interval = usual.heartbeat_interval, &|cluster| {
-            (cluster.election_timeout_min, cluster.election_timeout_max) =
-                (usual.election_timeout_min, usual.election_timeout_max);
-            cluster.heartbeat_interval = usual.heartbeat_interval;
-        }];
-    for change in candidates {
+    for also_elections in [false, true] {
         search.take(1, &|scenario, _| {
             let mut changed = scenario.clone();
-            change(&mut changed.cluster);
+            changed.cluster.heartbeat_interval = usual.heartbeat_interval;
+            if also_elections {
+                changed.cluster.election_timeout_min = usual.election_timeout_min;
+                changed.cluster.election_timeout_max = usual.election_timeout_max;
+            }
             (changed != *scenario).then_some(changed)
         });
     }
@@ -120,18 +120,25 @@ pub(super) fn reduce_causal_events(search: &mut Search<'_>) {
 /// Shortens the time between two events by whole heartbeats, which usually does not change the state at the later
 /// event. The messages that rules count may then be fewer by the same number.
 fn skip_heartbeats(search: &mut Search<'_>) {
-    // The most heartbeats that stay: the cluster may need some until its state no longer changes.
+    // The cluster may need a few heartbeats until its state no longer changes, so up to this many are kept.
     const MOST_KEPT: usize = 4;
+    // With rules, each wait is tried twice: with the rules' counts as they are, and with lower ones.
     let ways = if search.best.rules.is_empty() { 1 } else { 2 };
     for number in 1..search.best.timeline.len() {
         let sooner = |scenario: &Scenario, choice: usize| {
+            let kept = (choice / ways) as u64;
+            let lowers_counts = choice % ways == 1;
             let heartbeat = scenario.cluster.heartbeat_interval.0;
             let wait = scenario.timeline[number].at.0.checked_sub(scenario.timeline[number - 1].at.0)?;
-            let fewer = (wait / heartbeat).checked_sub((choice / ways) as u64).filter(|fewer| 0 < *fewer)?;
-            let mut sooner = with_wait(scenario, number, Span(wait - fewer * heartbeat))?;
-            if choice % ways == 1 {
-                let counts = sooner.rules.iter_mut().filter_map(|rule| rule.nth.as_mut());
-                counts.for_each(|nth| *nth = nth.saturating_sub(fewer).max(1));
+            let skipped = (wait / heartbeat).saturating_sub(kept);
+            if skipped == 0 {
+                return None;
+            }
+            let mut sooner = with_wait(scenario, number, Span(wait - skipped * heartbeat))?;
+            if lowers_counts {
+                for nth in sooner.rules.iter_mut().filter_map(|rule| rule.nth.as_mut()) {
+                    *nth = nth.saturating_sub(skipped).max(1);
+                }
             }
             Some(sooner)
         };
@@ -148,7 +155,9 @@ fn with_wait(scenario: &Scenario, number: usize, wait: Span) -> Option<Scenario>
     let at = scenario.timeline[number].at;
     let moved = |later: Span| Span(later.0 - at.0 + before.0 + wait.0);
     let mut changed = scenario.clone();
-    changed.timeline[number..].iter_mut().for_each(|event| event.at = moved(event.at));
+    for event in &mut changed.timeline[number..] {
+        event.at = moved(event.at);
+    }
     changed.duration = moved(scenario.duration);
     (changed != *scenario).then_some(changed)
 }
@@ -156,38 +165,45 @@ fn with_wait(scenario: &Scenario, number: usize, wait: Span) -> Option<Scenario>
 /// Applies rules to earlier messages, together with another timing: with rare heartbeats, the message that a rule
 /// counts may never be sent.
 fn match_earlier_messages(search: &mut Search<'_>) {
-    const SOONEST: usize = 12;
-    const WAYS: usize = SPACINGS.len() + RARE.len();
+    const LOW_COUNTS: usize = 12;
+    const TIMINGS: usize = SPACINGS.len() + RARE_HEARTBEATS.len();
     let rules = search.best.rules.len();
-    search.take_if_less(rules * SOONEST * WAYS, &|scenario, number| {
-        let (rule, rest) = (number % rules, number / rules);
-        let (soon, way) = (rest / WAYS + 1, rest % WAYS);
-        let mut sooner = match way.checked_sub(SPACINGS.len()) {
-            None => with_even_spacing(scenario, way)?,
-            Some(rare) => with_rare_heartbeats(scenario, rare)?,
+    // There is a candidate for each combination of a rule, a timing and a count.
+    search.take_if_cheaper(rules * LOW_COUNTS * TIMINGS, &|scenario, number| {
+        let rule = number % rules;
+        let timing = number / rules % TIMINGS;
+        let count = (number / rules / TIMINGS + 1) as u64;
+        let mut sooner = if timing < SPACINGS.len() {
+            with_even_spacing(scenario, timing)?
+        } else {
+            with_rare_heartbeats(scenario, timing - SPACINGS.len())?
         };
         let nth = sooner.rules.get_mut(rule)?.nth.as_mut()?;
-        if *nth < soon as u64 {
+        if *nth < count {
             return None;
         }
-        *nth = soon as u64;
+        *nth = count;
         Some(sooner)
     });
 }
 
-/// Sends operations to the node, and at the time, that lead to the fewest events: other nodes than the leader forward
-/// them.
+/// Sends each operation to the node, and at the time, that lead to the fewest events. A node that doesn't lead has to forward it.
 fn redirect_operations(search: &mut Search<'_>) {
-    let (events, nodes) = (search.best.timeline.len(), search.best.cluster.servers() as usize);
+    let events = search.best.timeline.len();
+    let nodes = search.best.cluster.servers() as usize;
+    // Each node is tried with the operation's current time, and with each of the waits.
     let ways = nodes * (1 + WAITS.len());
-    search.take_if_less(events * ways, &|scenario, number| {
-        let (event, way) = (number / ways, number % ways);
+    search.take_if_cheaper(events * ways, &|scenario, number| {
+        let event = number / ways;
+        let way = number % ways;
         let mut other = scenario.clone();
         let Action::Invoke { node: Some(node), .. } = &mut other.timeline.get_mut(event)?.action else {
             return None;
         };
         *node = Target::Node((way % nodes) as u64 + 1);
-        if let Some(wait) = (way / nodes).checked_sub(1).filter(|_| 0 < event) {
+        if 0 < event
+            && let Some(wait) = (way / nodes).checked_sub(1)
+        {
             other = with_wait(&other, event, WAITS[wait])?;
         }
         (other != *scenario).then_some(other)

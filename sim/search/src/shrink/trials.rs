@@ -20,7 +20,7 @@ pub(super) struct Trial {
     pub(super) seeds: Vec<u64>,
 }
 
-/// The outcome of a trial. It has no runs if there is no such candidate, or if all were known.
+/// The outcome of a trial. It has no runs if there is no such candidate, or if all its runs were already known.
 #[derive(Default)]
 pub(super) struct Outcome {
     pub(super) runs: NewRuns,
@@ -38,29 +38,50 @@ pub(super) struct Failing {
     pub(super) run: Option<(RunReport, Recording)>,
 }
 
-/// The outcomes of the first trials: up to one that fails, or that uses up the steps or the candidates.
+/// How much work a round of trials may do.
+#[derive(Clone, Copy)]
+pub(super) struct Budget {
+    pub(super) steps: u64,
+    pub(super) candidates: u64,
+}
+
+impl Budget {
+    fn is_left_after(self, steps: u64, candidates: u64) -> bool {
+        steps < self.steps && candidates < self.candidates
+    }
+}
+
+impl Outcome {
+    /// A trial counts as a candidate only if it needed a new run.
+    fn candidates(&self) -> u64 {
+        u64::from(0 < self.runs.steps())
+    }
+}
+
+/// Returns the outcomes of the first trials, up to one that fails or that uses up the budget.
 pub(super) fn outcomes(
     trials: &[Trial],
-    [steps_max, candidates_max]: [u64; 2],
+    budget: Budget,
     options: &Options<'_>,
     attempt: &(dyn Fn(&Trial) -> Outcome + Sync),
 ) -> Vec<Outcome> {
-    let (next, last) = (AtomicUsize::new(0), AtomicUsize::new(usize::MAX));
-    let (steps, candidates) = (AtomicU64::new(0), AtomicU64::new(0));
+    let next = AtomicUsize::new(0);
+    let first_failing = AtomicUsize::new(usize::MAX);
+    let steps = AtomicU64::new(0);
+    let candidates = AtomicU64::new(0);
     let all = Mutex::new(Vec::from_iter(trials.iter().map(|_| None)));
-    let has_effort_left = |steps, candidates| steps < steps_max && candidates < candidates_max;
     let work = || {
-        while has_effort_left(steps.load(Ordering::Relaxed), candidates.load(Ordering::Relaxed)) {
+        while budget.is_left_after(steps.load(Ordering::Relaxed), candidates.load(Ordering::Relaxed)) {
             let number = next.fetch_add(1, Ordering::Relaxed);
-            if trials.len() <= number || last.load(Ordering::Relaxed) < number || (options.stop)() {
+            if trials.len() <= number || first_failing.load(Ordering::Relaxed) < number || (options.stop)() {
                 return;
             }
             let outcome = attempt(&trials[number]);
             if outcome.failing.is_some() {
-                last.fetch_min(number, Ordering::Relaxed);
+                first_failing.fetch_min(number, Ordering::Relaxed);
             }
             steps.fetch_add(outcome.runs.steps(), Ordering::Relaxed);
-            candidates.fetch_add(outcome.runs.steps().min(1), Ordering::Relaxed);
+            candidates.fetch_add(outcome.candidates(), Ordering::Relaxed);
             all.lock().expect(NEVER_POISONED)[number] = Some(outcome);
         }
     };
@@ -70,14 +91,25 @@ pub(super) fn outcomes(
     } else {
         std::thread::scope(|scope| (0..jobs as u64).all(|job| spawn_job(scope, job, work)));
     }
-    // Later trials of other threads do not count.
-    let (mut counted, mut steps, mut candidates) = (Vec::<Outcome>::new(), 0, 0);
-    for outcome in all.into_inner().expect(NEVER_POISONED).into_iter().map_while(|outcome| outcome) {
-        if !has_effort_left(steps, candidates) || counted.last().is_some_and(|last| last.failing.is_some()) {
+    as_if_in_order(all.into_inner().expect(NEVER_POISONED), budget)
+}
+
+/// Keeps only the outcomes that a single thread would have reached. Other threads may have run later trials too.
+fn as_if_in_order(all: Vec<Option<Outcome>>, budget: Budget) -> Vec<Outcome> {
+    let mut counted = Vec::new();
+    let mut steps = 0;
+    let mut candidates = 0;
+    for outcome in all.into_iter().map_while(|outcome| outcome) {
+        if !budget.is_left_after(steps, candidates) {
             break;
         }
-        (steps, candidates) = (steps + outcome.runs.steps(), candidates + outcome.runs.steps().min(1));
+        steps += outcome.runs.steps();
+        candidates += outcome.candidates();
+        let is_failing = outcome.failing.is_some();
         counted.push(outcome);
+        if is_failing {
+            break;
+        }
     }
     counted
 }

@@ -6,7 +6,8 @@ use crate::base::version::Version;
 use crate::scenarios::model::{Action, Scenario, TimelineEvent};
 use crate::scenarios::scalar::Target;
 
-/// Tries the new version alone, and else lets as many nodes as possible begin as the new one, and on time.
+/// Tries the new version alone. If the failure needs the old one, as many nodes as possible begin with the new version. It also
+/// tries to let all nodes start on time.
 pub fn drop_versions(search: &mut Search<'_>) {
     if search.best.has_old_version() {
         let stop = search.system().declaration.gentlest_stop();

@@ -1,4 +1,5 @@
-//! A failure of progress shows only at the end of a long wait, and every candidate that fails would simulate all of it.
+//! Shrinks with a shorter wait after the last fault. A failure of progress shows only at the end of a long wait, and every candidate
+//! that fails would otherwise simulate all of it.
 
 use super::search::Search;
 use crate::base::time::Span;
@@ -11,30 +12,31 @@ const TIMEOUTS: u64 = 8;
 /// cluster may just have been slow, and the search starts again.
 pub(super) fn with_short_wait(search: &mut Search<'_>, reduce: fn(&mut Search<'_>)) {
     let given = search.best_candidate();
-    let written = search.best.liveness.within;
+    let given_within = search.best.liveness.within;
     let whole = search.best.time_to_recover();
-    let short = Span(TIMEOUTS * search.longest_election_timeout().0);
-    let waits =
-        search.best.liveness.check && search.best.duration.0 + whole.0 <= given.run.report.virtual_time.0;
+    let short = search.longest_election_timeout() * TIMEOUTS;
+    let fails_after_whole_wait =
+        search.best.liveness.check && search.best.duration + whole <= given.run.report.virtual_time;
     search.enter("shortening the wait");
     // With injected bugs, the run without them shows which wait is enough, and the result keeps that.
-    if waits
+    if fails_after_whole_wait
         && short < whole
         && search.best.injected.is_empty()
-        && search.take(1, &|best, _| Some(waiting(best, Some(short)))).is_some()
+        && search.take(1, &|best, _| Some(with_wait(best, Some(short)))).is_some()
     {
         search.on_short_wait(whole.0.div_ceil(short.0));
         reduce(search);
         search.take_smallest();
         search.enter("confirming with the full wait");
-        if search.confirm(waiting(&search.best, written), given) {
+        if search.confirm(with_wait(&search.best, given_within), given) {
             return;
         }
     }
     reduce(search);
 }
 
-fn waiting(scenario: &Scenario, within: Option<Span>) -> Scenario {
+/// Returns the scenario with this limit for its liveness phase, if it has one.
+fn with_wait(scenario: &Scenario, within: Option<Span>) -> Scenario {
     let within = if scenario.liveness.check { within } else { scenario.liveness.within };
     Scenario { liveness: Liveness { within, ..scenario.liveness.clone() }, ..scenario.clone() }
 }

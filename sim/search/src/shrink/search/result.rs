@@ -11,13 +11,21 @@ use crate::sweep::catch_panic;
 use std::sync::Arc;
 
 impl Search<'_> {
-    /// Runs the best scenario if it was cut off without a run. Returns to the uncut one if that loses the failure, or there is no time.
+    /// Runs the best scenario if it was cut off without being run. Returns to the uncut scenario if the cut loses the failure, or
+    /// if the search has been stopped.
     fn check_cut(&mut self) {
-        let Some(uncut) = self.run.uncut.take().filter(|uncut| **uncut != self.best) else { return };
-        let run = || catch_panic(|| record(self.options.simulator, &self.best, self.seed())).ok();
-        match (!(self.options.stop)()).then(run).flatten().filter(|(report, _)| self.same.shows_in(report)) {
-            Some(run) => self.run = MeasuredRun::new(&self.best, run),
-            None => self.best = Arc::unwrap_or_clone(uncut),
+        let Some(uncut) = self.run.uncut.take() else { return };
+        if *uncut == self.best {
+            return;
+        }
+        if !(self.options.stop)()
+            && let Ok((report, recording)) =
+                catch_panic(|| record(self.options.simulator, &self.best, self.seed()))
+            && self.same_failure.shows_in(&report)
+        {
+            self.run = MeasuredRun::new(&self.best, (report, recording));
+        } else {
+            self.best = Arc::unwrap_or_clone(uncut);
         }
     }
 
@@ -25,11 +33,12 @@ impl Search<'_> {
     pub(crate) fn finish(mut self) -> ShrunkScenario {
         self.take_smallest();
         self.check_cut();
-        let (simulator, failure) = (self.options.simulator, self.same.failure);
+        let simulator = self.options.simulator;
+        let failure = self.same_failure.failure;
         let MeasuredRun { report, size, recording, .. } = self.run;
         let injected_faults =
             size.faults - recording.map_or(0, |recording| repairs_of_run(&self.best, &recording));
-        // For a missed expectation latencies stay random, so that a few seeds say little about the others.
+        // With a missed expectation, the latencies stay random, so a few seeds say little about the others.
         let any_seed = self.any_seed && failure.property().is_some();
         let seeds = if any_seed { Vec::new() } else { vec![report.seed] };
         simulator.system().reset_fields_of_the_store(&mut self.best);
