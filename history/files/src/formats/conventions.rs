@@ -1,18 +1,19 @@
-//! Applies the conventions that all formats share, and notes which of them a file makes use of.
+//! Applies the conventions that all formats share, and records which of them a file relies on.
 //!
-//! A file does not state its conventions, such as whether a list of two is a key with its value, or whether times order its
-//! events. So its first events are read ahead into a [`Sample`], from which [`Conventions::new`] decides once for the whole
-//! file. An option of the user overrides such a decision.
+//! A file does not state its conventions, such as whether a two-element list is a key with its value, or
+//! whether times order its events. So its first events are read ahead into a [`Sample`], from which
+//! [`Conventions::new`] decides once for the whole file. The user's options override these decisions.
 //!
-//! [`Conventions::pass`] then rewrites each event accordingly, and notes in [`Observed`] what it has met. A reader that has had
-//! to guess adds a [`Doubt`] to that. A report can then name the guesses that concern this file, and no others.
+//! [`Conventions::pass`] then rewrites each event accordingly, and records what it saw in [`Observed`].
+//! Whenever a reader has to guess, it adds a [`Doubt`]. That lets a report name exactly the guesses that
+//! concern this file.
 
 use super::date::Zone;
 use super::event::{Event, EventKind, Function, Process, Visit};
 use super::jepsen_signs::JepsenSigns;
 use super::missing_end::LostOperation;
 use super::mistake::Mistake;
-use super::model_mistakes::no_flag;
+use super::model_mistakes::not_yes_or_no;
 use super::names::Names;
 use super::origins::Origins;
 use super::parsed_value::Data;
@@ -20,22 +21,26 @@ use super::role::Role;
 use super::rounding::{Intervals, Precisions, Rounding};
 use super::unit::{Unit, same_date};
 use super::value_words::ValueWords;
-use super::words::letters;
+use super::words::normalized;
 use super::{Format, ReadOptions};
 use seaworthy_history::internal::integer;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-/// What the events so far have had.
+/// If consecutive times differ by a factor of two to this power (512), we check whether they are dates in
+/// different units.
+const UNIT_CHANGE_SHIFT: u32 = 9;
+
+/// What the events so far have revealed about the file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Observed {
     /// The number of operations that ended with `ok`.
     pub(crate) answered: usize,
     pub(crate) has_keys: bool,
     /// See [`JepsenSigns::is_evident`].
-    pub(crate) is_of_jepsen: bool,
+    pub(crate) is_from_jepsen: bool,
     /// See [`JepsenSigns::is_possible`].
-    pub(crate) may_be_of_jepsen: bool,
+    pub(crate) may_be_from_jepsen: bool,
     /// Whether a read returned nil, and its record does not say that it found nothing.
     pub(crate) has_nil_reads: bool,
     /// Whether a key or a value was a text of digits, or a whole number with `.0`.
@@ -67,30 +72,30 @@ pub(crate) struct Observed {
     pub(crate) names: Names,
     pub(crate) doubts: Vec<Doubt>,
     pub(crate) words: ValueWords,
-    /// A word of a table that was read as nil, if nil is also written.
+    /// A word in a table that was read as nil, if the file also writes nil.
     pub(crate) written_nil_cell: Option<String>,
 }
 
-/// Something in a file that was read in one way, and may be meant in another one.
+/// Something in a file that was read one way, but may have been meant another way.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Doubt {
-    /// A word in a field was taken for this outcome.
+    /// A word in a field was interpreted as this outcome.
     Word { field: String, word: String, taken: EventKind },
-    /// This field was taken to say that a read failed. It may say that there was no value.
+    /// This field was interpreted as saying that a read failed. It may only mean that there was no value.
     Found(String),
-    /// A field with this role was not taken for the answer of a read.
+    /// A field with this role was not used as the answer of a read.
     Answer { field: String, role: Role },
-    /// A compare-and-set without success may have found another value.
+    /// An unsuccessful compare-and-set may mean that it found a different value.
     FailedCas,
-    /// A record with both a failure and a timeout was taken for this outcome.
+    /// A record with both a failure and a timeout was interpreted as this outcome.
     FailedTimeout(EventKind),
-    /// This output of a read was taken to say that it found nothing.
+    /// This output of a read was interpreted as saying that the read found nothing.
     NilWord(String),
     /// The fields of the starts and of the ends may have these units.
     Units([(String, Unit); 2]),
-    /// This field has something else than a time, so the lines order the events.
+    /// This field holds something other than a time, so the events are ordered by their lines.
     NoTime(String),
-    /// This field may have an answer or a condition that the model lacks.
+    /// This field may hold an answer or a condition that the model doesn't check.
     Unchecked { field: String, function: Function },
 }
 
@@ -101,30 +106,34 @@ pub(super) struct Sample {
     writes_lists: bool,
     has_pairs: bool,
     has_appends: bool,
-    /// Whether some operation starts with something else than a key and a value in a list.
+    /// Whether some operation starts with anything other than a list of a key and a value.
     has_other_than_pairs: bool,
     locks_have_owners: bool,
     lacks_times: bool,
-    /// Whether a start or an answer has a time such as -1, which says that it has none.
+    /// Whether a start or an answer has a placeholder such as -1 instead of a time.
     pub(super) has_unset_times: bool,
-    /// Whether each record is an event with the command of a workload. A saved failure has many at the same time.
+    /// Whether each record is an event with a workload command. In a saved failure, many such events have the
+    /// same time.
     pub(super) has_command_events: bool,
     last_time: Option<u64>,
     has_unsorted_times: bool,
     precisions: Precisions,
     pub(super) has_whole_operations: bool,
-    /// Whether all times become nanoseconds.
+    /// Whether all times are converted to nanoseconds.
     pub(super) converts_times: bool,
 }
 
 impl Sample {
     pub(super) fn add(&mut self, event: &Event<'_>) {
         self.has_appends |= event.function == Function::Append;
-        if let Some(tick) = event.tick {
-            self.precisions.add(tick, event.kind.is_end());
+        if let Some(timestamp) = event.timestamp {
+            self.precisions.add(timestamp, event.kind.is_end());
         }
         match event.time {
-            Some(time) => self.has_unsorted_times |= Some(time) < self.last_time.replace(time),
+            Some(time) => {
+                self.has_unsorted_times |= self.last_time.is_some_and(|last| time < last);
+                self.last_time = Some(time);
+            }
             None => self.lacks_times |= !event.kind.is_without_answer(),
         }
         if event.kind != EventKind::Invoke {
@@ -160,34 +169,37 @@ pub(crate) struct Conventions {
     pub(crate) uses_times: bool,
     /// See [`ReadOptions::orders_same_time`].
     pub(crate) orders_same_time: bool,
-    /// `None` if the times are taken as they are written.
+    /// How to widen rounded times, or `None` if the times are used as they are written.
     pub(crate) intervals: Option<Intervals>,
     converts_times: bool,
     /// See [`ReadOptions::distrusts_last_line`].
     pub(super) distrusts_last_line: bool,
     are_digits_text: bool,
-    /// Whether values are put together from texts. Then `1.0` is not the number 1.
+    /// Whether values are built by appending texts. If so, `1.0` is not the number 1.
     has_appends: bool,
     /// Whether the value of an operation on a lock names its owner.
     locks_have_owners: bool,
     pub(super) writes_nil: bool,
     pub(super) observed: Observed,
-    /// `None` unless several files are joined, or the file [is for rules](ReadOptions::is_for_rules).
+    /// This is `None` unless several files are joined, or the file [is checked against
+    /// rules](ReadOptions::is_for_rules).
     pub(crate) origins: Option<Origins>,
 }
 
 impl Conventions {
     pub(super) fn new(format: Format, options: &ReadOptions, sample: Sample) -> Self {
-        let is_of_jepsen = sample.jepsen.is_evident(format);
-        let uses_times = match format {
-            _ if is_of_jepsen => false,
-            // Whether whole operations overlap can only be told from their times.
-            _ if sample.has_whole_operations && sample.precisions.differ() => true,
-            _ if sample.has_unset_times => sample.has_unsorted_times,
-            _ if format == Format::Edn || sample.has_command_events => {
-                sample.has_unsorted_times && !sample.lacks_times
-            }
-            _ => true,
+        let is_from_jepsen = sample.jepsen.is_evident(format);
+        let uses_times = if is_from_jepsen {
+            false
+        } else if sample.has_whole_operations && sample.precisions.differ() {
+            // Only their times can tell whether whole operations overlap.
+            true
+        } else if sample.has_unset_times {
+            sample.has_unsorted_times
+        } else if format == Format::Edn || sample.has_command_events {
+            sample.has_unsorted_times && !sample.lacks_times
+        } else {
+            true
         };
         let are_pairs_keys = !(sample.writes_lists && sample.has_other_than_pairs);
         let has_coarse_unit = sample.converts_times && sample.precisions.differ();
@@ -214,8 +226,8 @@ impl Conventions {
             origins: options.is_for_rules.then(Origins::default),
             observed: Observed {
                 has_keys: are_pairs_keys && sample.has_pairs,
-                is_of_jepsen,
-                may_be_of_jepsen: sample.jepsen.is_possible(),
+                is_from_jepsen,
+                may_be_from_jepsen: sample.jepsen.is_possible(),
                 words: ValueWords::new(
                     &options.values,
                     options.guesses_nil,
@@ -227,11 +239,11 @@ impl Conventions {
         }
     }
 
-    /// Passes an event to `visit` as these conventions read it.
+    /// Rewrites an event according to these conventions, and passes it to `visit`.
     #[inline(always)]
     pub(super) fn pass(&mut self, event: &mut Event<'_>, visit: &mut Visit<'_>) -> Result<(), Mistake> {
         if let (Some(time), Some(last)) = (event.time, self.observed.last_time)
-            && time.min(last) < time.max(last) >> 9
+            && time.min(last) < time.max(last) >> UNIT_CHANGE_SHIFT
             && self.uses_times
             && same_date(time, last).is_some()
         {
@@ -241,7 +253,7 @@ impl Conventions {
                 "this time uses a different unit than the one before it",
                 help,
             );
-            return Err(mistake.cut_if(time < last));
+            return Err(mistake.maybe_truncated_if(time < last));
         }
         let time = self.stated_time(event);
         self.apply(event);
@@ -255,7 +267,7 @@ impl Conventions {
             && !self.locks_have_owners
             && ends_with_unknown_word(event)
         {
-            return Err(no_flag("a lock", event));
+            return Err(not_yes_or_no("a lock", event));
         }
         match &mut self.origins {
             None => visit(event)?,
@@ -269,21 +281,23 @@ impl Conventions {
         Ok(())
     }
 
-    /// The time by which a lease is measured, also if the lines order the events.
+    /// The time that leases are measured by. It is needed even if the events are ordered by their lines.
     #[inline(always)]
     fn stated_time(&self, event: &Event<'_>) -> Option<u64> {
         let rounded_down = Intervals { rounding: Rounding::Down, padded_step: None };
         match self.intervals.or(self.converts_times.then_some(rounded_down)) {
-            Some(intervals) => event.tick.map(|tick| intervals.edge(tick, event.kind.is_end())),
+            Some(intervals) => {
+                event.timestamp.map(|timestamp| intervals.edge(timestamp, event.kind.is_end()))
+            }
             None => event.time,
         }
     }
 
     #[inline(always)]
     fn apply(&mut self, event: &mut Event<'_>) {
-        if let Some(tick) = event.tick {
-            let time = tick.time;
-            self.observed.precisions.add(tick, event.kind.is_end());
+        if let Some(timestamp) = event.timestamp {
+            let time = timestamp.time;
+            self.observed.precisions.add(timestamp, event.kind.is_end());
             let (first, last) = self.observed.times.unwrap_or((time, time));
             self.observed.times = Some((first.min(time), last.max(time)));
             if let Some(last) = self.observed.last_time.replace(time)
@@ -295,7 +309,7 @@ impl Conventions {
             if !self.uses_times {
                 event.time = None;
             } else if let Some(intervals) = self.intervals {
-                event.time = Some(intervals.edge(tick, event.kind.is_end()));
+                event.time = Some(intervals.edge(timestamp, event.kind.is_end()));
             }
         }
         if let Some(key) = &mut event.key {
@@ -308,6 +322,7 @@ impl Conventions {
                 self.observed.has_nil_reads |= is_answer_of_read(event) && event.is_nil_unknown;
                 self.writes_nil |= (event.kind, event.function) == (EventKind::Invoke, Function::Write);
             }
+            // The most common values need no changes.
             Some(Data::Integer(_)) if !self.locks_have_owners => {}
             Some(Data::List(items))
                 if matches!(items[..], [Data::Integer(_), Data::Integer(_)]) && !self.locks_have_owners => {}
@@ -319,7 +334,7 @@ impl Conventions {
         let is_read = is_answer_of_read(event);
         let Some(value) = &mut event.value else { return };
         match event.function {
-            // What is appended is a text in any case.
+            // An appended value is always a text.
             Function::Append | Function::Command => return,
             Function::Read | Function::Write if hides_transaction(value, event.function, event.kind) => {
                 event.function = Function::Transaction
@@ -341,8 +356,11 @@ impl Conventions {
         if let (Function::Transaction, None, Data::List(items)) = (event.function, &event.key, value)
             && matches!(items[..], [Data::Integer(_) | Data::Text(_), Data::List(_) | Data::Nil])
         {
-            (event.value, event.key) = (items.pop(), items.pop());
-            (event.places.key, self.observed.has_keys) = (event.places.value, true);
+            let transaction = items.pop();
+            event.key = items.pop();
+            event.value = transaction;
+            event.places.key = event.places.value;
+            self.observed.has_keys = true;
         }
     }
 
@@ -355,17 +373,18 @@ impl Conventions {
         }
     }
 
+    /// Turns a text that spells a whole number into that number, unless the user wants to keep the two apart.
     #[inline(always)]
     fn apply_to_digits(&mut self, data: &mut Data<'_>) {
         let Data::Text(text) = data else { return };
         if !matches!(text.as_bytes(), [b'0'..=b'9' | b'-', ..]) {
             return;
         }
-        // Spreadsheets and data frames write whole numbers so.
-        let digits = text.strip_suffix(".0").filter(|_| !self.has_appends).unwrap_or(text);
+        // Spreadsheets and data frames write whole numbers with a trailing `.0`.
+        let digits = if self.has_appends { &**text } else { text.strip_suffix(".0").unwrap_or(text) };
         let Some(number) = integer(digits) else { return };
         self.observed.has_digit_texts = true;
-        // With quotes of its own, a text does not become a number.
+        // The extra quotes keep the text from becoming a number later.
         *data = if self.are_digits_text {
             Data::Text(Cow::Owned(format!("'{text}'")))
         } else {
@@ -379,7 +398,7 @@ fn is_answer_of_read(event: &Event<'_>) -> bool {
     event.kind == EventKind::Ok && matches!(event.function, Function::Read | Function::Transaction)
 }
 
-/// Whether the answer is a word, and neither the name of the client nor a token, which has digits.
+/// Whether the answer is a word that is neither the client's name nor a token. Tokens contain digits.
 fn ends_with_unknown_word(event: &Event<'_>) -> bool {
     let Some(answer @ Data::Text(word)) = &event.value else { return false };
     event.kind == EventKind::Ok
@@ -391,7 +410,7 @@ fn ends_with_unknown_word(event: &Event<'_>) -> bool {
 /// Turns the argument of a compare-and-set into a pair if it is a map such as `{"from": 1, "to": 2}`.
 fn unpack_named_pair(value: &mut Data<'_>) {
     let find = |starts: &[&str]| {
-        let is_wanted = |name| starts.iter().any(|start| letters(name).starts_with(start));
+        let is_wanted = |name| starts.iter().any(|start| normalized(name).starts_with(start));
         value.fields()?.find(|(name, _)| is_wanted(*name)).map(|(_, data)| data.clone())
     };
     if value.is_pair()
@@ -410,9 +429,13 @@ fn hides_transaction(value: &Data<'_>, function: Function, kind: EventKind) -> b
 
 /// See [`Observed::has_constraining_answers`].
 fn is_constraining_answer(event: &Event<'_>) -> bool {
+    if event.kind != EventKind::Ok {
+        return false;
+    }
+    if event.position.is_some() || event.is_previous_value {
+        return true;
+    }
     match event.function {
-        _ if event.kind != EventKind::Ok => false,
-        _ if event.position.is_some() || event.is_previous_value => true,
         Function::Write | Function::Append | Function::Delete | Function::Enqueue => false,
         Function::HashSet | Function::HashDelete => false,
         Function::Add | Function::Remove => matches!(event.value, Some(Data::Boolean(_))),

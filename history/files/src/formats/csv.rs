@@ -1,7 +1,8 @@
-//! Histories as tables (RFC 4180): `process,type,operation,value,time`.
+//! Reads histories that are tables (RFC 4180), such as `process,type,operation,value,time`.
 //!
-//! A header may name other columns, in any order. It also decides what is between two cells: a comma, a semicolon, a tab or
-//! a bar. A compare-and-set has two values: `1 2`. A list or a map needs no quotes, even if it has commas.
+//! A header may name other columns, in any order. It also determines the separator: a comma, a semicolon, a
+//! tab or a bar. A compare-and-set has two values, as in `1 2`. A list or a map needs no quotes, even if it
+//! contains commas.
 
 use super::event::{EventKind, Function, Visit};
 use super::missing_end::Missing;
@@ -16,19 +17,19 @@ use csv_core::{ReadFieldResult, ReaderBuilder};
 use memchr::{memchr2, memchr3};
 use std::borrow::Cow;
 
-/// The bytes that can be between two cells.
+/// The bytes that can separate two cells.
 pub(super) const SEPARATORS: [u8; 4] = *b",;\t|";
 
 /// Reads the rows of a table.
 #[derive(Clone, Debug)]
 pub(super) struct TableReader {
-    /// `None` for a column that is ignored.
+    /// The role of each column, or `None` for a column that is ignored.
     pub(super) columns: Vec<Option<Role>>,
-    /// The columns, together with their names. Empty before the first row.
+    /// The columns, together with their names. This is empty before the first row.
     fields: Vec<Field>,
     pub(super) cells: CellReader,
     has_header: bool,
-    /// Whether a header further on has other names, which may state other units.
+    /// Whether a later header uses different names, which may imply different units.
     pub(super) has_other_header: bool,
     keeps_spaces: bool,
     /// Whether a key or a value had spaces around it.
@@ -36,7 +37,7 @@ pub(super) struct TableReader {
 }
 
 impl TableReader {
-    /// A reader for a table without a header, until it meets one.
+    /// Creates a reader that assumes the default columns until it finds a header.
     pub(super) fn new(separator: u8, keeps_spaces: bool) -> Self {
         let columns = [Role::Process, Role::Kind, Role::Function, Role::Value, Role::Time].map(Some).to_vec();
         Self {
@@ -50,48 +51,53 @@ impl TableReader {
         }
     }
 
-    /// Reads the first row of the text, which is the rest of the file if `ends`. Returns its length.
+    /// Reads the first row of `text`, and returns its length. `ends` says whether the file ends with `text`.
     pub(super) fn next(
         &mut self,
         records: &mut RecordReader,
-        (text, ends): (&str, bool),
+        text: &str,
+        ends: bool,
         visit: &mut Visit<'_>,
     ) -> Result<usize, Stop> {
-        // Files that are joined keep their byte order marks.
+        // Concatenated files keep their byte order marks.
         if text.starts_with('\u{feff}') {
             return Ok('\u{feff}'.len_utf8());
         }
-        let line_end = memchr2(b'\n', b'\r', text.as_bytes());
-        let line =
-            &text[..line_end.or((ends && !text.is_empty()).then_some(text.len())).ok_or(Stop::Incomplete)?];
+        let line = match memchr2(b'\n', b'\r', text.as_bytes()) {
+            Some(length) => &text[..length],
+            None if ends && !text.is_empty() => text,
+            None => return Err(Stop::Incomplete),
+        };
         let row = self.cells.row(text, ends);
         let cells = row.as_deref().unwrap_or_default();
-        let (fits, is_first) = (self.fits(cells, records), self.fields.is_empty());
+        let fits = self.fits(cells, records);
+        let is_first = self.fields.is_empty();
         let is_data = || cells.iter().any(|cell| matches!(cell.data(false), Data::Integer(_)));
-        // A header such as `call,return,op` fits the columns of a table without one.
+        // The first line is always tried as a header, because one such as `call,return,op` also looks like a
+        // row.
         if (is_first || !fits) && !is_data() && self.adopt_header(line, &mut records.names) {
-            return Ok(behind_line_end(text, line.len()));
+            return Ok(after_line_end(text, line.len()));
         }
         if !fits {
-            // Spreadsheets write empty rows so.
+            // Spreadsheets write an empty row as a line of separators.
             let is_empty = line.bytes().all(|byte| byte == b' ' || SEPARATORS.contains(&byte));
             if is_empty
                 || line.starts_with("# ")
                 || line.starts_with("//")
                 || (line.starts_with('#') && !is_data())
             {
-                return Ok(behind_line_end(text, line.len()));
+                return Ok(after_line_end(text, line.len()));
             }
         }
         let cells = row?;
         let end = cells.last().map_or(0, |cell| cell.end);
-        self.refuse_further_cells(&cells)?;
+        self.reject_extra_cells(&cells)?;
         let mut record = Record::default();
         record.absent_at = end as u32;
         if self.fields.is_empty() {
             let named = ["process", "type", "operation", "value", "time"].into_iter().zip(&self.columns);
             self.fields =
-                named.map(|(name, role)| Field { role: *role, ..records.names.meet(name) }).collect();
+                named.map(|(name, role)| Field { role: *role, ..records.names.observe(name) }).collect();
         }
         for (field, cell) in self.fields.iter().zip(&cells) {
             let is_content = matches!(
@@ -112,24 +118,28 @@ impl TableReader {
             record.add(*field, data, cell.at as u32, &mut records.names);
         }
         records.read(&mut record, visit)?;
-        Ok(behind_line_end(text, end))
+        Ok(after_line_end(text, end))
     }
 
     /// What could be missing from a last row that has no line break.
     pub(super) fn missing_from(&mut self, line: &str, records: &RecordReader) -> Missing {
         let cells = self.cells.row(line, true).unwrap_or_default();
-        // Without a header, the rows need not have all columns, so nothing says that this one lacks some.
+        // Without a header, a row need not have all columns, so we can't tell whether this one lacks some.
         let is_short = self.has_header && cells.len() < self.columns.len();
-        let Some(last) = cells.last().filter(|_| !is_short) else { return Missing::Cells };
+        if is_short {
+            return Missing::Cells;
+        }
+        let Some(last) = cells.last() else { return Missing::Cells };
         if last.is_quoted || matches!(last.data(false), Data::List(_)) {
             return Missing::Nothing;
         }
         let word = last.text.trim_ascii();
         let is_known_outcome = !word.is_empty() && records.words.chosen(word).or(Meaning::of(word)).is_some();
-        Missing::behind(self.columns.get(cells.len() - 1).copied().flatten(), is_known_outcome)
+        Missing::after(self.columns.get(cells.len() - 1).copied().flatten(), is_known_outcome)
     }
 
-    /// Whether a line is a row, whatever it starts with: some cell has what its column must have.
+    /// Whether these cells are a data row, even if the line starts like a comment. That is so if some cell
+    /// matches its column.
     fn fits(&self, cells: &[Cell<'_>], records: &RecordReader) -> bool {
         self.columns.iter().zip(cells).any(|(role, cell)| {
             let word = cell.text.trim_ascii();
@@ -148,29 +158,27 @@ impl TableReader {
         })
     }
 
-    /// Cells without a column show that the columns are not those that are assumed.
-    fn refuse_further_cells(&self, cells: &[Cell<'_>]) -> Result<(), Mistake> {
-        let further = cells.iter().skip(self.columns.len()).find(|cell| !cell.text.trim_ascii().is_empty());
-        // A separator in a last column that is ignored, or has the text of an error, moves no other cell.
-        let Some(cell) = further
-            .filter(|_| !matches!(self.columns.last(), Some(None | Some(Role::Error | Role::Ignored))))
-        else {
+    /// Rejects a row with more cells than columns, because that shows that we assume the wrong columns.
+    fn reject_extra_cells(&self, cells: &[Cell<'_>]) -> Result<(), Mistake> {
+        // A stray separator is harmless in a last column that is ignored or holds the text of an error.
+        if matches!(self.columns.last(), Some(None | Some(Role::Error | Role::Ignored))) {
             return Ok(());
-        };
-        let help = match self.has_header {
-            true => {
-                "name each column in the header, and put double quotes around text that contains the separator"
-            }
-            false => "write a header that names the columns, such as `process,type,operation,key,value,time`",
+        }
+        let mut extra = cells.iter().skip(self.columns.len());
+        let Some(cell) = extra.find(|cell| !cell.text.trim_ascii().is_empty()) else { return Ok(()) };
+        let help = if self.has_header {
+            "name each column in the header, and put double quotes around text that contains the separator"
+        } else {
+            "write a header that names the columns, such as `process,type,operation,key,value,time`"
         };
         Err(Mistake::new(cell.at as u32, "the row has more cells than there are columns", help))
     }
 
-    /// Takes the columns and the separator from this line, if it names them.
+    /// If this line is a header, adopts its columns and its separator, and returns true.
     fn adopt_header(&mut self, line: &str, names: &mut Names) -> bool {
         let Some((separator, titles)) = header(line, names) else { return false };
         let before =
-            std::mem::replace(&mut self.fields, titles.iter().map(|title| names.meet(title)).collect());
+            std::mem::replace(&mut self.fields, titles.iter().map(|title| names.observe(title)).collect());
         self.has_other_header |= self.has_header && before != self.fields;
         for index in 0..self.fields.len() {
             if self.fields[..index].contains(&self.fields[index]) {
@@ -178,7 +186,8 @@ impl TableReader {
             }
         }
         self.columns = self.fields.iter().map(|field| field.role).collect();
-        (self.cells, self.has_header) = (CellReader::new(separator), true);
+        self.cells = CellReader::new(separator);
+        self.has_header = true;
         true
     }
 }
@@ -191,7 +200,8 @@ pub(super) fn header(line: &str, names: &Names) -> Option<(u8, Vec<String>)> {
         let has_events = has(Role::Process) && (has(Role::Kind) || has(Role::Outcome));
         let has_value = has(Role::Value) || has(Role::Input);
         let has_operation = has(Role::Function) || has(Role::Command) || (has(Role::Kind) && has_value);
-        // If only the times have other names, the first row gets a mistake that says how to name them.
+        // The times aren't required here. If only their names are unusual, the first row gets an error that
+        // says how to name them.
         let is_header = has_operation
             && (has_events
                 || (has(Role::Start) && (has(Role::End) || has(Role::Duration)))
@@ -201,13 +211,13 @@ pub(super) fn header(line: &str, names: &Names) -> Option<(u8, Vec<String>)> {
 }
 
 /// The position after the line end at `at`.
-fn behind_line_end(text: &str, at: usize) -> usize {
+fn after_line_end(text: &str, at: usize) -> usize {
     text.len().min(at + if text[at..].starts_with("\r\n") { 2 } else { 1 })
 }
 
 /// The text between two separators.
 struct Cell<'a> {
-    /// Without its quotes.
+    /// The content, without its quotes.
     text: Cow<'a, str>,
     at: usize,
     end: usize,
@@ -215,13 +225,13 @@ struct Cell<'a> {
 }
 
 impl<'a> Cell<'a> {
-    /// The value. Quotes do not make it a text: some programs put every cell in quotes.
+    /// Parses the cell's value. Quotes do not make it a text, because some programs quote every cell.
     fn data(&self, keeps_spaces: bool) -> Data<'a> {
         fn of(text: &str, keeps_spaces: bool) -> Data<'_> {
             let text = if keeps_spaces { text } else { text.trim_ascii() };
             match collection(text) {
                 Some((data, length)) if length == text.len() => data,
-                // Programs write nothing for a value that does not exist.
+                // Programs leave the cell empty for a value that does not exist.
                 _ if text.is_empty() => Data::Nil,
                 _ => Data::of_word(text),
             }
@@ -233,7 +243,7 @@ impl<'a> Cell<'a> {
     }
 }
 
-/// The list, set or map with which a text starts, in JSON or EDN, and its length.
+/// Parses the JSON or EDN list, set or map at the start of `text`, and returns it with its length.
 fn collection(text: &str) -> Option<(Data<'_>, usize)> {
     if !text.starts_with(['[', '{']) && !text.starts_with("#{") {
         return None;
@@ -248,7 +258,7 @@ fn collection(text: &str) -> Option<(Data<'_>, usize)> {
 #[derive(Debug)]
 pub(super) struct CellReader {
     pub(super) separator: u8,
-    /// Reads the cells in quotes. It takes long to build, and is built for the first one.
+    /// The parser for quoted cells. It is slow to build, so that waits until the first such cell.
     quoted: Option<Box<csv_core::Reader>>,
 }
 
@@ -297,12 +307,14 @@ impl CellReader {
         Ok(Cell { text: Cow::Borrowed(&text[at..end]), at, end, is_quoted: false })
     }
 
-    /// The cell at `at`, whose first quote is at `start`.
+    /// Reads the cell at `at`, whose opening quote is at `start`.
     fn quoted_cell<'a>(&mut self, text: &'a str, at: usize, start: usize) -> Result<Cell<'a>, Stop> {
         let build = || Box::new(ReaderBuilder::new().delimiter(self.separator).build());
         let reader = self.quoted.get_or_insert_with(build);
         reader.reset();
-        let (mut content, mut buffer, mut end) = (Vec::new(), [0; 256], start);
+        let mut content = Vec::new();
+        let mut buffer = [0; 256];
+        let mut end = start;
         while end < text.len() {
             let (result, read, written) = reader.read_field(&text.as_bytes()[end..], &mut buffer);
             content.extend_from_slice(&buffer[..written]);
@@ -312,7 +324,7 @@ impl CellReader {
                 break;
             }
         }
-        // The library takes a text after the closing quote as content, and a quote that is not closed as closed.
+        // `csv_core` accepts text after the closing quote, and a quote that is never closed. We reject both.
         let written = text[start..end].trim_end_matches(' ');
         let is_closed = written.matches('"').count().is_multiple_of(2);
         if !is_closed && end == text.len() {

@@ -1,6 +1,6 @@
 //! Dates as programs print them, with their precision and their time zone.
 
-use super::rounding::Tick;
+use super::rounding::Timestamp;
 use super::unit::Unit;
 use seaworthy_history::formats::nanoseconds_since_1970;
 
@@ -10,15 +10,16 @@ const MONTHS: [&str; 12] =
 /// What a date says about its time zone.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Zone {
-    /// It states its distance from UTC.
+    /// The date states its offset from UTC.
     Known,
-    /// It has only this name, which may be empty. A name such as `CST` or `IST` belongs to several zones.
+    /// The date has only this name, which may be empty. A name such as `CST` or `IST` belongs to several
+    /// zones.
     Named(String),
 }
 
 /// A date in nanoseconds since 1970. Unless its zone is [known](Zone::Known), it counts as UTC.
 pub(super) struct Date {
-    pub(super) tick: Tick,
+    pub(super) timestamp: Timestamp,
     pub(super) zone: Zone,
 }
 
@@ -66,7 +67,7 @@ impl Date {
         let nanoseconds = nanoseconds_since_1970(&[day, time, seconds, offset].concat())?;
         let digits = time.split_once(['.', ',']).map_or(0, |(_, fraction)| fraction.len());
         Some(Self {
-            tick: Tick::with_digits(nanoseconds, unit.nanoseconds, digits),
+            timestamp: Timestamp::with_digits(nanoseconds, unit.nanoseconds, digits),
             zone: if offset.is_empty() { Zone::Named(name.to_owned()) } else { Zone::Known },
         })
     }
@@ -89,8 +90,8 @@ fn a_date_has_the_precision_and_the_zone_that_it_is_written_with() {
         ("2030-01-02T03:04:05.1", 5_100, 100, named("")),
     ] {
         let date = Date::parse(text).expect(text);
-        let tick = Tick { time: (1_893_553_440_000 + milliseconds) * MS, step: step * MS };
-        assert_eq!((date.tick, date.zone), (tick, zone), "{text}");
+        let timestamp = Timestamp { time: (1_893_553_440_000 + milliseconds) * MS, step: step * MS };
+        assert_eq!((date.timestamp, date.zone), (timestamp, zone), "{text}");
     }
     for wrong in [
         "noon",

@@ -1,4 +1,4 @@
-//! Histories in EDN, as Jepsen, Knossos and Porcupine's tests write them, and in JSON.
+//! Reads histories in JSON, and in EDN as Jepsen, Knossos and Porcupine's tests write them.
 //!
 //! The events are maps: `{:process 3, :type :ok, :f :read, :value 7}` or `{"process": 3, "type": "ok", "f": "read",
 //! "value": 7}`. They may be in one list, or one after another. The list may be in an [`Envelope`].
@@ -13,7 +13,7 @@ use super::record::{Record, RecordReader};
 /// Reads the events of a file.
 #[derive(Clone, Debug)]
 pub(super) struct DocumentReader {
-    /// Whether the events are in a list, which has not ended.
+    /// Whether the reader is inside a list of events.
     is_in_list: bool,
     envelope: Option<Envelope>,
 }
@@ -23,25 +23,27 @@ impl DocumentReader {
         Self { is_in_list: false, envelope: has_envelope.then(Envelope::default) }
     }
 
-    /// Reads the first event of the text, which is the rest of the file if `ends`, or a bracket around the events.
-    /// Returns the number of bytes that were read.
+    /// Reads the first event of `text`, or a bracket around the events, and returns the number of bytes read.
+    /// `ends` says whether the file ends with `text`.
     pub(super) fn next(
         &mut self,
         records: &mut RecordReader,
-        (text, ends): (&str, bool),
+        text: &str,
+        ends: bool,
         visit: &mut Visit<'_>,
     ) -> Result<usize, Stop> {
         let is_json = records.format == Format::Json;
         let mut notation = Notation::new(text, is_json, ends);
-        let first = match notation.peek_behind_tag() {
-            // A comment, or spaces.
+        let first = match notation.peek_after_tag() {
+            // Only a comment or whitespace is left.
             Err(Stop::Incomplete) if ends && !text.is_empty() && notation.at == text.len() => {
                 return Ok(text.len());
             }
             first => first?,
         };
-        if let Some(envelope) =
-            self.envelope.as_mut().filter(|_| !self.is_in_list && !matches!(first, b'#' | b'/'))
+        if let Some(envelope) = &mut self.envelope
+            && !self.is_in_list
+            && !matches!(first, b'#' | b'/')
         {
             self.is_in_list = envelope.advance(&mut notation, records)?;
             return Ok(notation.at);
@@ -56,29 +58,36 @@ impl DocumentReader {
                 self.is_in_list = false;
                 return Ok(notation.at + 1);
             }
-            // Files that are joined keep their byte order marks.
+            // Concatenated files keep their byte order marks.
             _ if notation.skip("\u{feff}") => return Ok(notation.at),
+            // We allow comment lines in JSON.
             b'#' | b'/' if is_json => {
-                let length = text[notation.at..].find('\n').map(|length| notation.at + length);
-                return length.or(ends.then_some(text.len())).ok_or(Stop::Incomplete);
+                return match text[notation.at..].find('\n') {
+                    Some(length) => Ok(notation.at + length),
+                    None if ends => Ok(text.len()),
+                    None => Err(Stop::Incomplete),
+                };
             }
             _ => {
-                let example = match is_json {
-                    true => r#"{"process": 3, "type": "invoke", "f": "read"}"#,
-                    false => "{:process 3, :type :invoke, :f :read}",
+                let example = if is_json {
+                    r#"{"process": 3, "type": "invoke", "f": "read"}"#
+                } else {
+                    "{:process 3, :type :invoke, :f :read}"
                 };
                 let help = format!("write each event as a map, such as {example}");
                 return Err(Mistake::new(notation.at as u32, "this is not an event", help).into());
             }
         }
         let mut record = Record::default();
-        (record.start, record.absent_at) = (notation.at as u32, notation.at as u32);
+        record.start = notation.at as u32;
+        record.absent_at = record.start;
         notation.open()?;
         while !notation.closes(b'}')? {
             let name = notation.name()?;
-            let field = records.names.meet(&name);
+            let field = records.names.observe(&name);
             notation.peek()?;
-            let (at, data) = (notation.at as u32, notation.value()?);
+            let at = notation.at as u32;
+            let data = notation.value()?;
             records.jepsen.add_field(&name, &data);
             record.add(field, data, at, &mut records.names);
         }

@@ -14,7 +14,7 @@ use seaworthy_history::safe_text::shell_quoted;
 pub(super) enum Shape {
     /// A map that is a call or a whole operation.
     Record,
-    /// A list that starts with one.
+    /// A list that starts with a record.
     Operations,
     /// A map or a list with such a list somewhere inside.
     Envelope,
@@ -23,7 +23,7 @@ pub(super) enum Shape {
 
 /// Reads the next value as far as is needed to tell its shape.
 pub(super) fn shape(notation: &mut Notation<'_>, records: &mut RecordReader) -> Result<Shape, Stop> {
-    let end = match notation.peek_behind_tag()? {
+    let end = match notation.peek_after_tag()? {
         b'{' => return shape_of_map(notation, records, "", &mut Signs::default()),
         b'[' => b']',
         b'(' => b')',
@@ -40,16 +40,19 @@ pub(super) fn shape(notation: &mut Notation<'_>, records: &mut RecordReader) -> 
     Ok(Shape::Other)
 }
 
-/// What the fields of a map have of an operation.
+/// The evidence that a map is an operation.
 #[derive(Default)]
 struct Signs {
+    /// Whether a field names a known operation.
     is_named: bool,
+    /// Whether a field says that an operation starts, or when it does.
     starts: bool,
     has_client: bool,
     has_content: bool,
 }
 
-/// `path` is empty, or has the names of the maps around this one, each with a dot. Their `signs` count together.
+/// Finds the shape of a map. `path` holds the names of the enclosing maps, each followed by a dot. They all
+/// share `signs`.
 fn shape_of_map(
     notation: &mut Notation<'_>,
     records: &mut RecordReader,
@@ -62,7 +65,7 @@ fn shape_of_map(
         let path = format!("{path}{name}");
         let role = records.names.peek(&name).or_else(|| records.names.chosen_role(&path));
         let has_request = matches!(role, Some(Role::Function | Role::Input | Role::Value));
-        let inner = match notation.peek_behind_tag()? {
+        let inner = match notation.peek_after_tag()? {
             b'{' if has_request || records.names.has_chosen_inside(&path) => {
                 shape_of_map(notation, records, &format!("{path}."), signs)?
             }
@@ -89,7 +92,7 @@ fn shape_of_map(
     Ok(if is_record { Shape::Record } else { Shape::Other })
 }
 
-/// The place of a reader outside of the lists of operations.
+/// Tracks where the reader is while it is outside the lists of operations.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Envelope {
     /// The maps and lists that are open, the outermost one first.
@@ -100,10 +103,10 @@ pub(super) struct Envelope {
 
 #[derive(Clone, Debug)]
 struct Level {
-    /// The name of the field in which it stands.
+    /// The name of the field that holds this map or list.
     name: String,
     is_map: bool,
-    /// The process or the key of all operations inside.
+    /// The process or the key that applies to all operations inside.
     shared: Vec<(Field, Data<'static>)>,
 }
 
@@ -127,9 +130,9 @@ impl Envelope {
             Some(level) if level.is_map => notation.name()?.into_owned(),
             level => level.map(|level| level.name.clone()).unwrap_or_default(),
         };
-        let is_map = notation.peek_behind_tag()? == b'{';
+        let is_map = notation.peek_after_tag()? == b'{';
         let shape = shape(&mut notation.clone(), records)?;
-        if shape == Shape::Operations && self.takes(&name, notation.at as u32, records)? {
+        if shape == Shape::Operations && self.accepts_list(&name, notation.at as u32, records)? {
             notation.at += 1;
             return Ok(true);
         }
@@ -148,18 +151,20 @@ impl Envelope {
         if let (Some(level), Some(Role::Process | Role::Key)) =
             (self.levels.last_mut(), records.names.peek(&name))
         {
-            level.shared.push((Field { rank: u8::MAX, ..records.names.meet(&name) }, data.into_owned()));
+            level.shared.push((Field { rank: u8::MAX, ..records.names.observe(&name) }, data.into_owned()));
         }
         Ok(false)
     }
 
-    /// Whether a list of operations belongs to the history. A second one may also be another run, or an excerpt.
-    fn takes(&mut self, name: &str, at: u32, records: &mut RecordReader) -> Result<bool, Mistake> {
+    /// Whether a list of operations belongs to the history. A second list needs the user's choice, because it
+    /// could be another run or an excerpt.
+    fn accepts_list(&mut self, name: &str, at: u32, records: &mut RecordReader) -> Result<bool, Mistake> {
         if records.names.is_chosen(Role::Operations) {
             let is_chosen = |name: &&str| matches!(records.names.role(name), Some((Role::Operations, _)));
-            let list = [name, ANY].into_iter().find(is_chosen).map(|name| records.names.meet(name));
-            list.iter().for_each(|list| records.names.note_use(*list, list.role));
-            return Ok(list.is_some());
+            let Some(chosen) = [name, ANY].into_iter().find(is_chosen) else { return Ok(false) };
+            let list = records.names.observe(chosen);
+            records.names.note_use(list, list.role);
+            return Ok(true);
         }
         match self.first.replace(name.to_owned()) {
             Some(first) if first != name || self.shared().next().is_none() => {

@@ -2,7 +2,7 @@
 
 use super::mistake::Mistake;
 use super::parsed_value::Data;
-use super::rounding::Tick;
+use super::rounding::Timestamp;
 use seaworthy_history::internal::integer;
 use std::borrow::Cow;
 
@@ -26,7 +26,7 @@ pub struct Event<'a> {
     /// When the event happened. If there are no times, the order of the events is used instead.
     pub time: Option<u64>,
     /// The time as it is written, with its precision.
-    pub(super) tick: Option<Tick>,
+    pub(super) timestamp: Option<Timestamp>,
     /// See [`Operation::position`](seaworthy_history::Operation::position).
     pub position: Option<u64>,
     /// Where each of these fields appears in the event's text.
@@ -46,15 +46,15 @@ impl Event<'_> {
             is_nil_unknown: true,
             is_previous_value: false,
             time: None,
-            tick: None,
+            timestamp: None,
             position: None,
             places: Places::default(),
         }
     }
 
-    pub(super) fn set_time(&mut self, tick: Option<Tick>) {
-        self.time = tick.map(|tick| tick.time);
-        self.tick = tick;
+    pub(super) fn set_time(&mut self, timestamp: Option<Timestamp>) {
+        self.time = timestamp.map(|timestamp| timestamp.time);
+        self.timestamp = timestamp;
     }
 }
 
@@ -88,10 +88,13 @@ impl<'a> Process<'a> {
         }
     }
 
-    /// Whether this is the part of a test that injects faults. Its events are no operations.
+    /// Whether this is Jepsen's nemesis, the part of a test that injects faults. Its events are not
+    /// operations.
     #[inline]
     pub(super) fn is_nemesis(&self) -> bool {
-        matches!(self, Self::Name(name) if name.get(..7).is_some_and(|start| start.eq_ignore_ascii_case("nemesis")))
+        const NEMESIS: &str = "nemesis";
+        let Self::Name(name) = self else { return false };
+        name.get(..NEMESIS.len()).is_some_and(|start| start.eq_ignore_ascii_case(NEMESIS))
     }
 }
 
@@ -150,7 +153,7 @@ impl EventKind {
         matches!(self, Self::Fail | Self::Info)
     }
 
-    /// The type whose name these bytes start with, and the length of that.
+    /// If `bytes` start with the name of a type, returns that type and the name's length.
     #[inline(always)]
     pub(super) fn leading(bytes: &[u8]) -> Option<(Self, usize)> {
         let named = |name: &str, kind| bytes.starts_with(name.as_bytes()).then_some((kind, name.len()));
@@ -173,7 +176,7 @@ macro_rules! functions {
             /// All names, the usual one of each function first.
             pub const NAMES: &[&[&str]] = &[$(&[$($name),+]),+];
 
-            /// The function whose name is the first word of these bytes, and the length of that.
+            /// If the first word of `bytes` names a function, returns that function and the name's length.
             #[inline(always)]
             pub(super) fn leading(bytes: &[u8]) -> Option<(Self, usize)> {
                 $($(if let Some([next, ..]) = bytes.strip_prefix($name.as_bytes()) && !next.is_ascii_lowercase() {
@@ -246,7 +249,7 @@ pub(super) fn unknown_kind(name: &str, at: u32) -> Mistake {
     let help = "a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown); --outcome TYPE=WORD explains \
                 another word";
     let is_prefix = ["invoke", "ok", "fail", "info"].iter().any(|known| known.starts_with(name));
-    Mistake::new(at, "unknown type of an event", help).cut_if(is_prefix)
+    Mistake::new(at, "unknown type of an event", help).maybe_truncated_if(is_prefix)
 }
 
 #[cold]
@@ -255,10 +258,10 @@ pub(super) fn unknown_function(name: &str, at: u32) -> Mistake {
     let help = "these workloads are: register (read, write, cas, append, delete), lock (acquire, release), set (add, \
                 remove, contains, read), counter (add, read), hash (hset, hget, hdel, hgetall), queue (enqueue, \
                 dequeue), transactions and list-append (txn); --operation NAME=WORD explains another name";
-    Mistake::new(at, "unknown operation: its workload is not supported", help).cut_if(is_prefix)
+    Mistake::new(at, "unknown operation: its workload is not supported", help).maybe_truncated_if(is_prefix)
 }
 
-/// Reads the position of an operation, which stands at `at`.
+/// Parses an operation's position. `at` is where the word is in the event.
 #[inline(always)]
 pub(super) fn parse_position(word: &str, at: u32) -> Result<Option<u64>, Mistake> {
     if matches!(word, "" | "nil" | "null") {
@@ -268,11 +271,12 @@ pub(super) fn parse_position(word: &str, at: u32) -> Result<Option<u64>, Mistake
     word.parse().map(Some).map_err(|_| Mistake::new(at, "this is not a revision or position", help))
 }
 
-/// Takes the events of a file, one after another.
+/// A callback that receives the events of a file, one after another.
 pub(crate) type Visit<'v> = dyn FnMut(&mut Event<'_>) -> Result<(), Mistake> + 'v;
 
 impl Data<'_> {
-    /// The parts of an access of a transaction, such as `[:w x 1]`: function, key and value. A read may lack its value.
+    /// Splits a transaction's access, such as `[:w x 1]`, into its function, key and value. A read may lack
+    /// its value.
     pub(crate) fn to_access(&self) -> Option<(Function, &Self, &Self)> {
         let Self::List(parts) = self else { return None };
         let [Self::Text(function), key, rest @ ..] = parts.as_slice() else { return None };

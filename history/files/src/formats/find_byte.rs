@@ -1,4 +1,5 @@
-//! Finds the end of a short word. `memchr` is faster for long texts, but takes longer to start than most words take.
+//! Finds the end of a short word. `memchr` is faster for long texts, but its setup takes longer than scanning
+//! most words.
 
 /// The position of the first byte that is one of `wanted`. Compares eight bytes at a time.
 #[inline]
@@ -7,7 +8,8 @@ pub(super) fn find_any<const N: usize>(bytes: &[u8], wanted: [u8; N]) -> Option<
     let (blocks, rest) = bytes.as_chunks();
     for (number, block) in blocks.iter().enumerate() {
         let block = u64::from_le_bytes(*block);
-        // Equal bytes become 0. The first 0 is the first byte whose highest bit appears by subtracting 1.
+        // XOR turns a matching byte into 0. The first zero byte is the first one whose highest bit is newly
+        // set by subtracting 1.
         let differences = wanted.map(|byte| block ^ (ONES * u64::from(byte)));
         let found =
             differences.iter().fold(0, |found, bits| found | (bits.wrapping_sub(ONES) & !bits)) & (ONES << 7);

@@ -5,32 +5,33 @@ use memchr::{memchr, memchr_iter, memrchr};
 use seaworthy_history::internal::Decoder;
 use std::io::Read;
 
-/// The number of bytes that are read first. The format and the model are recognised from them.
+/// The size of the first chunk, in bytes. The format and the model are recognised from it.
 const FIRST_CHUNK: usize = 1 << 20;
 
-/// The number of bytes that are read at once after that. They stay in the cache of the processor.
+/// The size of each later chunk, which is small enough to stay in the processor's cache.
 const CHUNK: usize = 1 << 16;
 
-/// The longest event, in bytes. It bounds the memory if a bracket or a quote is not closed. One read of a set with
-/// the first 4 million numbers fits.
+/// The maximum length of an event, in bytes. It bounds the memory if a bracket or a quote is never closed. It
+/// is enough for one read of a set that holds the first 4 million numbers.
 const EVENT_MAX: usize = 32 << 20;
 
-/// The number of bytes that are shown before and after a mistake in a long line.
+/// The number of bytes to show before and after a mistake in a long line.
 const MARGIN: usize = 200;
 
 /// Reads a file in chunks, and knows the place of the next event.
 pub(super) struct Input<R> {
     reader: R,
     decoder: Decoder,
-    /// - `..start`: bytes that have been used, kept to show the line of a mistake
-    /// - `start..`: the next bytes
+    /// The decoded text. The bytes before `start` have been consumed, and are kept only to show the line of a
+    /// mistake.
     buffer: String,
     start: usize,
-    /// The bytes that were read last. They are only kept for their allocation.
+    /// The undecoded bytes of the last chunk. They are only kept to reuse their allocation.
     raw: Vec<u8>,
     /// Whether the file ends with the buffer.
     pub(super) is_complete: bool,
-    /// Whether the file ends within a character. Then its last event is not complete, even if it looks so.
+    /// Whether the file ends in the middle of a character. If so, its last event is incomplete, even if it
+    /// looks complete.
     ends_within_character: bool,
     /// Whether carriage returns stand for line feeds, as in the tables that Excel for Mac writes.
     ends_lines_with_return: bool,
@@ -59,12 +60,12 @@ impl<R: Read> Input<R> {
         Ok(input)
     }
 
-    /// The text that is in memory and has not been used.
+    /// The text that is in memory and has not been consumed.
     pub(super) fn text(&self) -> &str {
         &self.buffer[self.start..]
     }
 
-    /// The bytes of that text.
+    /// The same text, as bytes.
     pub(super) fn rest(&self) -> &[u8] {
         self.text().as_bytes()
     }
@@ -74,18 +75,18 @@ impl<R: Read> Input<R> {
         self.lines + memchr_iter(b'\n', &self.buffer.as_bytes()[..self.start]).count() as u64 + 1
     }
 
-    /// Whether neither a field nor an event ends after this position in the next bytes.
+    /// Whether no field or event ends after this position in the unconsumed text.
     pub(super) fn is_in_last_field(&self, at: usize, separator: u8) -> bool {
         self.rest().iter().skip(at).all(|byte| !matches!(byte, b',' | b';' | b'}') && *byte != separator)
     }
 
-    /// Uses the next bytes.
+    /// Consumes the next bytes.
     pub(super) fn skip(&mut self, bytes: usize) {
         self.start += bytes;
         assert!(self.start <= self.buffer.len(), "only bytes in memory are used");
     }
 
-    /// Reads more bytes. The event that starts with the next bytes is not complete.
+    /// Reads another chunk, because the next event is incomplete.
     pub(super) fn fill(&mut self) -> Result<(), ReadError> {
         let is_first = self.buffer.is_empty();
         let chunk = if is_first { FIRST_CHUNK } else { CHUNK };
@@ -98,7 +99,8 @@ impl<R: Read> Input<R> {
         };
         self.buffer.drain(..kept);
         self.start -= kept;
-        // An event that is longer than a chunk is read again and again: twice as many bytes keep that linear.
+        // An event that is longer than a chunk is parsed again after each read. Doubling the size keeps the
+        // total work linear.
         let pending = self.rest().len();
         let wanted = chunk.max(pending).min((EVENT_MAX + 1).saturating_sub(pending));
         self.raw.clear();
@@ -117,17 +119,17 @@ impl<R: Read> Input<R> {
         Ok(())
     }
 
-    /// The text for a reader, and whether its last event ends with it.
+    /// The unconsumed text, and whether the file ends with it.
     pub(super) fn chunk(&self) -> (&str, bool) {
         (self.text(), self.is_complete && !self.ends_within_character)
     }
 
-    /// Whether the event that starts with the next bytes is too long to read on.
+    /// Whether the next event is too long to keep reading.
     pub(super) fn is_too_long(&self) -> bool {
         EVENT_MAX < self.rest().len()
     }
 
-    /// The error for a mistake in the event that starts with the next bytes.
+    /// Turns a mistake in the next event into an error with its line, its column and an excerpt.
     pub(super) fn error(&self, mistake: Mistake) -> FormatError {
         let Mistake { at, message, help, .. } = mistake;
         let buffer = self.buffer.as_bytes();
@@ -154,7 +156,8 @@ impl<R: Read> Input<R> {
     }
 }
 
-/// A few line feeds may still appear in the cells of such a table.
+/// Whether lines end with a bare carriage return. The cells of such a table may still contain a few line
+/// feeds.
 fn ends_lines_with_return(text: &str) -> bool {
     let count = |byte| memchr_iter(byte, text.as_bytes()).count();
     2 * count(b'\n') < count(b'\r') && !text.contains("\r\n")

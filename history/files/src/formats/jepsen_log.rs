@@ -1,8 +1,8 @@
-//! Logs of Jepsen, such as those that Porcupine is tested with:
+//! Reads Jepsen's logs, such as those that Porcupine is tested with:
 //! `INFO  jepsen.util - 3  :invoke  :cas  [1 2]`, with tabs or spaces between the columns.
 //!
-//! The file `history.txt` of a run has the columns alone. In `jepsen.log` they stand between other messages, some of which
-//! have many lines.
+//! A run's `history.txt` contains only the columns. In `jepsen.log`, they are mixed with other messages, some
+//! of which span many lines.
 
 use super::event::{Event, EventKind, Function, Places, Process, Visit, unknown_function};
 use super::find_byte::find_any;
@@ -17,9 +17,10 @@ use std::borrow::Cow;
 /// Reads the lines of a log.
 #[derive(Clone, Debug)]
 pub(super) struct LogReader {
-    /// Whether some line had a level and a source. Then a line without them continues a message.
+    /// Whether some line began with a log level and a source. If so, a line without them continues a message.
     pub(super) has_prefixes: bool,
-    /// Whether the next line must be an event. The text of an error, or of a fault, can go on in further lines.
+    /// Whether the next line must be an event. It need not be after an error or a fault, whose text can span
+    /// several lines.
     expects_event: bool,
     /// See [`ReadOptions::has_failed_cas_compared`](super::ReadOptions::has_failed_cas_compared).
     has_failed_cas_compared: bool,
@@ -30,11 +31,12 @@ impl LogReader {
         Self { has_prefixes: false, expects_event: false, has_failed_cas_compared }
     }
 
-    /// Reads the first line of the text, which is the rest of the file if `ends`. Returns its length.
+    /// Reads the first line of `text`, and returns its length. `ends` says whether the file ends with `text`.
     pub(super) fn next(
         &mut self,
         words: &Words,
-        (text, ends): (&str, bool),
+        text: &str,
+        ends: bool,
         visit: &mut Visit<'_>,
     ) -> Result<usize, Stop> {
         let (line, length) = match memchr(b'\n', text.as_bytes()) {
@@ -47,23 +49,25 @@ impl LogReader {
         self.has_prefixes |= has_prefix;
         let [(process, at), (kind, _), (function, _)] = columns.peek();
         let is_function = words.function(function.trim_start_matches(':')).is_some();
+        if process.trim_start_matches(':').starts_with("nemesis") {
+            self.expects_event = false;
+            return Ok(length);
+        }
         let is_event = match (integer(process), kind.strip_prefix(':')) {
-            _ if process.trim_start_matches(':').starts_with("nemesis") => {
-                self.expects_event = false;
-                return Ok(length);
-            }
             (Some(_), Some(name)) if has_prefix || !self.has_prefixes => {
                 is_kind(name) || function.is_empty() || function.starts_with(':')
             }
             (Some(_), Some(name)) => (is_kind(name) || is_function) && function.starts_with(':'),
             (None, Some(_)) if process.starts_with([':', '{', '[', '(']) => false,
-            // An event with one unknown word is a mistake, and not another message.
+            // A line that is an event except for one unknown word is a mistake, rather than some other
+            // message.
             (None, Some(name)) if function.starts_with(':') => is_function || name == "invoke",
             (None, Some(name)) => is_kind(name) && is_function,
             (_, None) => false,
         };
         if is_event {
-            self.expects_event = !event(&mut columns, words, self.has_failed_cas_compared, visit)?;
+            let may_continue = read_event(&mut columns, words, self.has_failed_cas_compared, visit)?;
+            self.expects_event = !may_continue;
             return Ok(length);
         }
         let lacks_colon =
@@ -72,9 +76,9 @@ impl LogReader {
             has_prefix && process.strip_prefix(':').is_some_and(is_kind) && kind.starts_with(':');
         let is_remark = process.is_empty() || process.starts_with(['#', ';']);
         if lacks_colon || lacks_process || (self.expects_event && !self.has_prefixes && !is_remark) {
-            // The line may end before its process.
-            let can_be_cut = !has_keyword(line) && (kind.is_empty() || integer(process).is_none());
-            return Err(not_an_operation(at).cut_if(can_be_cut).into());
+            // The line may have been cut off before its process.
+            let may_be_truncated = !has_keyword(line) && (kind.is_empty() || integer(process).is_none());
+            return Err(not_an_operation(at).maybe_truncated_if(may_be_truncated).into());
         }
         Ok(length)
     }
@@ -92,16 +96,16 @@ pub(super) fn is_message_of_jepsen(line: &str) -> bool {
     message(line).1 && has("jepsen.") && ["INFO", "WARN", "ERROR"].into_iter().any(has)
 }
 
-/// The columns of the message in a line, and whether a level or a source stands before it.
+/// Finds the message in a line. Returns its columns, and whether a log level or a source precedes it.
 fn message(line: &str) -> (Columns<'_>, bool) {
     let bytes = line.as_bytes();
     let mut dashes = memchr_iter(b'-', bytes);
     let separator = dashes.find(|at| 0 < *at && bytes[at - 1] == b' ' && bytes.get(at + 1) == Some(&b' '));
-    // In an event, the dash is a part of a value or an error.
+    // A dash after the start of an event belongs to a value or an error.
     let separator = separator.filter(|at| !has_keyword(&line[..*at]) || line[..*at].contains("jepsen"));
-    let start = behind_source(&line[..separator.unwrap_or(line.len())]).or(separator.map(|at| at + 2));
-    let mark = line.len() - line.trim_start_matches('\u{feff}').len();
-    let mut columns = Columns { line, at: start.unwrap_or(mark) };
+    let start = message_start(&line[..separator.unwrap_or(line.len())]).or(separator.map(|at| at + 2));
+    let byte_order_mark = line.len() - line.trim_start_matches('\u{feff}').len();
+    let mut columns = Columns { line, at: start.unwrap_or(byte_order_mark) };
     if start.is_some() && columns.peek()[0].0.starts_with("jepsen.") {
         // Newer versions write the source after the dash: `jepsen worker 3 - jepsen.util 3 :ok :read 7`.
         columns.next();
@@ -110,7 +114,7 @@ fn message(line: &str) -> (Columns<'_>, bool) {
 }
 
 /// Reads the columns of an event. Returns whether it may end with the text of an error.
-fn event(
+fn read_event(
     columns: &mut Columns<'_>,
     words: &Words,
     has_failed_cas_compared: bool,
@@ -142,7 +146,8 @@ fn event(
     let has_error = notation.peek().is_ok();
     let is_failed_cas = (kind, function) == (EventKind::Fail, Function::CompareAndSet);
     if has_failed_cas_compared && is_failed_cas && !has_error && matches!(value, Some(Data::List(_))) {
-        (kind, value) = (EventKind::Ok, Some(Data::Boolean(false)));
+        kind = EventKind::Ok;
+        value = Some(Data::Boolean(false));
     }
     let places = Places {
         process: process_at,
@@ -157,7 +162,7 @@ fn event(
 }
 
 /// Where the message starts in the layout of the file `jepsen.log`: `INFO [jepsen worker 3] jepsen.util: 3 :ok :read 7`.
-fn behind_source(line: &str) -> Option<usize> {
+fn message_start(line: &str) -> Option<usize> {
     let thread_end = memchr(b']', line.as_bytes())?;
     let mut columns = Columns { line, at: thread_end + 1 };
     let (source, _) = columns.next();
@@ -198,14 +203,15 @@ impl<'a> Columns<'a> {
         (&self.line[at..self.at], at as u32)
     }
 
-    /// The next three words, which stay the next ones.
+    /// Returns the next three words without consuming them.
     fn peek(mut self) -> [(&'a str, u32); 3] {
         [self.next(), self.next(), self.next()]
     }
 
-    /// A mistake in the word that was read last. It comes from a cut only if the line ends with that word.
+    /// Adjusts a mistake in the word that was read last. It can be due to truncation only if the line ends
+    /// with that word.
     fn in_last_word(&self, mistake: Mistake) -> Mistake {
-        let can_be_cut = mistake.can_be_cut && self.at == self.line.len();
-        mistake.cut_if(can_be_cut)
+        let may_be_truncated = mistake.may_be_truncated && self.at == self.line.len();
+        mistake.maybe_truncated_if(may_be_truncated)
     }
 }

@@ -1,4 +1,4 @@
-//! Tells the files of Jepsen from those of other recorders with the same fields.
+//! Distinguishes Jepsen's files from those of other recorders that use the same fields.
 //!
 //! Jepsen judges a history by the order of its lines, even where `time` goes back. Another file may consist of the logs
 //! of several clients, which only their times can order.
@@ -6,7 +6,7 @@
 use super::Format;
 use super::parsed_value::Data;
 
-/// What the maps of a file have had so far.
+/// The evidence so far that Jepsen wrote the file.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct JepsenSigns {
     pub(super) has_nemesis: bool,
@@ -38,7 +38,7 @@ impl JepsenSigns {
         self.has_f
     }
 
-    /// Whether the file counts as one of Jepsen. Its old versions write EDN without `index`.
+    /// Whether we treat the file as Jepsen's. Old versions of Jepsen write EDN without `index`.
     pub(super) fn is_evident(self, format: Format) -> bool {
         let is_old = format == Format::Edn && self.has_nemesis && self.previous_index.is_none();
         self.has_f && (!self.is_unnumbered || is_old)

@@ -1,7 +1,8 @@
-//! Starts to read several files as one history.
+//! Opens several files as one history.
 //!
-//! The file of one client does not show all habits of its recorder: it may have no success, or no time with a fraction.
-//! So the files of one recorder are sampled together, and all files share one clock.
+//! One client's file does not show all the habits of the program that recorded it. For example, it may
+//! contain no success, or no time with a fraction. So the files of one recorder are sampled together, and all
+//! files share one clock.
 
 use super::conventions::{Conventions, Sample};
 use super::origins::Origins;
@@ -10,32 +11,41 @@ use super::{Events, Format, ReadError, ReadOptions, Reader, Source};
 use std::io::Read;
 
 impl<R: Read> Events<R> {
-    /// Takes at least one file, each after its name. An error has the name of its file.
+    /// Opens at least one file, given as pairs of a name and a reader. An error comes with the name of its
+    /// file.
     pub(crate) fn joined(
         files: Vec<(String, R)>,
         options: &ReadOptions,
     ) -> Result<Self, (String, ReadError)> {
-        let (mut sources, mut recorders) = (Vec::new(), Vec::<(_, Vec<usize>)>::new());
+        let mut sources = Vec::new();
+        // Each recorder, with the indices of its files.
+        let mut recorders: Vec<(_, Vec<usize>)> = Vec::new();
         for (index, (name, reader)) in files.into_iter().enumerate() {
             let source = Source::new(reader, options).map_err(|error| (name.clone(), error))?;
-            let recorder = source.reader.clone().prepared(&[source.start()], Sample::default()).0.recorder();
+            let (prepared, _) = source.reader.clone().prepared(&[source.start()], Sample::default());
+            let recorder = prepared.recorder();
             match recorders.iter_mut().find(|(known, _)| *known == recorder) {
                 Some((_, members)) => members.push(index),
                 None => recorders.push((recorder, vec![index])),
             }
             sources.push(Source { name, ..source });
         }
-        let mut clock = (sources[0].reader.records.clock.clone(), sources[0].reader.records.times);
-        let (mut sample, mut readers) = (Sample::default(), Vec::new());
+        let mut clock = sources[0].reader.records.clock.clone();
+        let mut times = sources[0].reader.records.times;
+        let mut sample = Sample::default();
+        let mut readers = Vec::new();
         // In the second round, the first recorder learns the units of the last one.
         for _ in 0..2 {
-            (sample, readers) = (Sample::default(), Vec::new());
+            sample = Sample::default();
+            readers.clear();
             for (_, members) in &recorders {
                 let mut reader = sources[members[0]].reader.clone();
-                (reader.records.clock, reader.records.times) = clock;
-                (reader, sample) = reader
-                    .prepared(&Vec::from_iter(members.iter().map(|index| sources[*index].start())), sample);
-                clock = (reader.records.clock.clone(), reader.records.times);
+                reader.records.clock = clock;
+                reader.records.times = times;
+                let starts = Vec::from_iter(members.iter().map(|index| sources[*index].start()));
+                (reader, sample) = reader.prepared(&starts, sample);
+                clock = reader.records.clock.clone();
+                times = reader.records.times;
                 readers.push(reader);
             }
         }
@@ -46,10 +56,10 @@ impl<R: Read> Events<R> {
                 reader.has_usual_names &= prepared.has_usual_names;
             }
         }
-        // The conventions of EDN hold only if all events are in it.
+        // EDN's conventions apply only if all files with events are EDN.
         let formats = readers
             .iter()
-            .filter(|reader| reader.records.has_operations.is_some())
+            .filter(|reader| reader.records.has_whole_operations.is_some())
             .map(|reader| reader.records.format);
         let format = formats.min_by_key(|format| *format == Format::Edn).unwrap_or(readers[0].records.format);
         let mut conventions = Conventions::new(format, options, sample);
@@ -59,9 +69,11 @@ impl<R: Read> Events<R> {
 }
 
 impl Reader {
-    /// What all files of one recorder have in common. A map may lack each of its other fields.
+    /// Identifies the program that recorded a file, by the format and the names of its fields. For maps, only
+    /// the fields that every record has count.
     fn recorder(&self) -> (Format, Vec<String>) {
-        let (format, names) = (self.records.format, &self.records.names);
+        let format = self.records.format;
+        let names = &self.records.names;
         let is_in_each_record =
             |role| matches!(role, Role::Process | Role::Function | Role::Start | Role::Time);
         let in_each_record = names.roles().filter(|(role, _)| is_in_each_record(*role));

@@ -1,7 +1,8 @@
-//! The last line of a file whose recorder may have been killed.
+//! Reads the last line of a file whose recorder may have been killed.
 //!
-//! A line of a table or a log can look complete although its end is missing: `12` may be the start of `123`. And if a line
-//! is left out because it is plainly cut off, its operation may be the write that explains a read.
+//! A line of a table or a log can look complete even though its end is missing: `12` may be the start of
+//! `123`. And if we skip a line because it is clearly cut off, its operation may be the write that explains a
+//! read.
 
 use super::conventions::Conventions;
 use super::event::Visit;
@@ -13,7 +14,8 @@ use super::reader::{Reader, Syntax};
 const SEARCHED_MAX: usize = 4_096;
 
 impl Reader {
-    /// Reads a last line that has no line break. If the conventions distrust it, only what is certain gets through.
+    /// Reads a last line that has no line break. If the conventions distrust it, only its certain parts are
+    /// used.
     pub(super) fn read_last_line(
         &mut self,
         line: &str,
@@ -35,10 +37,11 @@ impl Reader {
             return (0, Stop::Incomplete);
         }
         let mut has_event = false;
-        let result = self.read_chunk((line, true), conventions, &mut |event| {
+        let result = self.read_chunk(line, true, conventions, &mut |event| {
             has_event = true;
             if distrusts && missing == Missing::DigitsOfEnd && event.kind.is_end() {
-                // The greatest time stands for an operation without an end.
+                // The end may be arbitrarily late. `u64::MAX` itself would mean that the operation never
+                // ended.
                 event.time = event.time.map(|_| u64::MAX - 1);
             }
             visit(event)
@@ -47,7 +50,7 @@ impl Reader {
         result
     }
 
-    /// `None` if the line cannot be read.
+    /// Whether the line contains an event, or `None` if it cannot be read.
     fn has_event(&self, line: &str) -> Option<bool> {
         let mut has_event = false;
         let result = self.clone().read_any(line, true, &mut |_| {
@@ -57,14 +60,15 @@ impl Reader {
         result.ok().map(|_| has_event)
     }
 
-    /// Reads as many whole fields of a line that is cut off as possible.
+    /// Finds out what a truncated line still says about its operation, by reading as many whole fields as
+    /// possible.
     pub(super) fn lost_operation(&self, line: &str) -> LostOperation {
         let (separators, closing) = match self.syntax {
             Syntax::Document(_) => ([',', ' '], "}"),
             _ => ([char::from(self.separator()); 2], "\n"),
         };
         let mut reader = self.clone();
-        reader.records.reads_remains = true;
+        reader.records.is_reading_truncated_line = true;
         let line = &line[..line.floor_char_boundary(SEARCHED_MAX)];
         let found = line.rmatch_indices(separators).find_map(|(end, _)| {
             _ = reader.read_any(&[&line[..end], closing].concat(), true, &mut |_| Ok(()));

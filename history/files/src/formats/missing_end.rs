@@ -15,8 +15,8 @@ pub(super) enum Missing {
 }
 
 impl Missing {
-    /// What could follow the text in the last column of a row.
-    pub(super) fn behind(role: Option<Role>, is_known_outcome: bool) -> Self {
+    /// What could be missing after the text in a row's last cell, given the role of its column.
+    pub(super) fn after(role: Option<Role>, is_known_outcome: bool) -> Self {
         match role {
             None | Some(Role::Ignored) => Self::Nothing,
             Some(Role::Kind | Role::Outcome) if is_known_outcome => Self::Nothing,
@@ -26,7 +26,7 @@ impl Missing {
     }
 }
 
-/// What the intact part of a line says about the operation that is left out with it.
+/// What the intact part of a skipped line says about its operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LostOperation {
     /// Whether it is a read, or the line only ends an operation that the history already contains.
@@ -36,7 +36,7 @@ pub(crate) struct LostOperation {
 }
 
 impl LostOperation {
-    /// Whether it could have changed the answer of an operation that ended at this time.
+    /// Whether the lost operation could have changed the answer of an operation that ended at this time.
     pub(crate) fn may_matter(self, end: u64) -> bool {
         !self.is_harmless && self.start.is_none_or(|start| start <= end)
     }

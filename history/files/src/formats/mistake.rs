@@ -13,21 +13,21 @@ pub struct Mistake {
     pub message: String,
     /// A suggestion for fixing the mistake.
     pub help: String,
-    /// Whether a correct line of a table or log can have this mistake after its end was cut off.
-    pub(super) can_be_cut: bool,
+    /// Whether a correct line of a table or log could have this mistake if its end was cut off.
+    pub(super) may_be_truncated: bool,
 }
 
 impl Mistake {
     /// A mistake at this position.
     #[cold]
     pub fn new(at: u32, message: impl Into<String>, help: impl Into<String>) -> Self {
-        Self { at, message: message.into(), help: help.into(), can_be_cut: false }
+        Self { at, message: message.into(), help: help.into(), may_be_truncated: false }
     }
 
-    /// If `can_be_cut` is true, the mistake is forgiven at the end of a file.
+    /// Says whether truncation could have caused the mistake. If so, it is forgiven at the end of a file.
     #[cold]
-    pub(super) fn cut_if(self, can_be_cut: bool) -> Self {
-        Self { can_be_cut, ..self }
+    pub(super) fn maybe_truncated_if(self, may_be_truncated: bool) -> Self {
+        Self { may_be_truncated, ..self }
     }
 }
 

@@ -106,7 +106,7 @@ impl Format {
 
 /// Reads the events of a file in one pass. It keeps at most a few megabytes of it in memory.
 pub struct Events<R> {
-    /// One, unless several files are joined.
+    /// There is one source, unless several files are joined.
     sources: Vec<Source<R>>,
     format: Format,
     conventions: Conventions,
@@ -115,11 +115,11 @@ pub struct Events<R> {
 
 /// One file.
 struct Source<R> {
-    /// Empty unless several files are joined.
+    /// The file's name, which is empty unless several files are joined.
     name: String,
     input: Input<R>,
     reader: Reader,
-    /// Whether nothing was read.
+    /// Whether nothing has been read yet.
     is_at_start: bool,
 }
 
@@ -128,7 +128,7 @@ pub(crate) trait EventSource {
     /// See [`Events::read`]. Returns [`Events::cut_off`].
     fn read_all(&mut self, visit: &mut Visit<'_>) -> Result<Option<Box<FormatError>>, ReadError>;
     fn conventions(&self) -> &Conventions;
-    /// The time of an event that was read, in nanoseconds; `None` if the file states no unit.
+    /// Converts the time of an event to nanoseconds. Returns `None` if the file states no unit.
     fn nanoseconds(&self, time: u64) -> Option<u64>;
 }
 
@@ -173,14 +173,14 @@ impl<R: Read> Events<R> {
         self.format
     }
 
-    /// What the events that were read have had.
+    /// What the events so far have revealed about the files.
     pub(crate) fn observed(&self) -> Observed {
         let mut observed = self.conventions.observed.clone();
         observed.names = self.sources[0].reader.records.names.clone();
         for Source { reader: Reader { syntax, records, .. }, .. } in &self.sources {
             observed.has_spaces |= matches!(syntax, Syntax::Table(table) if table.has_spaces);
             observed.names.absorb(&records.names);
-            observed.has_whole_operations |= records.has_operations == Some(true);
+            observed.has_whole_operations |= records.has_whole_operations == Some(true);
             observed.zones.extend(records.clock.zones.iter().cloned());
             observed.has_several_units |=
                 1 < records.clock.converted_units.len() && records.end_role() != Role::Duration;
@@ -188,7 +188,9 @@ impl<R: Read> Events<R> {
                 observed.written_nil_cell.clone_from(&records.nil_cell);
             }
             for doubt in records.doubts.iter().cloned().chain(records.doubt_about_units()) {
-                observed.doubts.extend((!observed.doubts.contains(&doubt)).then_some(doubt));
+                if !observed.doubts.contains(&doubt) {
+                    observed.doubts.push(doubt);
+                }
             }
         }
         observed
@@ -205,7 +207,7 @@ impl<R: Read> Events<R> {
         self.conventions.origins.take()
     }
 
-    /// Reads all events, and returns those of the operations with these indices.
+    /// Reads all events, and returns the original text of the operations with these indices.
     pub(crate) fn quote(
         mut self,
         operations: impl IntoIterator<Item = usize>,
@@ -214,7 +216,8 @@ impl<R: Read> Events<R> {
         self.read(&mut |_| Ok(()))?;
         let mut quoter = self.take_origins().map(|origins| origins.quoter).unwrap_or_default();
         let mut readers = self.sources.iter().map(|source| &source.reader.records);
-        if readers.all(|records| records.has_operations == Some(true) && records.end_role() == Role::Duration)
+        if readers
+            .all(|records| records.has_whole_operations == Some(true) && records.end_role() == Role::Duration)
         {
             quoter.add_starts_to_durations();
         }
@@ -226,7 +229,7 @@ impl<R: Read> Events<R> {
         self.sources.iter().all(|source| source.input.is_complete)
     }
 
-    /// Whether the times of the events order them, if they have some.
+    /// Whether the events are ordered by their times, if they have any.
     pub(crate) fn uses_times(&self) -> bool {
         self.conventions.uses_times
     }
@@ -242,7 +245,8 @@ impl<R: Read> Events<R> {
         conventions.origins = None;
         self.sources.iter().find_map(|source| {
             let mut found = None;
-            source.reader.clone().read_chunk(source.input.chunk(), &mut conventions, &mut |event| {
+            let (text, ends) = source.input.chunk();
+            source.reader.clone().read_chunk(text, ends, &mut conventions, &mut |event| {
                 found = find(event);
                 // Only a mistake stops the reader.
                 if found.is_some() { Err(Mistake::new(0, "", "")) } else { Ok(()) }
@@ -260,10 +264,9 @@ impl<R: Read> Events<R> {
         visit: &mut dyn FnMut(&mut Event<'_>) -> Result<(), Mistake>,
     ) -> Result<(), ReadError> {
         for source in &mut self.sources {
-            self.conventions
-                .origins
-                .iter_mut()
-                .for_each(|origins| origins.begin(&source.name, source.input.line()));
+            if let Some(origins) = &mut self.conventions.origins {
+                origins.begin(&source.name, source.input.line());
+            }
             match (source.read(&mut self.conventions, visit)?, &mut self.conventions.origins) {
                 (Some(cut_off), Some(origins)) if origins.is_joined => origins.add_cut_off(cut_off.line),
                 (cut_off, _) => self.cut_off = cut_off,
@@ -283,10 +286,12 @@ impl<R: Read> Source<R> {
     }
 
     fn start(&self) -> Start<'_> {
-        (&self.reader.syntax, self.input.chunk())
+        let (text, ends) = self.input.chunk();
+        Start { syntax: &self.reader.syntax, text, ends }
     }
 
-    /// Passes all events to `visit`. Returns the last one if the file ends within it.
+    /// Passes all events to `visit`. If the file ends in the middle of the last one, returns the error for
+    /// that event.
     fn read(
         &mut self,
         conventions: &mut Conventions,
@@ -297,12 +302,13 @@ impl<R: Read> Source<R> {
             let is_last = self.input.is_complete;
             let rest = self.input.rest().trim_ascii_start();
             let is_in_last_field = |at| self.input.is_in_last_field(at, self.reader.separator());
-            // A mistake comes from the end of the file only if it is in the last field.
+            // A mistake can be due to truncation only if it is in the last field.
             let reaches_end = match &stop {
                 Stop::Mistake(mistake) => {
                     // A map without its closing bracket is never complete, but a line without a newline can be.
-                    let can_be_cut = mistake.can_be_cut || matches!(self.reader.syntax, Syntax::Document(_));
-                    can_be_cut && is_in_last_field(mistake.at as usize)
+                    let may_be_truncated =
+                        mistake.may_be_truncated || matches!(self.reader.syntax, Syntax::Document(_));
+                    may_be_truncated && is_in_last_field(mistake.at as usize)
                 }
                 Stop::Incomplete => true,
             };
@@ -332,10 +338,10 @@ impl<R: Read> Source<R> {
         }
     }
 
-    /// Passes the events that are in memory to `visit`, up to one that is not complete or wrong.
+    /// Passes the events that are in memory to `visit`, and stops at the first that is incomplete or wrong.
     fn read_chunk(&mut self, conventions: &mut Conventions, visit: &mut Visit<'_>) -> Stop {
         let (text, ends) = self.input.chunk();
-        let (mut length, mut stop) = self.reader.read_chunk((text, false), conventions, visit);
+        let (mut length, mut stop) = self.reader.read_chunk(text, false, conventions, visit);
         if ends && matches!(stop, Stop::Incomplete) {
             let (rest, last_stop) = self.reader.read_last_line(&text[length..], conventions, visit);
             length += rest;

@@ -3,7 +3,7 @@
 use super::event::{Event, Function};
 use super::mistake::Mistake;
 use super::model_mistakes::{
-    missing_answer, no_flag, other_command, other_key, other_model, refused_with_ok,
+    missing_answer, not_yes_or_no, other_command, other_key, other_model, refused_with_ok,
 };
 use super::parsed_value::Data;
 use super::words::help_for_flag;
@@ -76,8 +76,10 @@ impl Recorded for Register {
             (RegisterCommand::Read, Function::Read, Some(_)) => {
                 Ok(Some(RegisterAnswer::Value(value(event)?)))
             }
+            (RegisterCommand::CompareAndSet(..), Function::CompareAndSet, _) if event.is_previous_value => {
+                Ok(Some(RegisterAnswer::Differs))
+            }
             (RegisterCommand::CompareAndSet(expected, new), Function::CompareAndSet, value) => match value {
-                _ if event.is_previous_value => Ok(Some(RegisterAnswer::Differs)),
                 // Some clients return whether they have swapped, and the value that they found.
                 Some(Data::List(items))
                     if items
@@ -89,7 +91,7 @@ impl Recorded for Register {
                 // Some tests repeat the two values.
                 None | Some(Data::Nil | Data::List(_) | Data::Boolean(true)) => Ok(Some(RegisterAnswer::Ok)),
                 Some(Data::Boolean(false)) => Ok(Some(RegisterAnswer::Differs)),
-                Some(_) => Err(no_flag("a compare-and-set", event)),
+                Some(_) => Err(not_yes_or_no("a compare-and-set", event)),
             },
             (RegisterCommand::Write(value), Function::Write, Some(answer @ Data::Boolean(false)))
                 if !answer.is(value) =>
@@ -102,7 +104,8 @@ impl Recorded for Register {
         }
     }
 
-    /// A value that is also an argument may only repeat it.
+    /// A previous value that equals one of the arguments may just be an echo of that argument, so it proves
+    /// nothing.
     fn with_previous(
         command: &RegisterCommand,
         previous: Value,
@@ -123,7 +126,8 @@ impl Recorded for Register {
 }
 
 impl Recorded for Lock {
-    /// The owner is not used: some tests write it at the start only, and others write the process.
+    /// The owner is ignored, because some tests record it only at the start, and others record the process
+    /// instead.
     fn command(event: &Event<'_>) -> Result<LockCommand, Mistake> {
         match event.function {
             Function::Acquire => Ok(LockCommand::Acquire(Value::Nil)),
@@ -136,7 +140,7 @@ impl Recorded for Lock {
         match (command, event.function) {
             (LockCommand::Acquire(_), Function::Acquire) | (LockCommand::Release(_), Function::Release) => {
                 if event.value.as_ref().is_some_and(may_mean_no) {
-                    return Err(no_flag("a lock", event));
+                    return Err(not_yes_or_no("a lock", event));
                 }
                 let is_refused = event.value == Some(Data::Boolean(false));
                 Ok(Some(if is_refused { LockAnswer::Refused } else { LockAnswer::Ok }))
@@ -179,8 +183,9 @@ impl Recorded for Set {
                 SetCommand::Contains(_),
                 Function::Contains,
                 Some(Data::Integer(_) | Data::Text(_) | Data::List(_)),
-            ) => Err(no_flag("`contains`", event)),
-            // Redis answers with 1 or 0. That cannot be told from a repeated member if the member is 1 or 0.
+            ) => Err(not_yes_or_no("`contains`", event)),
+            // Redis answers with 1 or 0. If the member is 1 or 0, we can't tell that from an echo of the
+            // member.
             (SetCommand::Add(member), Function::Add, Some(answer))
             | (SetCommand::Remove(member), Function::Remove, Some(answer))
                 if (matches!(answer, Data::Integer(_)) || answer.is_other_text_than_ok())
@@ -349,7 +354,7 @@ impl Recorded for SharedLists {
     const READS_LISTS: bool = true;
 
     fn command(event: &Event<'_>) -> Result<Vec<ListAccess>, Mistake> {
-        // A copy has no spare capacity.
+        // Copying drops the spare capacity, which saves memory in long histories.
         Lists::command(event).map(|accesses| accesses.as_slice().into())
     }
 
@@ -402,7 +407,8 @@ fn accesses<'a>(event: &'a Event<'a>) -> Result<Vec<AccessParts<'a>>, Mistake> {
     })
 }
 
-/// What the reads of a transaction returned. For each of its accesses, `reads` has the key if it is a read.
+/// Finds what the reads of a transaction returned. `reads` has one item per access, which is the key if the
+/// access is a read.
 fn transaction_answers<'a>(
     reads: &[Option<&Value>],
     event: &'a Event<'a>,
@@ -430,7 +436,7 @@ fn transaction_answers<'a>(
     Ok(Some(answers.map(|(.., answer)| known(answer, event)).collect()))
 }
 
-/// An answer, unless it stands for one that is not known.
+/// Returns the answer, unless it is a nil that means "unknown".
 fn known<'a>(answer: &'a Data<'a>, event: &Event<'_>) -> Option<&'a Data<'a>> {
     (!event.is_nil_unknown || *answer != Data::Nil).then_some(answer)
 }
@@ -460,7 +466,7 @@ pub(crate) fn key_of(event: &Event<'_>) -> Value {
     event.key.as_ref().map_or(Value::Nil, Data::to_any_value)
 }
 
-/// An operation ends with the key with which it started, or with none.
+/// Checks that an operation ends with the key that it started with, or with no key.
 #[inline(always)]
 pub(crate) fn require_key(started: &Value, event: &Event<'_>) -> Result<(), Mistake> {
     let is_other = event.key.as_ref().is_some_and(|key| !key.is(started) && *key != Data::Nil);
@@ -485,7 +491,7 @@ fn number(event: &Event<'_>) -> Result<i64, Mistake> {
     Ok(number)
 }
 
-/// The value of an event, which must be there.
+/// Returns the value of an event, or a mistake if it has none.
 #[inline(always)]
 fn value(event: &Event<'_>) -> Result<Value, Mistake> {
     let Some(value) = &event.value else {

@@ -1,13 +1,13 @@
-//! The mistakes of events that do not fit their model.
+//! The errors for events that do not fit their model.
 
 use super::event::Event;
 use super::mistake::Mistake;
 use super::parsed_value::Data;
 use super::words::help_for_flag;
 
-/// The mistake of an answer that must be yes or no.
+/// The error for an answer that should have been yes or no.
 #[cold]
-pub(super) fn no_flag(subject: &str, event: &Event<'_>) -> Mistake {
+pub(super) fn not_yes_or_no(subject: &str, event: &Event<'_>) -> Mistake {
     let help = help_for_flag(&event.value.as_ref().map(Data::word).unwrap_or_default());
     Mistake::new(event.places.value, format!("{subject} has no such answer"), help)
 }
@@ -22,7 +22,7 @@ pub(super) fn refused_with_ok(event: &Event<'_>) -> Mistake {
 pub(super) fn missing_answer(event: &Event<'_>) -> Mistake {
     let help = "write it in the field or column `value`, name its field with --column output=NAME, or \
                 end the operation with `info` if it is not known";
-    Mistake::new(event.places.function, "the answer is missing", help).cut_if(true)
+    Mistake::new(event.places.function, "the answer is missing", help).maybe_truncated_if(true)
 }
 
 pub(super) fn other_model(event: &Event<'_>, help: &str) -> Mistake {
@@ -33,7 +33,7 @@ pub(super) fn other_model(event: &Event<'_>, help: &str) -> Mistake {
 pub(super) fn other_key(event: &Event<'_>) -> Mistake {
     let help = "write the key at the start of an operation, and the same key or none at its end";
     Mistake::new(event.places.key, "the operation did not start with this key", help)
-        .cut_if(event.value.is_none())
+        .maybe_truncated_if(event.value.is_none())
 }
 
 pub(super) fn other_command(event: &Event<'_>) -> Mistake {

@@ -1,9 +1,9 @@
-//! The fields that one file has: their roles, and what the values of the others look like.
+//! Keeps track of the fields in one file: the role of each, and what the values of the unused ones look like.
 
 use super::parsed_value::Data;
 use super::role::{ROLES, Role, unit_in};
 use super::unit::Unit;
-use super::words::{Meaning, letters};
+use super::words::{Meaning, normalized};
 
 /// The names of columns that hold neither a key nor a time.
 const REMARKS: [&str; 14] = [
@@ -27,34 +27,34 @@ const REMARKS: [&str; 14] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Field {
     pub(super) role: Option<Role>,
-    /// Of several names with one role, that with the lowest rank has it.
+    /// If several fields have the same role, the one with the lowest rank wins.
     pub(super) rank: u8,
-    /// The field's index among the remembered names.
+    /// The field's index in [`Names::known`], or `u8::MAX` if it isn't remembered.
     pub(super) number: u8,
 }
 
-/// A field, its roles in the records so far, and what those of its values looked like that were not used.
+/// What we know about a field: its roles in the records so far, and a sample of its unused values.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KnownField {
-    /// With the names of the maps around it, as in `meta.ok`.
+    /// The field's path, including the names of the enclosing maps, as in `meta.ok`.
     pub(crate) name: String,
-    /// The role of its name. An ignored field has lost it to another one.
+    /// The role that the name suggests. If the field is ignored anyway, another field has won that role.
     pub(crate) role: Option<Role>,
     /// Whether the field's name shows that it is neither a key nor a time.
     pub(crate) is_remark: bool,
-    /// Where its own name starts, behind those of the maps around it.
+    /// Where the field's own name starts in `name`, after the names of the enclosing maps.
     own_start: usize,
-    /// Whether a record had it, and not only something else in the file.
-    is_met: bool,
-    /// A bit for each role in which it was used.
+    /// Whether the field appeared in a record, rather than only elsewhere in the file.
+    is_seen: bool,
+    /// One bit for each role in which the field was used.
     uses: u32,
-    /// The unit that its name states, if it has times.
+    /// The unit that the name states, if the field holds times.
     unit: Option<Unit>,
     /// The first few distinct values in the field.
     values: Vec<Data<'static>>,
 }
 
-/// The most values of an ignored field that are remembered.
+/// The maximum number of values to remember for an ignored field.
 const VALUES_MAX: usize = 8;
 
 impl KnownField {
@@ -72,7 +72,7 @@ impl KnownField {
     pub(crate) fn may_be_part_of_key(&self) -> bool {
         const SCOPES: &str = "table bucket namespace ns db database keyspace collection tenant shard partition group column \
                               field run trial seed test";
-        let name = letters(self.own_name());
+        let name = normalized(self.own_name());
         let name = name.trim_end_matches("id").trim_end_matches("name");
         1 < self.values.len() && SCOPES.split(' ').any(|scope| scope == name)
     }
@@ -81,10 +81,10 @@ impl KnownField {
         suggests_error(self.own_name()) || suggests_outcome(self.own_name())
     }
 
-    /// The roles in which its values could say that an operation did not succeed.
+    /// The roles in which the field's values could say that an operation did not succeed.
     pub(crate) fn outcome_roles(&self) -> &'static [Role] {
         let values = || self.values.iter().filter(|value| !value.word().is_empty());
-        // Many different numbers are no codes.
+        // A field with many different numbers doesn't hold status codes.
         let words =
             values().filter(|value| self.values.len() < VALUES_MAX || !matches!(value, Data::Integer(_)));
         let meanings: Vec<_> = words.map(|value| Meaning::of_status(&value.word())).collect();
@@ -111,14 +111,14 @@ impl KnownField {
 
 /// Whether a field with this name may have an error.
 fn suggests_error(name: &str) -> bool {
-    let name = letters(name);
+    let name = normalized(name);
     ["err", "fail", "reason", "problem", "exception"].iter().any(|part| name.contains(part))
         || matches!(&*name, "rc" | "rv" | "exit" | "exc")
 }
 
 /// Whether a field with this name may say how an operation ended.
 fn suggests_outcome(name: &str) -> bool {
-    let name = letters(name);
+    let name = normalized(name);
     ["stat", "result", "outcome", "verdict", "code", "succe"].iter().any(|part| name.contains(part))
 }
 
@@ -129,14 +129,16 @@ pub(crate) struct Names {
     chosen: Vec<(Role, String)>,
     /// The first names that were looked up.
     known: Vec<(Field, KnownField)>,
-    /// For each role whether some record had it.
-    met: [bool; ROLES],
+    /// Whether some record had a field with each role.
+    seen_roles: [bool; ROLES],
 }
 
-/// The most names that are remembered, beside those that the user has chosen. Half of them are kept for fields with a role.
+/// The maximum number of names to remember, besides those that the user chose. Half of them are reserved for
+/// fields with a role.
 const KNOWN_MAX: usize = 128;
 
-/// The longest name of a map whose fields are looked at. It is copied for each of them.
+/// We only look inside maps whose path is at most this long, because the path is copied for each of their
+/// fields.
 const PATH_MAX: usize = 64;
 
 fn is_same_name(chosen: &str, name: &str) -> bool {
@@ -148,55 +150,62 @@ impl Names {
         Self { chosen: chosen.to_vec(), ..Self::default() }
     }
 
-    /// Gives the field with this name no role, and forgets the records so far.
+    /// Ignores the field with this name from now on, and forgets the records so far.
     pub(super) fn dismiss(&mut self, name: &str) {
         self.chosen.insert(0, (Role::Ignored, name.to_owned()));
         *self = Self::new(&self.chosen);
     }
 
-    /// The field with this name in a record.
-    pub(super) fn meet(&mut self, name: &str) -> Field {
+    /// Looks up a field of a record, and notes that it appeared.
+    pub(super) fn observe(&mut self, name: &str) -> Field {
         let field = self.field(name, 0, KNOWN_MAX, Self::role);
-        self.note_met(field)
+        self.mark_seen(field)
     }
 
-    /// A field of a map that holds the request or the answer. It has the role of its own name.
-    pub(super) fn meet_unpacked(&mut self, map: Field, name: &str) -> Field {
+    /// Like `observe`, for a field inside the map that holds the request or the answer. Its own name
+    /// determines its role.
+    pub(super) fn observe_unpacked(&mut self, map: Field, name: &str) -> Field {
         let path = format!("{}.{name}", self.name(map));
         let role = |names: &Self, path: &str| {
             names.chosen_role(path).map(|role| (role, 0)).or_else(|| names.role(name))
         };
         let field = self.field(&path, path.len() - name.len(), KNOWN_MAX, role);
-        self.note_met(field)
+        self.mark_seen(field)
     }
 
-    /// A field of any other map, unless that has a role and the user has not named the field. It has the role of its path.
-    pub(super) fn meet_in_map(&mut self, map: Field, name: &str) -> Option<Field> {
+    /// Like `observe`, for a field inside any other map. Its whole path determines its role. Returns `None`
+    /// if the map itself has a role and the user has not named the field.
+    pub(super) fn observe_in_map(&mut self, map: Field, name: &str) -> Option<Field> {
         if map.role.is_some() && self.chosen.is_empty() {
             return None;
         }
         let path = self.path(map, name)?;
-        // A field with the role of its map gets it when that is unpacked.
+        // A field with the same role as its map gets that role when the map is unpacked.
         let is_chosen = self.chosen_role(&path).is_some_and(|role| Some(role) != map.role)
             || self.has_chosen_inside(&path);
-        let field = (map.role.is_none() || is_chosen)
-            .then(|| self.field(&path, path.len() - name.len(), KNOWN_MAX / 2, Self::role))?;
-        Some(self.note_met(field))
+        if map.role.is_some() && !is_chosen {
+            return None;
+        }
+        let field = self.field(&path, path.len() - name.len(), KNOWN_MAX / 2, Self::role);
+        Some(self.mark_seen(field))
     }
 
-    /// A field of a map that has a role, if neither its name nor its path gives it one.
-    pub(super) fn meet_unused(&mut self, map: Field, name: &str) -> Option<Field> {
-        self.path(map, name).filter(|path| self.chosen_role(path).is_none())?;
-        self.peek(name).is_none().then(|| self.meet_unpacked(map, name))
+    /// Like `observe`, for a field inside a map that has a role. Returns `None` if the field's name or path
+    /// gives it a role.
+    pub(super) fn observe_unused(&mut self, map: Field, name: &str) -> Option<Field> {
+        let path = self.path(map, name)?;
+        if self.chosen_role(&path).is_some() || self.peek(name).is_some() {
+            return None;
+        }
+        Some(self.observe_unpacked(map, name))
     }
 
     fn path(&self, map: Field, name: &str) -> Option<String> {
-        Some(self.name(map))
-            .filter(|map| (1..=PATH_MAX).contains(&map.len()))
-            .map(|map| format!("{map}.{name}"))
+        let map = self.name(map);
+        (1..=PATH_MAX).contains(&map.len()).then(|| format!("{map}.{name}"))
     }
 
-    /// The role of a name that may be a part of something else than a record.
+    /// Looks up the role of a name without noting that it appeared, because it may not belong to a record.
     pub(super) fn peek(&mut self, name: &str) -> Option<Role> {
         self.field(name, 0, KNOWN_MAX / 2, Self::role).role
     }
@@ -216,7 +225,7 @@ impl Names {
         let mut field = Field { role, rank: rank.unwrap_or(0), number: u8::MAX };
         if self.known.len() < known_max {
             field.number = self.known.len() as u8;
-            let is_remark = REMARKS.contains(&&*letters(&name[own_start..]));
+            let is_remark = REMARKS.contains(&&*normalized(&name[own_start..]));
             let unit = role.filter(|role| role.is_time()).and_then(|_| unit_in(name));
             let name = name.to_owned();
             self.known.push((
@@ -227,9 +236,13 @@ impl Names {
         field
     }
 
-    fn note_met(&mut self, field: Field) -> Field {
-        field.role.iter().for_each(|role| self.met[*role as usize] = true);
-        self.known_mut(field).into_iter().for_each(|known| known.is_met = true);
+    fn mark_seen(&mut self, field: Field) -> Field {
+        if let Some(role) = field.role {
+            self.seen_roles[role as usize] = true;
+        }
+        if let Some(known) = self.known_mut(field) {
+            known.is_seen = true;
+        }
         field
     }
 
@@ -251,7 +264,7 @@ impl Names {
         self.known(field).map_or("", |known| known.name.trim())
     }
 
-    /// The name without those of the maps around the field.
+    /// The field's name without the names of the enclosing maps.
     pub(super) fn own_name(&self, field: Field) -> &str {
         self.known(field).map_or("", |known| known.own_name().trim())
     }
@@ -280,7 +293,7 @@ impl Names {
         self.chosen.iter().find(|(_, chosen)| is_same_name(chosen, name)).map(|(role, _)| *role)
     }
 
-    /// The roles and the further names of the fields that the user has named inside the map with this name.
+    /// The fields that the user has named inside this map, each with its role and the rest of its path.
     fn chosen_inside(&self, map: &str) -> impl Iterator<Item = (Role, &str)> {
         self.chosen.iter().filter_map(move |(role, chosen)| {
             let (_, rest) =
@@ -313,15 +326,15 @@ impl Names {
         self.roles().find(|(used, _)| *used == role).map(|(_, name)| name)
     }
 
-    pub(super) fn has_met(&self, role: Role) -> bool {
-        self.met[role as usize]
+    pub(super) fn has_seen(&self, role: Role) -> bool {
+        self.seen_roles[role as usize]
     }
 
     /// Notes a value that is not used.
     pub(super) fn ignore(&mut self, field: Field, data: &Data<'_>) {
         let Some(known) = self.known_mut(field) else { return };
         let data = match data {
-            // A list may be long, so a word stands for it.
+            // A list may be long, so we remember a word in its place.
             Data::List(items) if !items.is_empty() && suggests_error(known.own_name()) => {
                 &Data::Text("error".into())
             }
@@ -331,36 +344,40 @@ impl Names {
         known.remember(data);
     }
 
-    fn met_fields(&self) -> impl Iterator<Item = &KnownField> + Clone {
-        self.known.iter().map(|(_, known)| known).filter(|known| known.is_met)
+    fn seen_fields(&self) -> impl Iterator<Item = &KnownField> + Clone {
+        self.known.iter().map(|(_, known)| known).filter(|known| known.is_seen)
     }
 
     /// The names of the fields that the records had.
     pub(super) fn all(&self) -> impl Iterator<Item = &str> {
-        self.met_fields().map(|known| known.name.trim())
+        self.seen_fields().map(|known| known.name.trim())
     }
 
-    /// Adds what another file has had. No further record may be read then: the numbers of its fields mean nothing here.
+    /// Merges in the fields of another file. No records may be read afterwards, because that file's field
+    /// numbers are invalid here.
     pub(super) fn absorb(&mut self, other: &Self) {
         for (field, theirs) in &other.known {
             let Some((_, known)) = self.known.iter_mut().find(|(_, known)| known.name == theirs.name) else {
                 self.known.push((*field, theirs.clone()));
                 continue;
             };
-            (known.is_met, known.uses) = (known.is_met || theirs.is_met, known.uses | theirs.uses);
-            theirs.values.iter().for_each(|value| known.remember(value));
+            known.is_seen |= theirs.is_seen;
+            known.uses |= theirs.uses;
+            for value in &theirs.values {
+                known.remember(value);
+            }
         }
     }
 
-    /// The fields of which some value was not used.
+    /// The fields that had at least one unused value.
     pub(crate) fn ignored(&self) -> impl Iterator<Item = &KnownField> {
-        self.met_fields().filter(|known| !known.values.is_empty())
+        self.seen_fields().filter(|known| !known.values.is_empty())
     }
 
     /// Each role in which a field was used, with its name.
     pub(crate) fn roles(&self) -> impl Iterator<Item = (Role, &str)> {
         Role::all().flat_map(|role| {
-            let fields = self.met_fields().filter(move |known| known.uses & 1 << role as u32 != 0);
+            let fields = self.seen_fields().filter(move |known| known.uses & 1 << role as u32 != 0);
             fields.map(move |known| (role, known.name.trim()))
         })
     }
@@ -374,10 +391,10 @@ impl Names {
                 || 0 < known.own_start
         };
         let is_map = |map: &KnownField| {
-            self.met_fields()
+            self.seen_fields()
                 .any(|known| known.name[..known.own_start].strip_suffix('.') == Some(map.name.trim()))
         };
-        self.met_fields()
+        self.seen_fields()
             .filter(move |known| known.uses == 0 && !is_map(known) && had_values(known))
             .map(|known| known.name.trim())
     }
@@ -389,7 +406,7 @@ impl Names {
                 is_same_name(name, &known.name)
                     || (known.role == Some(*role) && is_same_name(name, known.own_name()))
             };
-            !name.is_empty() && !self.met_fields().any(matches)
+            !name.is_empty() && !self.seen_fields().any(matches)
         })
     }
 }

@@ -1,9 +1,10 @@
 //! A parser for values in EDN (extensible data notation, which Clojure programs write) and in JSON.
 //!
-//! Both are read by the same code, since they differ in little: names have a colon before them in EDN, and after them in
-//! JSON. Commas count as spaces, as in EDN.
+//! The same code reads both, because they differ little: a name has its colon in front in EDN, and behind in
+//! JSON. Commas count as whitespace, as in EDN.
 //!
-//! The usual cases are inlined, because returning a value takes longer than reading it. The others have functions of their own.
+//! The common cases are inlined, because returning a value takes longer than reading it. Rare cases have
+//! their own functions.
 
 use super::find_byte::find_any;
 use super::mistake::Mistake;
@@ -11,8 +12,9 @@ use super::parsed_value::Data;
 use memchr::{memchr, memchr2};
 use seaworthy_history::internal::leading_number;
 use std::borrow::Cow;
+use std::ops::Range;
 
-/// The most lists that can be inside each other. It protects the stack.
+/// The maximum nesting depth of lists, which protects the stack.
 const DEPTH_MAX: u32 = 100;
 
 /// Why a value could not be read.
@@ -51,7 +53,8 @@ const MAY_BE_SPACE: [bool; 256] = byte_set(b" \t\n\r\x0c,;#^");
 const fn byte_set(mut bytes: &[u8]) -> [bool; 256] {
     let mut set = [false; 256];
     while let [byte, rest @ ..] = bytes {
-        (set[*byte as usize], bytes) = (true, rest);
+        set[*byte as usize] = true;
+        bytes = rest;
     }
     set
 }
@@ -61,7 +64,7 @@ impl<'a> Notation<'a> {
         Self { text, at: 0, is_json, ends, depth: 0 }
     }
 
-    /// Skips spaces and comments. Returns the byte after them, which stays the next one.
+    /// Skips whitespace and comments, and returns the next byte without consuming it.
     #[inline(always)]
     pub(super) fn peek(&mut self) -> Result<u8, Stop> {
         let (byte, spaces) = match self.text.as_bytes().get(self.at..) {
@@ -85,7 +88,7 @@ impl<'a> Notation<'a> {
                     None if self.ends => self.at = bytes.len(),
                     None => return Err(Stop::Incomplete),
                 },
-                // A value that is discarded, or the metadata of the next one.
+                // In EDN, `#_` discards the next value, and `^` introduces metadata. We skip both.
                 Some(byte @ (b'#' | b'^'))
                     if !self.is_json && (*byte == b'^' || bytes.get(self.at + 1) == Some(&b'_')) =>
                 {
@@ -101,7 +104,7 @@ impl<'a> Notation<'a> {
 
     /// Skips the tag of a value, such as `#jepsen.history.Op`. Returns the first byte of the value.
     #[inline(always)]
-    pub(super) fn peek_behind_tag(&mut self) -> Result<u8, Stop> {
+    pub(super) fn peek_after_tag(&mut self) -> Result<u8, Stop> {
         let mut byte = self.peek()?;
         while byte == b'#'
             && !self.is_json
@@ -124,19 +127,20 @@ impl<'a> Notation<'a> {
         }
     }
 
-    /// Reads the next value if it is a number without sign or fraction, and not very large.
+    /// Reads the next value if it is a number without a sign or fraction that easily fits in 64 bits.
     #[inline(always)]
     fn number(&mut self) -> Option<i64> {
         let rest = &self.text.as_bytes()[self.at..];
         let (number, length) = leading_number(rest)?;
         let ends = rest.get(length).map_or(self.ends, |byte| ENDS_WORD[usize::from(*byte)]);
-        ends.then(|| {
-            self.at += length;
-            number
-        })
+        if !ends {
+            return None;
+        }
+        self.at += length;
+        Some(number)
     }
 
-    /// Skips the next bytes if they are these.
+    /// Skips `text` if it comes next, and returns whether it did.
     #[inline(always)]
     pub(super) fn skip(&mut self, text: &str) -> bool {
         let is_next = self.text.as_bytes()[self.at..].starts_with(text.as_bytes());
@@ -145,7 +149,7 @@ impl<'a> Notation<'a> {
     }
 
     fn any_value(&mut self) -> Result<Data<'a>, Stop> {
-        match self.peek_behind_tag()? {
+        match self.peek_after_tag()? {
             b'"' => self.quoted().map(Data::Text),
             b'[' => self.list(b']'),
             b'(' if !self.is_json => self.list(b')'),
@@ -162,9 +166,10 @@ impl<'a> Notation<'a> {
         }
     }
 
-    /// A regular expression of Clojure, such as `#"a\d"`, as a text. Its backslashes stay.
+    /// Reads a Clojure regular expression, such as `#"a\d"`, as a text. Its backslashes are kept.
     fn regex(&mut self) -> Result<Data<'a>, Stop> {
-        let (bytes, start) = (self.text.as_bytes(), self.at + 2);
+        let bytes = self.text.as_bytes();
+        let start = self.at + 2;
         let mut end = start;
         while *bytes.get(end).ok_or(Stop::Incomplete)? != b'"' {
             end += if bytes[end] == b'\\' { 2 } else { 1 };
@@ -183,7 +188,7 @@ impl<'a> Notation<'a> {
         })
     }
 
-    /// A word that may be a value. In JSON texts have quotes.
+    /// Reads an unquoted word. In JSON, only numbers and literals such as `null` may be unquoted.
     #[inline(always)]
     fn plain_word(&mut self) -> Result<&'a str, Stop> {
         let start = self.at;
@@ -205,7 +210,7 @@ impl<'a> Notation<'a> {
     fn word(&mut self) -> Result<&'a str, Stop> {
         let start = self.at;
         let rest = &self.text.as_bytes()[start..];
-        // In EDN, `\` and the character after it are a character.
+        // In EDN, a backslash starts a character literal, so the byte after it can't end the word.
         let skipped = if rest.first() == Some(&b'\\') { rest.len().min(2) } else { 0 };
         match rest[skipped..].iter().position(|byte| ENDS_WORD[usize::from(*byte)]) {
             Some(length) => self.at += skipped + length,
@@ -313,7 +318,7 @@ impl<'a> Notation<'a> {
         Ok(Cow::Borrowed(&self.text[start..end]))
     }
 
-    /// The text in quotes from `start` on, whose first backslash is at `end`.
+    /// Reads the rest of a quoted text that begins at `start`, and whose first backslash is at `end`.
     fn with_escapes(&mut self, start: usize, mut end: usize) -> Result<String, Stop> {
         let bytes = self.text.as_bytes();
         let find = |from: usize| memchr2(b'"', b'\\', &bytes[from..]).map(|length| from + length);
@@ -330,7 +335,7 @@ impl<'a> Notation<'a> {
     }
 }
 
-/// A set or a map with its items in one order, so that equal ones are equal lists.
+/// Sorts the items of a set or a map, so that equal collections become equal lists.
 fn sorted(mut collection: Data<'_>) -> Data<'_> {
     if let Data::List(items) = &mut collection {
         items.sort_by_cached_key(Data::to_any_value);
@@ -338,7 +343,7 @@ fn sorted(mut collection: Data<'_>) -> Data<'_> {
     collection
 }
 
-/// A word of EDN, in which `+1`, `1N` and `1M` are the number 1.
+/// Parses an EDN word, where `+1`, `1N` and `1M` all mean the number 1.
 fn of_edn_word(word: &str) -> Data<'_> {
     let digits = word.strip_suffix(['N', 'M']).unwrap_or(word);
     let digits = if digits == "-0" { "0" } else { digits.strip_prefix('+').unwrap_or(digits) };
@@ -348,7 +353,8 @@ fn of_edn_word(word: &str) -> Data<'_> {
     Data::of_word(if is_number { digits } else { word })
 }
 
-/// The character that an escape sequence stands for, and its length without the backslash, which is at `at`.
+/// Decodes an escape sequence whose backslash is at `at`. Returns the character, and the sequence's length
+/// without the backslash.
 fn escaped(rest: &[u8], at: u32) -> Result<(char, usize), Stop> {
     let character = match rest.first().ok_or(Stop::Incomplete)? {
         b'n' => '\n',
@@ -363,31 +369,39 @@ fn escaped(rest: &[u8], at: u32) -> Result<(char, usize), Stop> {
     Ok((character, 1))
 }
 
-/// The character of `uXXXX`, or of two of them, as JSON writes characters above 16 bits.
+/// Decodes `uXXXX`, or a surrogate pair of two such escapes, which is how JSON writes characters above 16
+/// bits.
 fn unicode(rest: &[u8], at: u32) -> Result<(char, usize), Stop> {
+    const ONE_ESCAPE: usize = "uXXXX".len();
+    const TWO_ESCAPES: usize = r"uXXXX\uXXXX".len();
+    const HIGH_SURROGATES: Range<u32> = 0xd800..0xdc00;
+    const LOW_SURROGATES: Range<u32> = 0xdc00..0xe000;
     let wrong =
         || Stop::from(Mistake::new(at, "this is not a character", "write \\u and four hexadecimal digits"));
-    let digits = |start: usize| {
-        let digits = rest.get(start..start + 4).ok_or(Stop::Incomplete)?;
+    let digits_before = |end: usize| {
+        let digits = rest.get(end - 4..end).ok_or(Stop::Incomplete)?;
         if !digits.iter().all(u8::is_ascii_hexdigit) {
             return Err(wrong());
         }
         let digit = |number: u32, digit: &u8| number * 16 + char::from(*digit).to_digit(16).unwrap_or(0);
         Ok(digits.iter().fold(0, digit))
     };
-    let first = digits(1)?;
-    if !(0xd800..0xdc00).contains(&first) {
-        return char::from_u32(first).map(|character| (character, 5)).ok_or_else(wrong);
+    let first = digits_before(ONE_ESCAPE)?;
+    if !HIGH_SURROGATES.contains(&first) {
+        return char::from_u32(first).map(|character| (character, ONE_ESCAPE)).ok_or_else(wrong);
     }
-    if rest.get(5..7).ok_or(Stop::Incomplete)? != b"\\u" {
+    if rest.get(ONE_ESCAPE..ONE_ESCAPE + 2).ok_or(Stop::Incomplete)? != b"\\u" {
         return Err(wrong());
     }
-    let second = digits(7)?.checked_sub(0xdc00).filter(|second| *second < 0x400).ok_or_else(wrong)?;
-    let character = char::from_u32(0x10000 + ((first - 0xd800) << 10) + second).ok_or_else(wrong)?;
-    Ok((character, 11))
+    let second = digits_before(TWO_ESCAPES)?;
+    if !LOW_SURROGATES.contains(&second) {
+        return Err(wrong());
+    }
+    let code = 0x10000 + ((first - HIGH_SURROGATES.start) << 10) + (second - LOW_SURROGATES.start);
+    Ok((char::from_u32(code).ok_or_else(wrong)?, TWO_ESCAPES))
 }
 
-/// The mistake if a value does not end on its line.
+/// Turns an incomplete value into a mistake, for formats in which a value must end on its line.
 pub(super) fn on_one_line(stop: Stop, line: &str) -> Stop {
     match stop {
         Stop::Incomplete => Mistake::new(
@@ -395,7 +409,7 @@ pub(super) fn on_one_line(stop: Stop, line: &str) -> Stop {
             "the line ends in the middle of a value",
             "close its bracket or quote",
         )
-        .cut_if(true)
+        .maybe_truncated_if(true)
         .into(),
         mistake => mistake,
     }

@@ -24,11 +24,11 @@ pub struct History<C, A> {
     pub cut_off: Option<Box<FormatError>>,
     /// The processes that have names instead of numbers.
     names: IndexSet<String, FxBuildHasher>,
-    /// If there are any, each operation has its index as its process, so that reports can name its line.
+    /// If this is set, each operation's `process` holds its index, so that reports can name its line.
     origins: Option<Box<Origins>>,
 }
 
-/// Processes with names have numbers from here on.
+/// Processes with names are numbered from this value upwards.
 const FIRST_NAMED: u64 = 1 << 63;
 
 impl<C, A> History<C, A> {
@@ -44,17 +44,19 @@ impl<C, A> History<C, A> {
         name.map_or_else(|| process.to_string(), |name| name.replace(is_hidden, "\u{fffd}"))
     }
 
-    /// The client of the operation with this index. The history must [be for rules](super::ReadOptions::is_for_rules).
+    /// The client of the operation with this index. The history must have been [read for
+    /// rules](super::ReadOptions::is_for_rules).
     pub(crate) fn client(&self, operation: usize) -> u64 {
         self.origins.as_ref().expect("they were kept").client_number(operation)
     }
 
-    /// The times that the file states for the call and the end of each operation, under the same condition.
+    /// The times that the file states for each operation's call and end. The history must have been read for
+    /// rules.
     pub(crate) fn stated_times(&self) -> &[[Option<u64>; 2]] {
         &self.origins.as_ref().expect("they were kept").times
     }
 
-    /// The line and the client of an operation, under the same condition.
+    /// Names an operation by its line and its client. The history must have been read for rules.
     pub(crate) fn operation_name(&self, operation: usize) -> String {
         self.origins.as_ref().expect("they were kept").operation_name(operation)
     }
@@ -92,7 +94,7 @@ pub trait Interpreter {
     }
 }
 
-/// The [`Interpreter`] of a model whose type says all.
+/// The [`Interpreter`] of a model that is known at compile time.
 pub(crate) struct Static<M>(PhantomData<M>);
 
 impl<M> Static<M> {
@@ -129,10 +131,11 @@ impl<M: Recorded> Interpreter for Static<M> {
     }
 }
 
-/// Removes operations from a recorder that has too many, and returns the number that it may have next.
+/// Removes operations from a recorder that has reached its limit, and returns the next limit.
 type TakeBatch<'a, C, A> = dyn FnMut(&mut Recorder<C, A>) -> usize + 'a;
 
-/// Like [`read_history`], but calls `take` if there are more than `limit` operations. Returns those that it has left.
+/// Like [`read_history`], but calls `take` whenever `limit` operations are in memory. Returns the operations
+/// that remain.
 pub(crate) fn read_history_in_batches<M: Interpreter>(
     model: &M,
     events: &mut dyn EventSource,
@@ -144,7 +147,8 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
     let mut has_times = None;
     let mut abandoned = 0;
     let are_pairs_keys = events.conventions().are_pairs_keys;
-    // Knossos takes nil for an unknown answer in registers. In sets and transactions it says that there is nothing.
+    // Knossos treats a register's nil as an unknown answer. In sets and transactions, nil means that there is
+    // nothing.
     let is_nil_known = events.conventions().is_nil_unknown.is_none() && model.reads_lists();
     let orders_same_time = events.conventions().orders_same_time;
     if orders_same_time || events.conventions().origins.as_ref().is_some_and(|origins| origins.is_joined) {
@@ -157,7 +161,7 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
             // Leaving out a line with an answer could hide a violation.
             let has_answer = event.kind == EventKind::Ok && event.value.is_some();
             let mistake = Mistake::new(event.places.time, "only some events have a time", help);
-            return Err(mistake.cut_if(event.time.is_none() && !has_answer));
+            return Err(mistake.maybe_truncated_if(event.time.is_none() && !has_answer));
         }
         if are_pairs_keys {
             event.split_key(model.reads_lists());
@@ -171,7 +175,7 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
             },
         };
         if !needs_time && has_times == Some(true) {
-            // An operation without an answer constrains no other one by its end.
+            // The end of an operation without an answer constrains nothing, so any time will do.
             event.time = recorder.open(process).map(|open| open.call);
         }
         if event.kind != EventKind::Invoke {
@@ -179,7 +183,7 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
         }
         let command = model.command_of(event).map_err(|mistake| {
             let is_in_argument = event.value.is_none() || mistake.at == event.places.value;
-            mistake.cut_if(is_in_argument)
+            mistake.maybe_truncated_if(is_in_argument)
         })?;
         if let Some(open) = recorder.open(process) {
             abandoned += 1;
@@ -198,12 +202,14 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
     }
     let origins = events.conventions().origins.clone().map(Box::new);
     if origins.is_some() {
-        operations.iter_mut().zip(0..).for_each(|(operation, index)| operation.process = index);
+        for (operation, index) in operations.iter_mut().zip(0..) {
+            operation.process = index;
+        }
     }
     Ok(History { operations, abandoned, cut_off, names, origins })
 }
 
-/// Ends the open operation of a process. After a mistake, the history is as before.
+/// Ends the open operation of a process. On a mistake, the history is left unchanged.
 #[inline(always)]
 fn end<M: Interpreter>(
     model: &M,
@@ -213,7 +219,7 @@ fn end<M: Interpreter>(
 ) -> Result<(), Mistake> {
     let Some(operation) = recorder.open(process) else {
         if event.kind == EventKind::Info {
-            // A client that reports trouble outside of an operation.
+            // A client may report trouble outside of any operation.
             return Ok(());
         }
         let help = match recorder.operations() {
@@ -232,7 +238,7 @@ fn end<M: Interpreter>(
                     and --column duration=NAME says that the field holds the time since the start";
         let lacks_digits = time.checked_ilog10() < operation.call.checked_ilog10();
         let mistake = Mistake::new(event.places.time, "the operation ends before it starts", help);
-        return Err(mistake.cut_if(lacks_digits));
+        return Err(mistake.maybe_truncated_if(lacks_digits));
     }
     let outcome = match event.kind {
         EventKind::Ok => model.answer_of(&operation.command, event)?.map_or(Outcome::Done, Outcome::Ok),
@@ -253,7 +259,7 @@ fn end<M: Interpreter>(
 }
 
 impl Event<'_> {
-    /// Moves the key out of a value that has one.
+    /// If the value is a pair of a key and a value, moves the key into `key`.
     #[inline]
     fn split_key(&mut self, reads_lists: bool) {
         let Some(Data::List(items)) = &mut self.value else { return };
@@ -265,11 +271,13 @@ impl Event<'_> {
             Function::Read if reads_lists => is_list || *value == Data::Nil || self.kind == EventKind::Invoke,
             _ => true,
         };
-        // The items of a map are lists.
+        // If the first item is a list, this is a map rather than a key with its value.
         if !has_key || self.key.is_some() || matches!(key, Data::List(_)) {
             return;
         }
-        (self.value, self.key) = (items.pop(), items.pop());
+        let value = items.pop();
+        self.key = items.pop();
+        self.value = value;
         self.places.key = self.places.value;
     }
 }

@@ -47,7 +47,7 @@ pub struct ReadOptions {
     /// Whether the file is judged by [`Rules`](crate::report::Rules). It may then have the commands of workloads, and the
     /// line of each operation is kept.
     pub(crate) is_for_rules: bool,
-    /// How an earlier reading has found that the times must be read, because their precisions differ.
+    /// How to widen the times, if an earlier pass over the file found that their precisions differ.
     pub(crate) intervals: Option<Intervals>,
     /// Whether a last line without a line break counts as cut off.
     pub(crate) distrusts_last_line: bool,

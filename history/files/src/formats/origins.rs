@@ -10,31 +10,35 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use seaworthy_history::formats::Place;
 use seaworthy_history::safe_text::is_unprintable;
 
-/// The times of two files have other units or origins if one starts and ends this many times as late as the other one ends.
-const OTHER_CLOCK_RATIOS: (u64, u64) = (50, 500);
+/// Two files must use different units or epochs if one starts and ends at least these factors later than the
+/// other ends.
+const OTHER_CLOCK_START_RATIO: u64 = 50;
+const OTHER_CLOCK_END_RATIO: u64 = 500;
 
-/// The time between two files is suspect if it is this many times as long as both files.
+/// A gap between two files is suspicious if it is this many times as long as both files together.
 const GAP_RATIO: u64 = 100;
 
-/// What the files have had so far.
+/// The file, line and client of every operation that has been read.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Origins {
     /// Whether several files are joined. If not, there is a single unnamed file.
     pub(crate) is_joined: bool,
     /// The files up to the one that is being read.
     files: Vec<JoinedFile>,
-    /// The number of the file, and the name in it.
+    /// Each client, identified by the index of its file and its name in that file.
     clients: IndexSet<(usize, String), FxBuildHasher>,
-    /// For each operation its client and its line.
+    /// The client and the line of each operation.
     calls: Vec<(usize, u64)>,
-    /// The times of its call and its end as the file states them, also if the lines order the events. Without an answer, both are the first.
+    /// The times that the file states for each operation's call and end, even if the events are ordered by
+    /// their lines. For an operation without an answer, both are the time of the call.
     pub(super) times: Vec<[Option<u64>; 2]>,
     /// The last operation of each client.
     latest: FxHashMap<usize, usize>,
-    /// The line on which the text of the current record begins, and where in that text an operation has started.
+    /// The line on which the text of the current record begins.
     line: u64,
+    /// Where an operation starts in that text, if one does.
     call_at: Option<u32>,
-    /// The last events that their files end within.
+    /// The places where files end in the middle of an event.
     pub(crate) cut_offs: Vec<Place>,
     pub(super) quoter: Quoter,
 }
@@ -47,6 +51,22 @@ struct JoinedFile {
     has_keys: bool,
 }
 
+/// A file with operations, and its earliest and latest time.
+#[derive(Clone, Copy)]
+struct TimeSpan<'a> {
+    first: u64,
+    last: u64,
+    file: &'a JoinedFile,
+}
+
+/// A time during which no file has events.
+struct Gap<'a> {
+    /// The file that ends last before the gap.
+    early: TimeSpan<'a>,
+    /// The file that starts first after the gap.
+    late: TimeSpan<'a>,
+}
+
 impl Origins {
     pub(super) fn joined() -> Self {
         Self { is_joined: true, ..Self::default() }
@@ -55,7 +75,8 @@ impl Origins {
     /// Begins the next file, whose first record is on this line.
     pub(super) fn begin(&mut self, name: &str, line: u64) {
         self.files.push(JoinedFile { name: name.to_owned(), times: None, has_keys: false });
-        (self.line, self.call_at) = (line, None);
+        self.line = line;
+        self.call_at = None;
     }
 
     /// The name of the joined file that is being read.
@@ -63,7 +84,8 @@ impl Origins {
         self.files.last().filter(|_| self.is_joined).map(|file| &*file.name)
     }
 
-    /// Passes an event to `visit`, with a process that no other file has. `stated` is its time in the file.
+    /// Passes an event to `visit`, with a process number that is unique across all files. `stated` is its
+    /// time in the file.
     pub(super) fn pass(
         &mut self,
         event: &mut Event<'_>,
@@ -74,7 +96,8 @@ impl Origins {
             let help = "only times can order the events of several files; record them from one clock, or name their \
                         field with --column time=NAME";
             let has_answer = event.kind == EventKind::Ok && event.value.is_some();
-            return Err(Mistake::new(event.places.time, "this event has no time", help).cut_if(!has_answer));
+            return Err(Mistake::new(event.places.time, "this event has no time", help)
+                .maybe_truncated_if(!has_answer));
         }
         let name = match &event.process {
             Process::Number(number) => number.to_string(),
@@ -102,7 +125,7 @@ impl Origins {
         Ok(())
     }
 
-    /// Moves behind the text of a record that was read.
+    /// Counts the lines in the text of a record that was just read.
     pub(super) fn advance(&mut self, text: &[u8]) {
         self.quoter.end_record(text, self.files.last().map_or("", |file| &file.name), self.line);
         let newlines = |text| memchr_iter(b'\n', text).count() as u64;
@@ -120,14 +143,14 @@ impl Origins {
         self.calls.len()
     }
 
-    /// The client of the operation with this index, and its place: `3 (a.csv:7)`.
+    /// Names the client and the place of the operation with this index, as in `3 (a.csv:7)`.
     pub(crate) fn describe(&self, operation: usize) -> String {
         let (client, line) = self.calls[operation];
         let (file, name) = &self.clients[client];
         format!("{name} ({}:{line})", self.files[*file].name).replace(is_unprintable, "\u{fffd}")
     }
 
-    /// An operation in the sentence of an anomaly: `line 7, process 3`, or `a.csv:7, process 3`.
+    /// Names an operation in the text of an anomaly, as in `line 7, process 3` or `a.csv:7, process 3`.
     pub(super) fn operation_name(&self, operation: usize) -> String {
         let Place { file, line } = self.place(operation);
         let place = if self.is_joined { format!("{file}:{line}") } else { format!("line {line}") };
@@ -136,7 +159,7 @@ impl Origins {
         name.replace(is_unprintable, "\u{fffd}")
     }
 
-    /// The number of the client of an operation. No other client has it.
+    /// A number for the operation's client that is unique across all files.
     pub(super) fn client_number(&self, operation: usize) -> u64 {
         self.calls[operation].0 as u64
     }
@@ -155,47 +178,54 @@ impl Origins {
         if is_shared { format!("{name}#{}", file + 1) } else { name }
     }
 
-    /// The files with operations, each with its earliest and its latest time, by the first of these.
-    fn by_time(&self) -> Vec<(u64, u64, &JoinedFile)> {
-        let mut files = Vec::from_iter(
-            self.files.iter().filter_map(|file| file.times.map(|(first, last)| (first, last, file))),
-        );
-        files.sort_by_cached_key(|(first, ..)| *first);
-        files
+    /// The files that have operations, sorted by their earliest time.
+    fn by_time(&self) -> Vec<TimeSpan<'_>> {
+        let spans = self
+            .files
+            .iter()
+            .filter_map(|file| file.times.map(|(first, last)| TimeSpan { first, last, file }));
+        let mut spans = Vec::from_iter(spans);
+        spans.sort_by_cached_key(|span| span.first);
+        spans
     }
 
-    /// Each file that starts after all earlier ones have ended, behind the one of them that ends last.
-    fn gaps(&self) -> Vec<[(u64, u64, &JoinedFile); 2]> {
-        let (files, mut gaps) = (self.by_time(), Vec::new());
-        let Some(mut latest) = files.first().copied() else { return gaps };
-        for file in files {
-            gaps.extend((latest.1 < file.0).then_some([latest, file]));
-            latest = if latest.1 < file.1 { file } else { latest };
+    fn gaps(&self) -> Vec<Gap<'_>> {
+        let spans = self.by_time();
+        let mut gaps = Vec::new();
+        let Some(mut latest) = spans.first().copied() else { return gaps };
+        for span in spans {
+            if latest.last < span.first {
+                gaps.push(Gap { early: latest, late: span });
+            }
+            if latest.last < span.last {
+                latest = span;
+            }
         }
         gaps
     }
 
-    /// Why the files cannot be one history. With `has_units`, the user has named the units of their times.
-    pub(crate) fn misfit(&self, has_units: bool) -> Option<String> {
-        let files = self.by_time();
+    /// Says why the files cannot be one history, if they can't. `has_units` says whether the user has named
+    /// the units of their times.
+    pub(crate) fn why_incompatible(&self, has_units: bool) -> Option<String> {
+        let spans = self.by_time();
         let with_keys =
-            |has_keys| files.iter().find(|(.., file)| file.has_keys == has_keys).map(|(.., file)| &file.name);
+            |has_keys| spans.iter().find(|span| span.file.has_keys == has_keys).map(|span| &span.file.name);
         if let Some((with, without)) = with_keys(true).zip(with_keys(false)) {
             return Some(format!(
                 "{with} has keys, and {without} has none; name their fields with --column key=NAME"
             ));
         }
-        let is_other_clock = |[(_, end, _), (first, last, _)]: &[(u64, u64, &JoinedFile); 2]| {
-            let is_date = Unit::of_date(*first) == Some(Unit::NANOSECOND);
+        let is_other_clock = |Gap { early, late }: &Gap<'_>| {
+            let is_date = Unit::of_date(late.first) == Some(Unit::NANOSECOND);
             (is_date || !has_units)
-                && *end < first / OTHER_CLOCK_RATIOS.0
-                && *end < last / OTHER_CLOCK_RATIOS.1
+                && early.last < late.first / OTHER_CLOCK_START_RATIO
+                && early.last < late.last / OTHER_CLOCK_END_RATIO
         };
-        let [(.., early), (.., late)] = self.gaps().into_iter().find(is_other_clock)?;
+        let Gap { early, late } = self.gaps().into_iter().find(is_other_clock)?;
         Some(format!(
             "the times of {} are hundreds of times as large as those of {}; take all from one clock, or name their \
              units with --unit",
-            late.name, early.name
+            late.file.name, early.file.name
         ))
     }
 
@@ -206,15 +236,16 @@ impl Origins {
     }
 
     fn sign_of_several_clocks(&self) -> Option<String> {
-        let files = self.by_time();
-        let is_wide = |[(first, end, _), (start, last, _)]: &[(u64, u64, &JoinedFile); 2]| {
-            (end - first).saturating_add(last - start).max(1) < (start - end) / GAP_RATIO
+        let spans = self.by_time();
+        let is_wide = |Gap { early, late }: &Gap<'_>| {
+            let both_files = (early.last - early.first).saturating_add(late.last - late.first);
+            both_files.max(1) < (late.first - early.last) / GAP_RATIO
         };
         let sign = match self.gaps().into_iter().find(is_wide) {
-            Some([(.., early), (.., late)]) => {
-                format!("{} starts long after {} ends", late.name, early.name)
+            Some(Gap { early, late }) => {
+                format!("{} starts long after {} ends", late.file.name, early.file.name)
             }
-            None if 1 < files.len() && files.iter().all(|(first, ..)| *first == 0) => {
+            None if 1 < spans.len() && spans.iter().all(|span| span.first == 0) => {
                 "each file starts at time 0".to_owned()
             }
             None => return None,

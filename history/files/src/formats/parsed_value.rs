@@ -6,7 +6,7 @@ use std::borrow::Cow;
 
 /// A value of an event. It borrows from the file as far as possible.
 #[derive(Clone, Debug, PartialEq)]
-// For speed, as for `Text`.
+// A tag of a whole word makes copies faster, as it does for `Text`.
 #[repr(u64)]
 pub enum Data<'a> {
     /// `nil` or `null`.
@@ -22,7 +22,7 @@ pub enum Data<'a> {
 }
 
 impl Data<'_> {
-    /// The value for a model; `None` for a list.
+    /// Converts the value for a model. Returns `None` for a list.
     #[inline(always)]
     pub fn to_value(&self) -> Option<Value> {
         Some(match self {
@@ -35,7 +35,7 @@ impl Data<'_> {
         })
     }
 
-    /// The value for a model, also of a list.
+    /// Like `to_value`, but also converts a list.
     #[inline(always)]
     pub(crate) fn to_any_value(&self) -> Value {
         match self {
@@ -50,7 +50,7 @@ impl Data<'_> {
         self.accesses().is_some()
     }
 
-    /// The accesses, if it is a transaction.
+    /// The accesses, if the value is a transaction.
     pub(super) fn accesses(&self) -> Option<&[Self]> {
         let Self::List(items) = self else { return None };
         let items = match &items[..] {
@@ -65,7 +65,7 @@ impl Data<'_> {
         matches!(self, Self::List(items) if items.len() == 2)
     }
 
-    /// The names and values, if it is a map with names.
+    /// The names and values of the fields, if the value is a map whose keys are all names.
     pub(super) fn fields(&self) -> Option<impl Iterator<Item = (&str, &Self)>> {
         let Self::List(items) = self else { return None };
         let fields = items.iter().map(|item| {
@@ -85,7 +85,7 @@ impl Data<'_> {
         }
     }
 
-    /// Yes or no, if it is a way to write one of them.
+    /// Interprets the value as yes or no, if it is a common way to write either.
     pub(super) fn to_flag(&self) -> Option<bool> {
         let word = self.word();
         let is_among = |words: [&str; 5]| words.iter().any(|known| known.eq_ignore_ascii_case(&word));
@@ -98,7 +98,7 @@ impl Data<'_> {
         !matches!(self, Self::Nil | Self::Integer(0)) && !matches!(self, Self::Text(text) if text.is_empty())
     }
 
-    /// Whether [`to_any_value`](Self::to_any_value) returns this value. It copies no text if they are equal.
+    /// Whether [`to_any_value`](Self::to_any_value) would return `value`. This avoids copying a text.
     #[inline(always)]
     pub(super) fn is(&self, value: &Value) -> bool {
         match (self, value) {
@@ -119,7 +119,7 @@ impl Data<'_> {
         }
     }
 
-    /// The values of a list of two.
+    /// Converts both items of a two-element list.
     pub(super) fn to_pair(&self) -> Option<(Value, Value)> {
         let Self::List(items) = self else { return None };
         let [first, second] = items.as_slice() else { return None };
@@ -146,14 +146,15 @@ fn list_value(items: &[Data<'_>]) -> Value {
     Value::list(items.iter().map(Data::to_any_value))
 }
 
-/// The two values of a compare-and-set, which may be one text: `1 2`, `1 -> 2` or `(1, 2)`.
+/// Splits a text such as `1 2`, `1 -> 2` or `(1, 2)` into the two values of a compare-and-set. Other values
+/// stay as they are.
 pub(super) fn pair(value: Data<'_>) -> Data<'_> {
+    fn split_tuple(text: &str) -> Option<(&str, &str)> {
+        let (from, to) = text.strip_prefix('(')?.strip_suffix(')')?.split_once(", ")?;
+        (!from.ends_with(')')).then(|| (from.trim_matches('\''), to.trim_matches('\'')))
+    }
     fn split(text: &str) -> Option<Data<'_>> {
-        let tuple = text.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')?.split_once(", "));
-        let tuple = tuple
-            .filter(|(from, _)| !from.ends_with(')'))
-            .map(|(from, to)| (from.trim_matches('\''), to.trim_matches('\'')));
-        let parts = tuple.or_else(|| {
+        let parts = split_tuple(text).or_else(|| {
             [" -> ", " => ", ", ", " "]
                 .into_iter()
                 .find_map(|between| text.split_once(between).filter(|(from, _)| !from.contains(' ')))

@@ -1,4 +1,4 @@
-//! The place and the text with which a file has recorded an event.
+//! Collects the original text and place of events, so that a report can quote them.
 
 use super::event::{Event, EventKind};
 use memchr::memchr_iter;
@@ -6,14 +6,14 @@ use seaworthy_history::formats::{Place, Quotation};
 use seaworthy_history::safe_text::{is_unprintable, shortened};
 use std::collections::BTreeMap;
 
-/// The most characters of the text of a record, and of a time.
+/// The maximum number of characters to quote from a record, and from a time.
 const TEXT_MAX: usize = 300;
 const TIME_MAX: usize = 40;
 
 /// Collects the quotations of some operations while a history is read.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Quoter {
-    /// By the index of each wanted operation: its start, and then its end.
+    /// The start and the end of each wanted operation, by its index.
     pub(super) quotations: BTreeMap<usize, Vec<Quotation>>,
     /// The wanted operation that each client has open.
     open: BTreeMap<usize, usize>,
@@ -24,7 +24,7 @@ pub(super) struct Quoter {
 #[derive(Clone, Debug)]
 struct PendingEvent {
     operation: usize,
-    /// Positions in the text of the record.
+    /// Where the event begins in the text of the record.
     at: usize,
     time_at: Option<usize>,
 }
@@ -35,21 +35,28 @@ impl Quoter {
         Self { quotations, ..Self::default() }
     }
 
-    /// `started` is the number of the operations that have started before this event.
+    /// Notes an event if its operation is wanted. `started` is the number of operations that started before
+    /// this event.
     pub(super) fn note(&mut self, event: &Event<'_>, client: usize, started: usize) {
-        let mut operation = self.open.remove(&client);
-        if event.kind == EventKind::Invoke {
-            operation = self.quotations.contains_key(&started).then_some(started);
-            self.open.extend(operation.map(|operation| (client, operation)));
-        }
-        self.pending.extend(operation.map(|operation| PendingEvent {
+        let ended = self.open.remove(&client);
+        let operation = if event.kind == EventKind::Invoke {
+            if !self.quotations.contains_key(&started) {
+                return;
+            }
+            self.open.insert(client, started);
+            started
+        } else {
+            let Some(ended) = ended else { return };
+            ended
+        };
+        self.pending.push(PendingEvent {
             operation,
             at: event.places.process.min(event.places.function) as usize,
             time_at: event.time.map(|_| event.places.time as usize),
-        }));
+        });
     }
 
-    /// Puts the time of the start before that of each end, which is a duration.
+    /// Rewrites the time of each end as `START + DURATION`, for a file that records durations.
     pub(super) fn add_starts_to_durations(&mut self) {
         for events in self.quotations.values_mut() {
             if let [Quotation { time: Some(start), .. }, Quotation { time: Some(duration), .. }] =
@@ -64,10 +71,9 @@ impl Quoter {
     pub(super) fn end_record(&mut self, record: &[u8], file: &str, line: u64) {
         for PendingEvent { operation, at, time_at } in self.pending.drain(..) {
             let record_text = String::from_utf8_lossy(record);
-            // A map in a list begins with the comma behind the one before it.
-            let map = Some(record_text.trim_start_matches([',', ' ', '\t', '\r', '\n']))
-                .filter(|it| it.starts_with('{'));
-            let own = map.unwrap_or(record_text.trim_start());
+            // The text of a map in a list begins with the comma after the previous map.
+            let without_comma = record_text.trim_start_matches([',', ' ', '\t', '\r', '\n']);
+            let own = if without_comma.starts_with('{') { without_comma } else { record_text.trim_start() };
             let at = at.max(record_text.len() - own.len());
             let line = line + memchr_iter(b'\n', record.get(..at).unwrap_or_default()).count() as u64;
             let lines = Vec::from_iter(own.trim_end().lines().map(str::trim));
@@ -84,7 +90,7 @@ impl Quoter {
 fn time_text(record: &str, at: usize) -> Option<String> {
     let (before, rest) = record.split_at_checked(at)?;
     let rest = rest.trim_start_matches(' ');
-    // If a comma does not separate the fields, it may stand before a fraction.
+    // If the fields aren't separated by commas, a comma may be a decimal mark.
     let has_other_separator = before.trim_end().ends_with([';', '|']) || before.ends_with('\t');
     let time = match rest.strip_prefix('"') {
         Some(quoted) => quoted.split('"').next()?,

@@ -12,8 +12,15 @@ use super::recognition::{Layout, recognise};
 use super::record::RecordReader;
 use super::{Format, usual_spelling};
 
-/// The syntax of a file, its first chunk, and whether its last event ends with that.
-pub(super) type Start<'a> = (&'a Syntax, (&'a str, bool));
+/// The beginning of a file, from which a reader learns its habits.
+#[derive(Clone, Copy)]
+pub(super) struct Start<'a> {
+    pub(super) syntax: &'a Syntax,
+    /// The file's first chunk.
+    pub(super) text: &'a str,
+    /// Whether the file ends with that chunk.
+    pub(super) ends: bool,
+}
 
 /// The number of events that decide what holds for all events of a file, such as the unit of their times.
 const SAMPLE_EVENTS: usize = 1_000;
@@ -34,7 +41,7 @@ pub(super) enum Syntax {
 }
 
 impl Reader {
-    /// The reader for a file that starts with this text, and the length of its title.
+    /// Creates the reader for a file that starts with this text. Also returns the length of the file's title.
     pub(super) fn new(text: &str, options: &ReadOptions) -> Result<(Self, usize), ReadError> {
         let found = recognise(text, &mut RecordReader::new(Format::Csv, options));
         let layout = match (found, options.format) {
@@ -57,16 +64,18 @@ impl Reader {
         Ok((Self { syntax, records, has_usual_names }, layout.title))
     }
 
-    /// Adds the first events of some files to a sample, and learns their habits. The very first event does not tell: many
-    /// programs write `0` before `0.25`.
+    /// Adds the first events of some files to a sample, and learns their habits. It rereads them until
+    /// nothing new is learned. The very first event is not enough, because many programs write `0` before
+    /// they write `0.25`, for example.
     pub(super) fn prepared(mut self, starts: &[Start<'_>], earlier: Sample) -> (Self, Sample) {
         loop {
             let mut ahead = self.clone();
             let mut sample = earlier;
             ahead.records.is_learning = true;
             ahead.records.clock.ranges = [None; 2];
-            for &(syntax, (text, ends)) in starts {
-                let (mut at, mut events) = (0, 0);
+            for &Start { syntax, text, ends } in starts {
+                let mut at = 0;
+                let mut events = 0;
                 ahead.syntax = syntax.clone();
                 while events < SAMPLE_EVENTS
                     && let Ok(length) = ahead.read_any(&text[at..], ends, &mut |event| {
@@ -82,17 +91,17 @@ impl Reader {
                 self.records.names.dismiss(ahead.records.names.name(setting));
                 continue;
             }
-            if ahead.records.has_operations == Some(false) {
+            if ahead.records.has_whole_operations == Some(false) {
                 sample.jepsen = ahead.records.jepsen;
             }
             sample.has_command_events =
-                (ahead.records.has_commands, ahead.records.has_operations) == (Some(true), Some(false));
-            sample.has_whole_operations = ahead.records.has_operations == Some(true);
+                ahead.records.has_commands == Some(true) && ahead.records.has_whole_operations == Some(false);
+            sample.has_whole_operations = ahead.records.has_whole_operations == Some(true);
             sample.converts_times = ahead.records.clock.converts;
             sample.has_unset_times = ahead.records.has_unset_times;
             self.records.written = ahead.records.written;
-            self.records.has_operations = ahead.records.has_operations;
-            self.has_usual_names &= ahead.records.has_operations != Some(true)
+            self.records.has_whole_operations = ahead.records.has_whole_operations;
+            self.has_usual_names &= ahead.records.has_whole_operations != Some(true)
                 && ahead.records.has_commands != Some(true)
                 && !ahead.records.habits.has_nameless_ends;
             self.records.names = ahead.records.names;
@@ -100,27 +109,28 @@ impl Reader {
             self.records.clock = ahead.records.clock;
             self.records.nil_cell = ahead.records.nil_cell;
             self.has_usual_names &= !self.records.clock.converts;
-            let has_same_habits =
-                std::mem::replace(&mut self.records.habits, ahead.records.habits) == ahead.records.habits;
-            // The first fraction changes the unit, and then the times before it are others.
-            if std::mem::replace(&mut self.records.times, ahead.records.times) == ahead.records.times
-                && has_same_habits
-                && has_same_units
-            {
+            let has_same_habits = self.records.habits == ahead.records.habits;
+            self.records.habits = ahead.records.habits;
+            // The first fraction changes the unit, and with it the values of the earlier times.
+            let has_same_scale = self.records.times == ahead.records.times;
+            self.records.times = ahead.records.times;
+            if has_same_scale && has_same_habits && has_same_units {
                 return (self, sample);
             }
         }
     }
 
-    /// What is between the cells of a table, or else between other fields.
+    /// The separator of a table's cells, or a comma for other formats.
     pub(super) fn separator(&self) -> u8 {
         if let Syntax::Table(table) = &self.syntax { table.cells.separator } else { b',' }
     }
 
-    /// Passes the events of a text to `visit`, up to one that is not complete or wrong. Returns their length.
+    /// Passes the events in `text` to `visit`, and stops at the first that is incomplete or wrong. Returns
+    /// the number of bytes read.
     pub(super) fn read_chunk(
         &mut self,
-        (text, ends): (&str, bool),
+        text: &str,
+        ends: bool,
         conventions: &mut Conventions,
         visit: &mut Visit<'_>,
     ) -> (usize, Stop) {
@@ -145,9 +155,11 @@ impl Reader {
     /// Fills in a blank event and returns its length, if the text starts with one in its usual spelling.
     #[inline(always)]
     pub(super) fn read_usual<'a>(&self, text: &'a str, event: &mut Event<'a>) -> Option<usize> {
+        if !self.has_usual_names {
+            return None;
+        }
         let times = self.records.times;
         match &self.syntax {
-            _ if !self.has_usual_names => None,
             Syntax::Document(_) if self.records.format == Format::Json => {
                 usual_spelling::map::<true>(text, times, event)
             }
@@ -160,12 +172,13 @@ impl Reader {
         }
     }
 
-    /// Reads up to one record in any spelling, and returns the number of bytes that it has. Not every line has one.
+    /// Reads at most one record in any spelling, and returns the number of bytes consumed. Not every line
+    /// holds a record.
     pub(super) fn read_any(&mut self, text: &str, ends: bool, visit: &mut Visit<'_>) -> Result<usize, Stop> {
         match &mut self.syntax {
-            Syntax::Document(reader) => reader.next(&mut self.records, (text, ends), visit),
-            Syntax::Table(reader) => reader.next(&mut self.records, (text, ends), visit),
-            Syntax::JepsenLog(reader) => reader.next(&self.records.words, (text, ends), visit),
+            Syntax::Document(reader) => reader.next(&mut self.records, text, ends, visit),
+            Syntax::Table(reader) => reader.next(&mut self.records, text, ends, visit),
+            Syntax::JepsenLog(reader) => reader.next(&self.records.words, text, ends, visit),
         }
     }
 }

@@ -10,8 +10,12 @@ use super::notation::{Notation, Stop};
 use super::record::RecordReader;
 use super::role::Role;
 
-/// The most lines of a title above a table or the first map. A log may have any number of other lines.
+/// The maximum number of title lines above a table or the first map. A log may have any number of other
+/// lines.
 const TITLE_LINES_MAX: usize = 20;
+
+/// How many bytes of a broken first map are searched for the word `process`.
+const BROKEN_MAP_SEARCH_MAX: usize = 4_096;
 
 /// How a file starts.
 #[derive(Clone, Copy, Debug)]
@@ -19,7 +23,7 @@ pub(super) struct Layout {
     pub(super) format: Format,
     /// The length of the title, in bytes.
     pub(super) title: usize,
-    /// What is between the cells of a table.
+    /// The separator of a table's cells.
     pub(super) separator: u8,
     /// Whether the operations are in an [envelope](super::envelope).
     pub(super) has_envelope: bool,
@@ -33,12 +37,15 @@ impl Layout {
 
 /// The layout of a file that starts with this text.
 pub(super) fn recognise(text: &str, records: &mut RecordReader) -> Option<Layout> {
-    let (mut at, mut title_lines) = (0, 0);
-    // The first line that may be a broken event. It is no part of a title, so that it is reported.
+    let mut at = 0;
+    let mut title_lines = 0;
+    // The first line that may be a broken event. It doesn't count as part of the title, so that it gets
+    // reported.
     let mut suspect = None;
     for line in text.split_inclusive('\n') {
-        let (start, line) = (at, line.trim_ascii());
-        at += text[start..].find('\n').map_or(text.len() - start, |length| length + 1);
+        let start = at;
+        at += line.len();
+        let line = line.trim_ascii();
         let layout = |format, separator| {
             Some(Layout { format, title: suspect.unwrap_or(start), separator, has_envelope: false })
         };
@@ -69,21 +76,24 @@ pub(super) fn recognise(text: &str, records: &mut RecordReader) -> Option<Layout
         if !line.starts_with("# ") && (line.contains(":inv") || separator_of_row(line, |_| true).is_some()) {
             suspect = suspect.or(Some(start));
         }
-        // The maps inside another one are not the events of the file.
+        // A map that is neither an event nor a title ends the search for maps, because the maps inside it
+        // aren't events either.
         let is_map = line.starts_with(['{', '(']) || line.starts_with("[{");
-        title_lines += if is_map && !(title_lines <= TITLE_LINES_MAX && is_title(line, &records.names)) {
-            TITLE_LINES_MAX + 1
-        } else {
-            1
-        };
+        if is_map && title_lines <= TITLE_LINES_MAX && !is_title(line, &records.names) {
+            title_lines = TITLE_LINES_MAX;
+        }
+        title_lines += 1;
     }
-    // A run may end, or fill the text, before its first operation.
+    // A Jepsen run may end before its first operation, or log more than one chunk before it.
     text.lines().take(TITLE_LINES_MAX).any(is_message_of_jepsen).then(|| Layout::of(Format::JepsenLog))
 }
 
 /// The format and the shape of a text that starts with this line, if it has operations.
 fn shape_of_document(line: &str, text: &str, records: &mut RecordReader) -> Option<(Format, Shape)> {
-    let (_, map) = text.split_once('{').filter(|_| line.starts_with(['{', '[', '(']))?;
+    if !line.starts_with(['{', '[', '(']) {
+        return None;
+    }
+    let (_, map) = text.split_once('{')?;
     let is_json = map.trim_ascii_start().starts_with('"');
     let shape = shape(&mut Notation::new(text, is_json, false), records).ok()?;
     (shape != Shape::Other).then_some((if is_json { Format::Json } else { Format::Edn }, shape))
@@ -91,14 +101,15 @@ fn shape_of_document(line: &str, text: &str, records: &mut RecordReader) -> Opti
 
 /// Whether a line is a whole map that has nothing of an operation, such as `{"version": 1}`.
 fn is_title(line: &str, names: &Names) -> bool {
-    let (mut roles, is_json) = (Vec::new(), line[1..].trim_ascii_start().starts_with('"'));
+    let is_json = line[1..].trim_ascii_start().starts_with('"');
+    let mut roles = Vec::new();
     roles_of_map(Notation::new(line, is_json, true), names, &mut roles).is_ok()
         && roles.iter().all(|(role, _)| {
             matches!(role, Role::Kind | Role::Time | Role::Start | Role::End | Role::Duration)
         })
 }
 
-/// The separator, if the second cell of this line is such a type of an event.
+/// Finds a separator with which the second cell of this line is a wanted event type.
 fn separator_of_row(line: &str, is_wanted: fn(EventKind) -> bool) -> Option<u8> {
     SEPARATORS.into_iter().find(|separator| {
         let mut cells = line.split(char::from(*separator)).skip(1);
@@ -107,16 +118,16 @@ fn separator_of_row(line: &str, is_wanted: fn(EventKind) -> bool) -> Option<u8> 
     })
 }
 
-/// JSON or EDN, if the first map of a text that starts with this line is an event or an operation.
+/// Returns JSON or EDN if the first map in `text`, which starts with `line`, is an event or an operation.
 fn document(line: &str, text: &str, names: &Names) -> Option<Format> {
     if !line.starts_with(['{', '[', '(', '#']) {
         return None;
     }
     let mut notation = Notation::new(text, false, false);
-    if matches!(notation.peek_behind_tag().ok()?, b'[' | b'(') {
+    if matches!(notation.peek_after_tag().ok()?, b'[' | b'(') {
         notation.at += 1;
     }
-    if notation.peek_behind_tag().ok()? != b'{' {
+    if notation.peek_after_tag().ok()? != b'{' {
         return None;
     }
     let map = &text[notation.at..];
@@ -132,7 +143,7 @@ fn document(line: &str, text: &str, names: &Names) -> Option<Format> {
             && (has(Role::Process) || has(Role::Function)))
         || (!is_json && has(Role::Kind) && has(Role::Value))
         || (has_operation && has(Role::Start) && (has(Role::End) || has(Role::Duration)))
-        || (!is_whole && map[..map.floor_char_boundary(4_096)].contains("process"));
+        || (!is_whole && map[..map.floor_char_boundary(BROKEN_MAP_SEARCH_MAX)].contains("process"));
     is_event.then_some(if is_json { Format::Json } else { Format::Edn })
 }
 

@@ -1,7 +1,7 @@
 //! What a column of a table or a field of a map holds, and the names by which that is recognised.
 
 use super::unit::Unit;
-use super::words::letters;
+use super::words::normalized;
 
 /// What a column or a field holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,7 +57,8 @@ pub enum Role {
     Ignored,
 }
 
-/// For each role in its order: the name for a user, and the usual names in files. If a file has several, the first counts.
+/// Each role in declaration order, with the name that users type and its usual names in files. If a file uses
+/// several of these names, the earliest in the list wins.
 const NAMES: [(Role, &str, &str); ROLES] = [
     (
         Role::Process,
@@ -112,6 +113,9 @@ pub(super) const ROLES: usize = Role::Ignored as usize + 1;
 /// What may follow the name of a time besides a unit, as in `time_ms` or `started_at_unix_nano`.
 const TIME_SUFFIXES: &str = "utc at time ts timestamp unix epoch tick";
 
+/// The maximum number of such suffixes and units in one name.
+const SUFFIXES_MAX: u8 = 3;
+
 impl Role {
     pub(super) fn is_time(self) -> bool {
         matches!(self, Self::Time | Self::Start | Self::End | Self::Duration)
@@ -132,9 +136,10 @@ impl Role {
         if name.is_empty() { usual } else { name }
     }
 
-    /// The first free role of which this is a usual name, and the place of the name among them.
+    /// Finds the first free role for which this is a usual name. Also returns the name's rank among that
+    /// role's names.
     pub(super) fn of_usual_name(name: &str, is_free: impl Fn(Self) -> bool) -> Option<(Self, u8)> {
-        let name = letters(name);
+        let name = normalized(name);
         NAMES.iter().filter(|(role, ..)| is_free(*role)).find_map(|(role, _, names)| {
             let mut names = names.split_whitespace();
             let rank = names.clone().position(|usual| usual == name).or_else(|| {
@@ -157,7 +162,8 @@ impl Role {
     }
 }
 
-/// Whether a name is a usual one with words around it that say that it is a time, as `t_start` and `start_time_ms` are.
+/// Whether `name` is the `usual` name with extra words that mark it as a time, as in `t_start` and
+/// `start_time_ms`.
 fn is_name_of_time(name: &str, usual: &str) -> bool {
     fn are_suffixes(rest: &str, most: u8) -> bool {
         let mut rests =
@@ -167,14 +173,14 @@ fn is_name_of_time(name: &str, usual: &str) -> bool {
     let mut rests = ["", "t", "ts", "time", "ms", "us", "ns"]
         .into_iter()
         .filter_map(|prefix| name.strip_prefix(prefix)?.strip_prefix(usual));
-    name != usual && rests.any(|rest| are_suffixes(rest, 3))
+    name != usual && rests.any(|rest| are_suffixes(rest, SUFFIXES_MAX))
 }
 
-/// The unit that the name of a time states, also without a separator, as in `startms`.
+/// Finds the unit in the name of a time, even without a separator, as in `startms`.
 pub(super) fn unit_in(name: &str) -> Option<Unit> {
-    let letters = letters(name);
+    let letters = normalized(name);
     let is_time = |rest: &str| Role::of_usual_name(rest, |_| true).is_some_and(|(role, _)| role.is_time());
-    // A single `s` may be that of `ts`.
+    // A single `s` may just be the end of `ts`.
     let mut spellings = Unit::spellings().filter(|unit| *unit != "s");
     let joined =
         spellings.find(|unit| letters.strip_suffix(unit).or(letters.strip_prefix(unit)).is_some_and(is_time));

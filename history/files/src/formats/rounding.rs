@@ -27,13 +27,13 @@ impl Rounding {
 
 /// A time as it is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Tick {
+pub(super) struct Timestamp {
     pub(super) time: u64,
-    /// What its last digit is worth, in the unit of `time`. At least 1.
+    /// The value of the last written digit, in the unit of `time`. This is at least 1.
     pub(super) step: u64,
 }
 
-impl Tick {
+impl Timestamp {
     pub(super) fn whole(time: u64) -> Self {
         Self { time, step: 1 }
     }
@@ -44,7 +44,7 @@ impl Tick {
         Self { time, step: (unit / parts).max(1) }
     }
 
-    /// The end of an operation that starts at this time. The errors of both numbers add up.
+    /// Adds a duration to a start time. The rounding errors of both numbers add up.
     pub(super) fn plus(self, duration: Self) -> Self {
         Self {
             time: self.time.saturating_add(duration.time),
@@ -62,18 +62,21 @@ pub(crate) struct Intervals {
 }
 
 impl Intervals {
-    pub(super) fn edge(self, Tick { time, step }: Tick, is_end: bool) -> u64 {
-        let step =
-            self.padded_step.filter(|padded| time.is_multiple_of(*padded)).map_or(step, |it| it.max(step));
+    pub(super) fn edge(self, Timestamp { time, step }: Timestamp, is_end: bool) -> u64 {
+        let step = match self.padded_step {
+            Some(padded) if time.is_multiple_of(padded) => padded.max(step),
+            _ => step,
+        };
         let before = if self.rounding == Rounding::Nearest { step / 2 } else { 0 };
         if is_end { time.saturating_add(step - 1 - before) } else { time.saturating_sub(before) }
     }
 }
 
-/// Fewer round times than this may be chance, or written by hand.
+/// Fewer round times than this could be a coincidence, or written by hand.
 const ROUND_ENDS_MIN: u64 = 10;
 
-/// A clock that rounds nothing shows a tenth as many times with each further zero. This many times more are no chance.
+/// Without rounding, each further trailing zero is a tenth as common. If it is this many times more common
+/// instead, the times are rounded.
 const ROUND_ENDS_RATIO: u64 = 4;
 
 /// Zeros that are written out count as rounding only if they make up a whole unit, such as seconds in milliseconds.
@@ -90,7 +93,7 @@ pub(crate) struct Precisions {
 
 impl Precisions {
     #[inline(always)]
-    pub(super) fn add(&mut self, Tick { mut time, step }: Tick, is_end: bool) {
+    pub(super) fn add(&mut self, Timestamp { mut time, step }: Timestamp, is_end: bool) {
         let (finest, coarsest) = self.steps.unwrap_or((step, step));
         self.steps = Some((finest.min(step), coarsest.max(step)));
         if is_end && time != 0 {

@@ -1,18 +1,19 @@
-//! Times in files.
+//! Parses times that are plain numbers, with or without a fraction.
 
 use super::mistake::Mistake;
 use super::parsed_value::Data;
-use super::rounding::Tick;
+use super::rounding::Timestamp;
 
-/// The unit of the times in a file. They are whole numbers, or numbers with a fraction, such as seconds in Python. The
-/// first events of a file decide.
+/// The scale of the times in a file. They are either whole numbers, or numbers with a fraction, such as
+/// Python's seconds. The first events of a file decide which.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct TimeUnit {
-    /// The number of digits after the point that count; 0 if the times are whole numbers.
+    /// The number of significant digits after the point, or 0 if the times are whole numbers.
     fraction_digits: u8,
 }
 
-/// The most digits after the point that count. Fewer do if the first time with a fraction leaves no room for them.
+/// The maximum number of significant digits after the point. Fewer count if the first time with a fraction is
+/// too large for them.
 const FRACTION_DIGITS_MAX: u32 = 9;
 
 impl TimeUnit {
@@ -22,17 +23,17 @@ impl TimeUnit {
         self.fraction_digits != 0
     }
 
-    /// What a time of 1 is in billionths of a number in the file.
+    /// The value of one step of time, in billionths of the numbers as they are written.
     pub(super) fn billionths(self) -> u128 {
         10_u128.pow(FRACTION_DIGITS_MAX - u32::from(self.fraction_digits))
     }
 
-    /// Reads the time at this position. The first fraction is a mistake, since earlier times were read in another unit. The
-    /// unit is then the right one for reading the file again.
+    /// Reads the time at `at`. The first fraction is a mistake, because earlier times were read at a
+    /// different scale. The scale is updated, so reading the file again then succeeds.
     #[inline]
-    pub(super) fn read(&mut self, time: &Data, at: u32) -> Result<Tick, Mistake> {
+    pub(super) fn read(&mut self, time: &Data, at: u32) -> Result<Timestamp, Mistake> {
         match time {
-            Data::Integer(number @ 0..) if !self.has_fractions() => Ok(Tick::whole(*number as u64)),
+            Data::Integer(number @ 0..) if !self.has_fractions() => Ok(Timestamp::whole(*number as u64)),
             Data::Integer(number) => self.read_text(&number.to_string(), at),
             Data::Text(text) => self.read_text(text, at),
             _ => Err(not_a_time(at)),
@@ -40,8 +41,8 @@ impl TimeUnit {
     }
 
     /// Like `read`, for a time in its written form.
-    pub(super) fn read_text(&mut self, text: &str, at: u32) -> Result<Tick, Mistake> {
-        // Some languages have a comma before the fraction.
+    pub(super) fn read_text(&mut self, text: &str, at: u32) -> Result<Timestamp, Mistake> {
+        // Some locales use a comma as the decimal mark.
         if text.matches(',').count() == 1 && !text.contains('.') {
             return self.read_text(&text.replace(',', "."), at);
         }
@@ -50,11 +51,12 @@ impl TimeUnit {
             return self.read_text(&format!("{number:.9}"), at);
         }
         let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-        let whole =
-            whole.parse::<u64>().ok().filter(|_| fraction.bytes().all(|digit| digit.is_ascii_digit()));
-        let whole = whole.ok_or_else(|| not_a_time(at))?;
+        if !fraction.bytes().all(|digit| digit.is_ascii_digit()) {
+            return Err(not_a_time(at));
+        }
+        let whole: u64 = whole.parse().map_err(|_| not_a_time(at))?;
         if !self.has_fractions() && fraction.is_empty() {
-            return Ok(Tick::whole(whole));
+            return Ok(Timestamp::whole(whole));
         }
         if !self.has_fractions() {
             let room = u64::MAX.ilog10().saturating_sub(whole.max(1).ilog10() + 1);
@@ -68,7 +70,7 @@ impl TimeUnit {
         whole
             .checked_mul(unit)
             .and_then(|time| time.checked_add(parts))
-            .map(|time| Tick::with_digits(time, unit, fraction.len()))
+            .map(|time| Timestamp::with_digits(time, unit, fraction.len()))
             .ok_or_else(|| {
                 Mistake::new(
                     at,

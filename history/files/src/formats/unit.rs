@@ -1,6 +1,6 @@
 //! Units of time, as they are written in the names of fields and after numbers.
 
-use super::rounding::Tick;
+use super::rounding::Timestamp;
 use seaworthy_history::internal::billionths;
 
 /// The unit of the numbers in a field that holds times.
@@ -20,7 +20,10 @@ const UNITS: [(u64, &str); 6] = [
     (3_600_000_000_000, "h hours"),
 ];
 
-/// The seconds since 1970 that are taken for a date: from 2008 to 2096.
+/// The first rows of [`UNITS`] are the units up to a second, which differ by factors of 1,000.
+const DECIMAL_UNITS: usize = 4;
+
+/// A number counts as a date if it is in this range of seconds since 1970, which is from 2008 to 2096.
 const DATES: std::ops::Range<u64> = 1_200_000_000..4_000_000_000;
 
 impl Unit {
@@ -42,19 +45,21 @@ impl Unit {
 
     /// The spellings of the units up to a second.
     pub(super) fn spellings() -> impl Iterator<Item = &'static str> {
-        UNITS[..4].iter().flat_map(|(_, names)| names.split(' '))
+        UNITS[..DECIMAL_UNITS].iter().flat_map(|(_, names)| names.split(' '))
     }
 
     /// The units up to a second, the finest first.
-    pub(super) fn decimal() -> [Self; 4] {
+    pub(super) fn decimal() -> [Self; DECIMAL_UNITS] {
         std::array::from_fn(|row| Self { nanoseconds: UNITS[row].0 })
     }
 
-    /// The unit that is a word of a name such as `sent_ms`, `sentMilliSeconds` or `Sent (s)`.
+    /// Finds a unit among the words of a name such as `sent_ms`, `sentMilliSeconds` or `Sent (s)`.
     pub(super) fn among_words(name: &str) -> Option<Self> {
         let mut spaced = String::new();
         for letter in name.chars() {
-            spaced.extend((letter.is_uppercase() && spaced.ends_with(char::is_lowercase)).then_some(' '));
+            if letter.is_uppercase() && spaced.ends_with(char::is_lowercase) {
+                spaced.push(' ');
+            }
             spaced.push(letter);
         }
         spaced
@@ -70,37 +75,40 @@ impl Unit {
             .find(|unit| DATES.contains(&(number / (Self::SECOND.nanoseconds / unit.nanoseconds))))
     }
 
-    /// A number of this unit in nanoseconds. It may have a fraction or an exponent.
-    pub(super) fn convert(self, number: &str) -> Option<Tick> {
+    /// Converts a number in this unit to nanoseconds. The number may have a fraction or an exponent.
+    pub(super) fn convert(self, number: &str) -> Option<Timestamp> {
         if number.contains(['e', 'E']) {
             return self.convert(&format!("{:.9}", number.parse::<f64>().ok()?));
         }
         let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
         let whole = whole.parse::<u64>().ok()?.checked_mul(self.nanoseconds)?;
         let part = u128::from(billionths(fraction)?) * u128::from(self.nanoseconds) / 1_000_000_000;
-        Some(Tick::with_digits(whole.checked_add(part as u64)?, self.nanoseconds, fraction.len()))
+        Some(Timestamp::with_digits(whole.checked_add(part as u64)?, self.nanoseconds, fraction.len()))
     }
 }
 
-/// The nanoseconds of a text such as `12 ms`, or `1m0.5s` as Go writes it. Programs print times such as `0.30000000000000004s`,
-/// which [`parse_duration`](seaworthy_history::formats::parse_duration) would refuse.
-pub(super) fn with_units(mut text: &str) -> Option<Tick> {
-    let mut sum: Option<Tick> = None;
+/// Converts a text such as `12 ms`, or Go's `1m0.5s`, to nanoseconds. We can't use
+/// [`parse_duration`](seaworthy_history::formats::parse_duration), because programs print times such as
+/// `0.30000000000000004s`.
+pub(super) fn with_units(mut text: &str) -> Option<Timestamp> {
+    let mut sum: Option<Timestamp> = None;
     while !text.is_empty() {
         let (number, rest) = text.split_at(text.find(char::is_alphabetic)?);
         let (name, rest) =
             rest.split_at(rest.find(|letter: char| !letter.is_alphabetic()).unwrap_or(rest.len()));
         let part = Unit::of_name(if name == "m" { "min" } else { name })?.convert(number.trim())?;
-        sum = Some(Tick { time: part.time.checked_add(sum.map_or(0, |sum| sum.time))?, ..part });
+        sum = Some(Timestamp { time: part.time.checked_add(sum.map_or(0, |sum| sum.time))?, ..part });
         text = rest;
     }
     sum
 }
 
-/// The date in nanoseconds, if two numbers are within a day of it in different units.
+/// If two numbers are dates within a day of each other, but in different units, returns the first one in
+/// nanoseconds.
 #[cold]
 pub(super) fn same_date(one: u64, other: u64) -> Option<u64> {
-    let (unit, other_unit) = (Unit::of_date(one)?, Unit::of_date(other)?);
+    let unit = Unit::of_date(one)?;
+    let other_unit = Unit::of_date(other)?;
     let date = one * unit.nanoseconds;
     (unit != other_unit && date.abs_diff(other * other_unit.nanoseconds) < DAY).then_some(date)
 }

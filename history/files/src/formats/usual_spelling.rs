@@ -11,7 +11,7 @@ use super::notation::Notation;
 use super::parsed_value::Data;
 use super::parsed_value::pair;
 use super::role::Role;
-use super::rounding::Tick;
+use super::rounding::Timestamp;
 use super::time::TimeUnit;
 use seaworthy_history::internal::leading_number;
 
@@ -25,29 +25,36 @@ pub(super) fn map<'a, const IS_JSON: bool>(
     let mut cursor = Cursor::new(text);
     while cursor.skip("\n").or_else(|| cursor.skip(" ")).is_some() {}
     let places = &mut event.places;
-    // The place of a field that the map lacks is its start.
-    (places.key, places.value, places.time) = (cursor.at(), cursor.at(), cursor.at());
+    // A field that the map lacks is reported at the start of the map.
+    places.key = cursor.at();
+    places.value = cursor.at();
+    places.time = cursor.at();
     cursor.skip("{")?;
     loop {
         if let Some(at) = cursor.field("process", IS_JSON) {
-            (event.process, places.process) = (cursor.process()?, at);
+            event.process = cursor.process()?;
+            places.process = at;
         } else if let Some(at) = cursor.field("type", IS_JSON) {
             cursor.skip(before_name)?;
-            (event.kind, places.kind) = (cursor.kind()?, at);
+            event.kind = cursor.kind()?;
+            places.kind = at;
             cursor.skip(after_name)?;
         } else if let Some(at) = cursor.field("f", IS_JSON) {
             cursor.skip(before_name)?;
-            (event.function, places.function) = (cursor.function()?, at);
+            event.function = cursor.function()?;
+            places.function = at;
             cursor.skip(after_name)?;
         } else if let Some(at) = cursor.field("value", IS_JSON) {
-            (event.value, places.value) = (Some(cursor.value(IS_JSON)?), at);
+            event.value = Some(cursor.value(IS_JSON)?);
+            places.value = at;
         } else if let Some(at) = cursor.field("key", IS_JSON) {
-            (event.key, places.key) = (Some(cursor.value(IS_JSON)?), at);
+            event.key = Some(cursor.value(IS_JSON)?);
+            places.key = at;
         } else if let Some(at) = cursor.field("time", IS_JSON) {
             places.time = at;
-            let tick = cursor.time(&mut times)?;
-            event.time = Some(tick.time);
-            event.tick = Some(tick);
+            let timestamp = cursor.time(&mut times)?;
+            event.time = Some(timestamp.time);
+            event.timestamp = Some(timestamp);
         } else if cursor.field("index", IS_JSON).is_some() {
             cursor.number()?;
         } else {
@@ -62,15 +69,19 @@ pub(super) fn map<'a, const IS_JSON: bool>(
     (0 < places.process && 0 < places.kind && 0 < places.function).then_some(cursor.at() as usize)
 }
 
-/// Reads a line of a log of Jepsen.
+/// Reads a line of a Jepsen log.
 pub(super) fn log_line<'a>(text: &'a str, event: &mut Event<'a>) -> Option<usize> {
-    let (mut cursor, places) = (Cursor::new(text), &mut event.places);
+    let mut cursor = Cursor::new(text);
+    let places = &mut event.places;
     cursor.skip("INFO  jepsen.util - ")?;
-    (places.process, event.process) = (cursor.at(), cursor.process()?);
+    places.process = cursor.at();
+    event.process = cursor.process()?;
     cursor.skip("\t:")?;
-    (places.kind, event.kind) = (cursor.at() - 1, cursor.kind()?);
+    places.kind = cursor.at() - 1;
+    event.kind = cursor.kind()?;
     cursor.skip("\t:")?;
-    (places.function, event.function) = (cursor.at() - 1, cursor.function()?);
+    places.function = cursor.at() - 1;
+    event.function = cursor.function()?;
     cursor.skip("\t")?;
     places.value = cursor.at();
     if cursor.skip("[").is_some() {
@@ -81,7 +92,7 @@ pub(super) fn log_line<'a>(text: &'a str, event: &mut Event<'a>) -> Option<usize
     } else {
         event.value = Some(cursor.number_or("nil")?);
     }
-    // A compare-and-set that failed can have a meaning of its own here.
+    // Failures are left to the general reader, because a failed compare-and-set may have a special meaning.
     cursor.line_end().filter(|_| event.kind != EventKind::Fail)
 }
 
@@ -92,34 +103,46 @@ pub(super) fn row<'a>(
     mut times: TimeUnit,
     event: &mut Event<'a>,
 ) -> Option<usize> {
-    let (mut cursor, places) = (Cursor::new(text), &mut event.places);
+    let mut cursor = Cursor::new(text);
+    let places = &mut event.places;
     let mut columns =
         table.columns.strip_prefix(&[Some(Role::Process), Some(Role::Kind), Some(Role::Function)])?;
-    let mut has = |column| columns.strip_prefix(&[Some(column)]).map(|rest| columns = rest).is_some();
+    // Consumes the next column if it has this role.
+    let mut has = |role| {
+        let Some(rest) = columns.strip_prefix(&[Some(role)]) else { return false };
+        columns = rest;
+        true
+    };
     event.process = cursor.process()?;
-    (places.kind, event.kind) = (cursor.comma()?, cursor.kind()?);
-    (places.function, event.function) = (cursor.comma()?, cursor.function()?);
-    (places.key, places.value, places.time) = (u32::MAX, u32::MAX, u32::MAX);
+    places.kind = cursor.comma()?;
+    event.kind = cursor.kind()?;
+    places.function = cursor.comma()?;
+    event.function = cursor.function()?;
+    places.key = u32::MAX;
+    places.value = u32::MAX;
+    places.time = u32::MAX;
     if has(Role::Key) {
-        (places.key, event.key) = (cursor.comma()?, cursor.cell()?.filter(|key| *key != Data::Nil));
+        places.key = cursor.comma()?;
+        event.key = cursor.cell()?.filter(|key| *key != Data::Nil);
     }
     if has(Role::Value) {
-        (places.value, event.value) = (cursor.comma()?, cursor.cell()?);
+        places.value = cursor.comma()?;
+        event.value = cursor.cell()?;
         if event.value.is_none() {
             event.value = Some(Data::Nil);
         }
     }
     if has(Role::Time) {
         places.time = cursor.comma()?;
-        let tick = cursor.time(&mut times)?;
-        event.time = Some(tick.time);
-        event.tick = Some(tick);
+        let timestamp = cursor.time(&mut times)?;
+        event.time = Some(timestamp.time);
+        event.timestamp = Some(timestamp);
     }
     if has(Role::Position) {
         cursor.comma()?;
         event.position = cursor.number().map(|number| number as u64);
     }
-    // The place of a column that the table lacks is the end of the line.
+    // A column that the table lacks is reported at the end of the line.
     for place in [&mut places.key, &mut places.value, &mut places.time] {
         *place = cursor.at().min(*place);
     }
@@ -163,7 +186,7 @@ impl<'a> Cursor<'a> {
         Some(self.at())
     }
 
-    /// Moves behind something that was found here with this length.
+    /// Consumes something that was found at the cursor, given with its length.
     #[inline(always)]
     fn take<T>(&mut self, found: Option<(T, usize)>) -> Option<T> {
         let (found, length) = found?;
@@ -206,10 +229,10 @@ impl<'a> Cursor<'a> {
 
     /// A time, which may have a fraction, or more digits than other numbers.
     #[inline(always)]
-    fn time(&mut self, times: &mut TimeUnit) -> Option<Tick> {
+    fn time(&mut self, times: &mut TimeUnit) -> Option<Timestamp> {
         let (number, length) = leading_number(self.rest)?;
         match self.rest[length..].iter().position(|byte| !matches!(byte, b'0'..=b'9' | b'.'))? {
-            0 if !times.has_fractions() => self.take(Some((Tick::whole(number as u64), length))),
+            0 if !times.has_fractions() => self.take(Some((Timestamp::whole(number as u64), length))),
             more => times.read_text(self.take_text(length + more)?, 0).ok(),
         }
     }
@@ -240,7 +263,8 @@ impl<'a> Cursor<'a> {
         Some(self.at())
     }
 
-    /// The value in a cell without quotes, brackets or spaces around it; `Some(None)` if it is empty.
+    /// Reads a cell that has no quotes, brackets or surrounding spaces. Returns `Some(None)` if the cell is
+    /// empty.
     #[inline(always)]
     fn cell(&mut self) -> Option<Option<Data<'a>>> {
         if let Some((number, length)) = leading_number(self.rest)

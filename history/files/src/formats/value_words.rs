@@ -1,4 +1,4 @@
-//! Words that stand in the place of a value and are none, such as `(nil)`.
+//! Handles words that appear in place of a value but mean something else, such as `(nil)`.
 
 use super::event::{Event, EventKind, Function};
 use super::parsed_value::Data;
@@ -21,13 +21,14 @@ pub(crate) enum ValueUse {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ValueWords {
     pub(super) chosen: Vec<(ValueMeaning, Value)>,
-    /// Whether a usual word for no value is nil until it is written. A line further on can prove that wrong.
+    /// Whether a common word for "no value" counts as nil until a client writes it. A later line can prove
+    /// that guess wrong.
     guesses: bool,
     /// Whether each value follows its key in a list.
     pub(crate) has_pairs: bool,
-    /// Whether values are put together from texts, which could spell a word.
+    /// Whether values are built by appending texts, which could happen to spell such a word.
     has_appends: bool,
-    /// The usual words for no value that were written.
+    /// The common words for "no value" that clients have written.
     pub(crate) written: BTreeSet<String>,
     /// The words that were assumed to mean nil.
     pub(crate) guessed: BTreeSet<String>,
@@ -44,17 +45,21 @@ impl ValueWords {
         Self { chosen, guesses, has_pairs, has_appends, ..Self::default() }
     }
 
-    /// The words that were taken for nil, and written further on.
+    /// The words that were assumed to mean nil, but that a client wrote later.
     pub(crate) fn wrong_guesses(&self) -> impl Iterator<Item = &String> {
         self.guessed.intersection(&self.written)
     }
 
-    /// Returns whether the answer of a read became nil.
+    /// Replaces the special words in an event. Returns whether the answer of a read became nil.
     pub(super) fn apply(&mut self, event: &mut Event<'_>) -> bool {
-        let (mut reads_nil, mut is_unknown) = (false, false);
+        let mut reads_nil = false;
+        let mut is_unknown = false;
         self.has_appends |= event.function == Function::Append;
         event.visit_values(self.has_pairs, &mut |data, usage| match self.meaning(data, usage) {
-            ValueMeaning::Nil => (*data, reads_nil) = (Data::Nil, reads_nil || usage == ValueUse::Read),
+            ValueMeaning::Nil => {
+                *data = Data::Nil;
+                reads_nil |= usage == ValueUse::Read;
+            }
             ValueMeaning::Unknown => is_unknown = true,
             ValueMeaning::Text | ValueMeaning::True | ValueMeaning::False => {}
         });
@@ -100,7 +105,7 @@ impl ValueWords {
 }
 
 impl<'a> Event<'a> {
-    /// Visits the values that it writes or has seen, without keys and names of fields.
+    /// Visits the values that the event writes or has seen, but not keys or the names of fields.
     pub(crate) fn visit_values(&mut self, has_pairs: bool, visit: &mut impl FnMut(&mut Data<'a>, ValueUse)) {
         let Some(mut value) = self.value.as_mut() else { return };
         if has_pairs && self.key.is_none() && self.function != Function::Transaction && value.is_pair() {
@@ -133,7 +138,11 @@ impl<'a> Event<'a> {
                     visit(first, ValueUse::Expected);
                 }
             }
-            function => usage(function).into_iter().for_each(|usage| visit(value, usage)),
+            function => {
+                if let Some(usage) = usage(function) {
+                    visit(value, usage);
+                }
+            }
         }
     }
 }

@@ -28,9 +28,13 @@ impl ValueMeaning {
         values.into_iter().chain([(Self::True, "true"), (Self::False, "false")])
     }
 
-    /// Yes or no, if it is one of them.
+    /// Converts `True` and `False` to a boolean.
     pub(crate) fn to_flag(self) -> Option<bool> {
-        matches!(self, Self::True | Self::False).then_some(self == Self::True)
+        match self {
+            Self::True => Some(true),
+            Self::False => Some(false),
+            Self::Nil | Self::Text | Self::Unknown => None,
+        }
     }
 }
 
@@ -51,7 +55,7 @@ pub(super) enum Meaning {
     Invoke,
 }
 
-/// Whole words, beside those of [`EventKind::of_name`].
+/// The meanings of whole words, besides those in [`EventKind::of_name`].
 const WORDS: [(Meaning, &str); 7] = [
     (Meaning::Invoke, "invoked invocation inv start request"),
     (Meaning::Return, "returned ret response reply complete completed completion end finish finished"),
@@ -62,14 +66,17 @@ const WORDS: [(Meaning, &str); 7] = [
     (Meaning::Info, "pending maybe errmaybe incomplete crashed lost eof"),
 ];
 
-/// Parts of the text of an error. The first row that has one counts.
+/// The meanings of substrings in the text of an error. The first row that matches wins.
 const PARTS: [(Meaning, &str); 5] = [
     (Meaning::Info, NO_ANSWER),
-    (Meaning::Info, "unknown unavailable cancel"),
+    (Meaning::Info, VAGUE),
     (Meaning::Absent, "keynotfound nokey nosuchkey keydoesnotexist"),
     (Meaning::Refused, "refused rejected aborted denied conflict mismatch precondition"),
     (Meaning::Error, "error exception fail notleader noleader wrongleader"),
 ];
+
+/// The parts of an error's text that leave the outcome unknown, unless the record also states a failure.
+const VAGUE: &str = "unknown unavailable cancel";
 
 /// The parts of an error's text that mean that no answer arrived, so the recorder can't know that the operation failed.
 const NO_ANSWER: &str = "timeout timedout deadline indeterminate ambiguous uncertain connectionreset connectionlost \
@@ -81,7 +88,7 @@ impl Meaning {
         if let Some(kind) = EventKind::of_name(word) {
             return Some(if word.eq_ignore_ascii_case("return") { Self::Return } else { kind.into() });
         }
-        let word = letters(word);
+        let word = normalized(word);
         if word.trim_start_matches("err") == "notfound" {
             return Some(Self::Absent);
         }
@@ -101,7 +108,7 @@ impl Meaning {
             Ok(400..430) => Some(Self::Refused),
             Ok(500..504) => Some(Self::Error),
             _ => {
-                let text = letters(text);
+                let text = normalized(text);
                 let row = PARTS.iter().find(|(_, parts)| parts.split(' ').any(|part| text.contains(part)));
                 row.map(|(meaning, _)| *meaning).or(text.starts_with("err").then_some(Self::Error))
             }
@@ -120,7 +127,8 @@ impl From<EventKind> for Meaning {
     }
 }
 
-/// Stands for all words whose meaning is unknown or in doubt, and for all lists of operations.
+/// The wildcard in options. It matches all words whose meaning is unknown or doubtful, and all lists of
+/// operations.
 pub(crate) const ANY: &str = "*";
 
 /// The words that a user has explained.
@@ -151,12 +159,12 @@ impl Words {
         self.values.iter().any(|(meaning, chosen)| *meaning == ValueMeaning::Text && chosen == word)
     }
 
-    /// Yes or no, if the user has said that a word means one of them.
+    /// Returns yes or no, if the user has given the word one of these meanings.
     pub(super) fn chosen_flag(&self, word: &str) -> Option<bool> {
         self.values.iter().filter(|(_, chosen)| chosen == word).find_map(|(meaning, _)| meaning.to_flag())
     }
 
-    /// Yes or no, be it in a usual word or not.
+    /// Returns yes or no, according to the user's words or else the common ones.
     pub(super) fn flag(&self, data: &Data<'_>) -> Option<bool> {
         self.chosen_flag(&data.word()).or_else(|| data.to_flag())
     }
@@ -166,11 +174,11 @@ impl Words {
         self.values.iter().any(|(meaning, chosen)| *meaning == ValueMeaning::Unknown && chosen == word)
     }
 
-    /// The operation with this name, be it a usual one or not.
+    /// Finds the operation with this name, according to the user's words or else the common ones.
     pub(super) fn function(&self, word: &str) -> Option<Function> {
         let chosen = self.operations.iter().find(|(_, chosen)| chosen.eq_ignore_ascii_case(word));
         chosen.map(|(function, _)| *function).or_else(|| Function::of_name(word)).or_else(|| {
-            match letters(word).trim_start_matches("op") {
+            match normalized(word).trim_start_matches("op") {
                 "compareandset" | "compareandswap" => Some(Function::CompareAndSet),
                 "transaction" => Some(Function::Transaction),
                 // With a space it is a command and its argument, such as `HGET all`.
@@ -180,14 +188,15 @@ impl Words {
     }
 }
 
-/// How to explain a word that stands where yes or no is expected.
+/// The help text for an unknown word where yes or no is expected.
 pub(super) fn help_for_flag(word: &str) -> String {
     let word = shell_quoted(word);
     format!("write true or false, or say what it means with --value true={word} or --value false={word}")
 }
 
-/// The letters and digits of a name in lower case: `Client ID` and `client_id` are the same name.
-pub(super) fn letters(name: &str) -> String {
+/// Reduces a name to its letters and digits in lower case, so that `Client ID` and `client_id` are the same
+/// name.
+pub(super) fn normalized(name: &str) -> String {
     name.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
@@ -225,9 +234,12 @@ const ABSENT_WORDS: [&str; 14] = [
     "unset",
 ];
 
-/// Whether the letters of a text are one of these words. It runs for each value, so it does not allocate.
+/// Whether the letters of a text spell one of these words. This runs for every value, so it does not
+/// allocate.
 fn is_among(text: &str, words: &[&str]) -> bool {
-    let (mut letters, mut length) = ([0; 24], 0);
+    const TEXT_MAX: usize = 24;
+    let mut letters = [0; TEXT_MAX];
+    let mut length = 0;
     if letters.len() < text.len() {
         return false;
     }
@@ -247,7 +259,7 @@ pub(crate) fn means_no_value(text: &str) -> bool {
 }
 
 impl Data<'_> {
-    /// True or false, if it is one of them in quotes. A table cannot tell that from the same without quotes.
+    /// Returns true or false if the value is that word in quotes. In a table, quotes make no difference.
     pub(super) fn quoted_flag(&self) -> Option<bool> {
         let Self::Text(text) = self else { return None };
         if let Data::Boolean(flag) = Data::of_word(text) { Some(flag) } else { None }
@@ -267,10 +279,10 @@ impl Data<'_> {
 
 /// Whether the text of an error leaves the outcome unknown only if nothing else is stated, as `server unavailable` does.
 pub(super) fn is_vague(text: &str) -> bool {
-    let text = letters(text);
+    let text = normalized(text);
     let has_any = |parts: &str| parts.split(' ').any(|part| text.contains(part));
     let is_outcome_unknown = text.contains("unknown") && has_any("outcome result stat");
-    has_any(PARTS[1].1) && !has_any(NO_ANSWER) && !is_outcome_unknown
+    has_any(VAGUE) && !has_any(NO_ANSWER) && !is_outcome_unknown
 }
 
 /// Whether a text says that an operation did not succeed.

@@ -1,4 +1,5 @@
-//! Reads the commands and answers of [workloads](seaworthy_history::workloads), in the JSON of the protocol of servers.
+//! Reads the commands and answers of [workloads](seaworthy_history::workloads), in the JSON that the server
+//! protocol uses.
 
 use super::event::{Event, Function};
 use super::mistake::Mistake;
@@ -22,7 +23,7 @@ const ENTRIES: &str =
 /// The [`Interpreter`] of events whose values are such commands and answers.
 pub(crate) struct WorkloadCommands;
 
-/// A command, with the position that it asks for if it is a subscribe that states one.
+/// A command, with the starting position if it is a subscribe that states one.
 pub(crate) type Request = (Command, Option<u64>);
 
 impl Interpreter for WorkloadCommands {
@@ -43,7 +44,7 @@ impl Interpreter for WorkloadCommands {
 
     fn answer_of(&self, (command, from): &Request, event: &Event<'_>) -> Result<Option<Answer>, Mistake> {
         let given = event.value.as_ref();
-        let (answer, right) = match command {
+        let (answer, expected) = match command {
             Command::Read { .. } | Command::Take => {
                 (given.and_then(value).map(Answer::Value), "a value, or null")
             }
@@ -64,7 +65,7 @@ impl Interpreter for WorkloadCommands {
             }
             Command::Subscribe | Command::Receive => (given.and_then(|given| entries(given, *from)), ENTRIES),
             Command::Acquire { .. } | Command::Renew { .. }
-                if given.is_some_and(|it| it.fields().is_some()) =>
+                if given.is_some_and(|answer| answer.fields().is_some()) =>
             {
                 (
                     given.and_then(stated_lease),
@@ -88,7 +89,7 @@ impl Interpreter for WorkloadCommands {
                 "write it in the field `answer`, or end the operation with `info` if it is not known"
                     .to_owned(),
             ),
-            None => wrong(format!("`{command}` has no such answer"), format!("its answer is {right}")),
+            None => wrong(format!("`{command}` has no such answer"), format!("its answer is {expected}")),
             answer => Ok(answer),
         }
     }
@@ -119,11 +120,11 @@ impl Fields<'_> {
             }
             "read_counter" => Command::ReadCounter { key: self.value("key")? },
             "transaction" => {
-                let right = r#"an array such as [{"type": "append", "key": "a", "value": 7}, {"type": "read", "key": "b"}]"#;
+                let expected = r#"an array such as [{"type": "append", "key": "a", "value": 7}, {"type": "read", "key": "b"}]"#;
                 Command::Transaction(self.get(
                     "accesses",
                     |list| items(list)?.iter().map(access).collect(),
-                    right,
+                    expected,
                 )?)
             }
             "append" => Command::Append { value: self.value("value")? },
@@ -153,11 +154,11 @@ impl Fields<'_> {
         self.get(name, present_value, "a number, or a non-empty string")
     }
 
-    fn get<T>(self, name: &str, read: impl Fn(&Data<'_>) -> Option<T>, right: &str) -> Result<T, Mistake> {
+    fn get<T>(self, name: &str, read: impl Fn(&Data<'_>) -> Option<T>, expected: &str) -> Result<T, Mistake> {
         let given = field(self.object, name);
         given.and_then(read).ok_or_else(|| {
             let problem = if given.is_some() { "is wrong" } else { "is missing" };
-            Mistake::new(self.at, format!("`{name}` of the command {problem}"), format!("write {right}"))
+            Mistake::new(self.at, format!("`{name}` of the command {problem}"), format!("write {expected}"))
         })
     }
 }
@@ -171,12 +172,15 @@ fn grant(answer: &Data<'_>) -> Option<Answer> {
     }
 }
 
-/// A part of a millisecond counts as a whole one, so that a lease with time left stays one.
+/// Reads an answer that states the remaining lease. Fractions of a millisecond are rounded up, so that a
+/// lease with time left doesn't look expired.
 fn stated_lease(answer: &Data<'_>) -> Option<Answer> {
-    answer.fields()?.all(|(name, _)| ["token", "valid_ms"].contains(&name)).then_some(())?;
+    if !has_only_fields(answer, &["token", "valid_ms"]) {
+        return None;
+    }
     let token = optional(field(answer, "token").unwrap_or(&Data::Nil), number::<NonZeroU64>)?;
     let valid_ms =
-        field(answer, "valid_ms")?.word().trim().parse::<f64>().ok().filter(|it| it.is_finite())?;
+        field(answer, "valid_ms")?.word().trim().parse::<f64>().ok().filter(|ms| ms.is_finite())?;
     Some(Answer::Lease { token: token.map(NonZeroU64::get), valid_ms: valid_ms.ceil() as i64 })
 }
 
@@ -208,7 +212,9 @@ fn lists(answer: &Data<'_>, accesses: &[ListAccess]) -> Option<Answer> {
 
 fn entries(answer: &Data<'_>, asked: Option<u64>) -> Option<Answer> {
     // A misspelt field would look like a subscription that gets nothing.
-    answer.fields()?.all(|(name, _)| ["entries", "from", "trimmed", "ended"].contains(&name)).then_some(())?;
+    if !has_only_fields(answer, &["entries", "from", "trimmed", "ended"]) {
+        return None;
+    }
     let get = |name| field(answer, name).unwrap_or(&Data::Nil);
     let entry = |entry: &Data<'_>| {
         Some((number(field(entry, "position")?)?, field(entry, "value").map_or(Some(Value::Nil), value)?))
@@ -222,6 +228,11 @@ fn entries(answer: &Data<'_>, asked: Option<u64>) -> Option<Answer> {
     })
 }
 
+/// Whether `object` is a map that has no other fields than these.
+fn has_only_fields(object: &Data<'_>, allowed: &[&str]) -> bool {
+    object.fields().is_some_and(|mut fields| fields.all(|(name, _)| allowed.contains(&name)))
+}
+
 fn field<'a>(object: &'a Data<'a>, name: &str) -> Option<&'a Data<'a>> {
     object.fields()?.find(|(other, _)| *other == name).map(|(_, data)| data)
 }
@@ -230,7 +241,7 @@ fn items<'a>(list: &'a Data<'a>) -> Option<&'a [Data<'a>]> {
     if let Data::List(items) = list { Some(items) } else { None }
 }
 
-/// An empty text is nil.
+/// Converts a scalar to a value. An empty text becomes nil.
 fn value(data: &Data<'_>) -> Option<Value> {
     match data {
         Data::Text(text) if text.is_empty() => Some(Value::Nil),
@@ -248,7 +259,7 @@ fn number<T: std::str::FromStr>(data: &Data<'_>) -> Option<T> {
     value(data)?.text().trim().parse().ok()
 }
 
-/// `Some(None)` for nil.
+/// Reads a value that may be nil. Returns `Some(None)` for nil, and `None` if `read` fails.
 fn optional<T>(data: &Data<'_>, read: impl Fn(&Data<'_>) -> Option<T>) -> Option<Option<T>> {
     if value(data) == Some(Value::Nil) { Some(None) } else { read(data).map(Some) }
 }

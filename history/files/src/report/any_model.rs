@@ -1,5 +1,5 @@
-//! All standard models but the register as one type. The search, its explanation and the reading of a file are compiled
-//! once for all of them.
+//! Combines all standard models except the register into one type, so that the search, its explanation and
+//! the file reader are compiled only once for them.
 
 use super::contradiction::{Contradiction, among_lists, among_registers, in_counter, in_set};
 use crate::formats::{Event, Interpreter, Mistake, Recorded, key_of, require_key};
@@ -9,7 +9,7 @@ use seaworthy_history::models::{
 };
 use seaworthy_history::{Decision, Effect, FieldEffect, Key, Model, Operation, OperationView, Outcome};
 
-/// The content of a variant that belongs to the model at hand.
+/// Unwraps the variant that belongs to the current model.
 macro_rules! inner {
     ($kind:ident::$model:ident, $value:expr) => {
         match $value {
@@ -38,7 +38,8 @@ macro_rules! any_model {
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub(super) enum Answer { $($model(<$model as Model>::Answer),)+ }
 
-        // A method that is not passed on makes checking slow, and no verdict shows that.
+        // Forgetting to forward a method would only make checking slow, so no test of a verdict would notice
+        // it.
         #[deny(clippy::missing_trait_methods)]
         impl Model for AnyModel {
             type State = State;
@@ -187,11 +188,14 @@ impl AnyModel {
         }
     }
 
-    /// The model for this history, which checks it faster: see [`Set::of`] and [`Transactions::of`].
+    /// Specializes the model for this history, which makes checking faster. See [`Set::of`] and
+    /// [`Transactions::of`].
     pub(super) fn made_for(self, history: &[Operation<KeyedCommand<Command>, Answer>]) -> Self {
+        if history.iter().any(|operation| operation.position.is_some()) {
+            return self;
+        }
         let commands = history.iter().map(|operation| &operation.command.command);
         match self {
-            _ if history.iter().any(|operation| operation.position.is_some()) => self,
             Self::Set(_) => Self::Set(Set::split(commands.map(|command| inner!(Command::Set, command)))),
             Self::Transactions(model) => Self::Transactions(
                 model.split(commands.map(|command| inner!(Command::Transactions, command))),

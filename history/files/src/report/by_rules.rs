@@ -16,7 +16,7 @@ pub(super) struct Judgement {
     pub(super) findings: Findings,
 }
 
-/// What a [`Report`] has no place for.
+/// The results that don't fit in a [`Report`].
 #[derive(Default)]
 pub(super) struct Findings {
     pub(super) rule: Option<Rule>,
@@ -30,37 +30,42 @@ pub(super) struct Findings {
     pub(super) warnings: Vec<String>,
 }
 
-/// A history with the commands and answers of some model, and what they are in a workload.
+/// A history with the commands and answers of some model, and the functions that convert them to a
+/// workload's.
 pub(super) struct Recording<'a, C, A> {
     pub(super) history: &'a History<C, A>,
     pub(super) command: fn(&C) -> Command,
-    /// `None` if it is not known.
+    /// Converts an answer, or returns `None` if it is unknown.
     pub(super) answer: fn(&A) -> Option<Answer>,
     /// Whether the history's format can express a [`Command::Settle`].
     pub(super) can_settle: bool,
-    /// The nanoseconds of the call and the end of each operation; `None` unless all are known.
+    /// The call and end of each operation in nanoseconds, or `None` unless all are known.
     pub(super) times: Option<Vec<[u64; 2]>>,
 }
 
 impl<C, A> Recording<'_, C, A> {
     pub(super) fn judge(&self, rules: &Rules, budget: Budget) -> Judgement {
-        let (operations, mut findings) = (&self.history.operations, Findings::default());
+        let operations = &self.history.operations;
+        let mut findings = Findings::default();
         let workloads =
             Vec::from_iter(operations.iter().map(|operation| (self.command)(&operation.command).workload()));
         let is_judged =
             |index: &usize| workloads[*index].is_none_or(|workload| rules.workloads.contains(&workload));
-        // An operation that starts when another one ends is concurrent with it: calls come first.
+        // Calls sort before ends, so an operation that starts when another one ends is concurrent with it.
         let mut events = Vec::new();
         for index in (0..operations.len()).filter(is_judged) {
             let Operation { call, end, outcome, .. } = &operations[index];
             events.push((*call, false, index));
-            events.extend((*end != u64::MAX).then_some((*end, true, index)));
+            if *end != u64::MAX {
+                events.push((*end, true, index));
+            }
             findings.answered += usize::from(outcome.is_certain() && workloads[index].is_some());
         }
         events.sort_unstable();
         let mut checker = Checker::new(rules.promises.clone(), &rules.off).with_budget(budget);
-        // The index of each operation of the checker, and the opposite.
-        let (mut indices, mut numbers) = (Vec::new(), vec![0; operations.len()]);
+        // The checker numbers the operations itself. These lists map its numbers to our indices, and back.
+        let mut indices = Vec::new();
+        let mut numbers = vec![0; operations.len()];
         for (_, is_end, index) in events {
             if let Some(times) = &self.times {
                 checker.set_time(Duration::from_nanos(times[index][usize::from(is_end)]));
@@ -96,24 +101,33 @@ impl<C, A> Recording<'_, C, A> {
                     .then(|| format!("it has operations that are not judged without `--workload {name}`"))
             }
         });
-        findings.warnings.extend(rules.workloads.iter().filter_map(|&workload| {
-            let name = workload.name();
-            if !passes || !checker.was_tested(workload) {
-                None
-            } else if workload == Workload::Lock && self.times.is_none() {
-                Some(format!(
-                    "without times that have a unit, as with `--unit {}`, a grant during a lease goes unnoticed",
-                    shell_quoted("*=ms")
-                ))
-            } else if workload == Workload::Log && self.receives_without_subscribe() {
-                Some("a process has a `receive` but no `subscribe`, so its gaps and repetitions go unnoticed".to_owned())
-            } else {
-                (self.can_settle && rules.needs_settle(workload) && !self.reads_after_settle(workload)).then(|| {
-                    format!("without a `settle` and a read after it, a loss at the end of the workload `{name}` goes unnoticed")
-                })
-            }
-        }));
+        if passes {
+            let tested = rules.workloads.iter().filter(|workload| checker.was_tested(**workload));
+            findings.warnings.extend(tested.filter_map(|workload| self.warning(rules, *workload)));
+        }
         Judgement { report: Report::new(self.history, verdict), findings }
+    }
+
+    /// Says which anomalies of a workload this history could not have revealed.
+    fn warning(&self, rules: &Rules, workload: Workload) -> Option<String> {
+        let name = workload.name();
+        if workload == Workload::Lock && self.times.is_none() {
+            Some(format!(
+                "without times that have a unit, as with `--unit {}`, a grant during a lease goes unnoticed",
+                shell_quoted("*=ms")
+            ))
+        } else if workload == Workload::Log && self.receives_without_subscribe() {
+            Some(
+                "a process has a `receive` but no `subscribe`, so its gaps and repetitions go unnoticed"
+                    .to_owned(),
+            )
+        } else if self.can_settle && rules.needs_settle(workload) && !self.reads_after_settle(workload) {
+            Some(format!(
+                "without a `settle` and a read after it, a loss at the end of the workload `{name}` goes unnoticed"
+            ))
+        } else {
+            None
+        }
     }
 
     /// The operations that have succeeded, each with its index and its command.
@@ -126,7 +140,8 @@ impl<C, A> Recording<'_, C, A> {
 
     fn reads_after_settle(&self, workload: Workload) -> bool {
         let operations = &self.history.operations;
-        let settles = operations.iter().filter(|it| (self.command)(&it.command) == Command::Settle);
+        let settles =
+            operations.iter().filter(|operation| (self.command)(&operation.command) == Command::Settle);
         let Some(settled) = settles.map(|settle| settle.call).min() else { return false };
         self.answered().any(|(index, command)| {
             let is_read = match &command {
@@ -161,7 +176,8 @@ impl<C, A> Recording<'_, C, A> {
         }
     }
 
-    /// `indices` has the index of each operation of the checker. `cycle` gets the steps of a cycle.
+    /// Shows an anomaly with its context. `indices` maps the checker's numbers to our indices. If the anomaly
+    /// is a cycle, its steps are added to `cycle`.
     fn counterexample(
         &self,
         anomaly: &Anomaly,

@@ -1,4 +1,4 @@
-//! Finds a few reads of transactions on registers that no order gives together.
+//! Finds a few reads in transactions on registers that no single order can explain.
 //!
 //! If a value is written twice, a read does not name its writer, so there is no single cycle. But if all answers except a
 //! few are ignored, only the writes around those matter, and the search is short however long the history is.
@@ -14,19 +14,23 @@ use std::collections::{BTreeMap, BTreeSet};
 
 type Transaction = Operation<KeyedCommand<Command>, Answer>;
 
-/// The numbers of consecutive reads that are checked together.
+/// The sizes of the windows of consecutive reads that are checked together.
 const WINDOWS: [usize; 3] = [8, 32, 128];
 
-/// The steps of one search, per read of its window.
+/// The budget for one search, per read in its window.
 const READ_STEPS: u64 = 5_000;
 
-/// The steps that it counts to copy a transaction.
+/// The cost of copying a transaction, in steps.
 const COPY_STEPS: u64 = 64;
 
-/// The steps for making a contradiction smaller.
+/// The total budget for shrinking a contradiction.
 const REDUCTION_STEPS: u64 = 20_000_000;
 
-/// A read of what a register had before a transaction, or a write of what it has afterwards.
+/// While a contradiction is shrunk, each search gets this many times its usual budget.
+const REDUCTION_FACTOR: u64 = 4;
+
+/// A read of the value that a register had before a transaction, or a write of the value that it has
+/// afterwards.
 #[derive(Clone, Copy)]
 struct Use<'a> {
     transaction: u32,
@@ -37,8 +41,9 @@ struct Use<'a> {
 /// The writes to one register, each list sorted by call.
 #[derive(Default)]
 struct Writes<'a> {
-    /// Each with the latest end of it and those before it.
+    /// The writes that certainly took effect, each with the latest end among it and the writes before it.
     certain: Vec<(Use<'a>, u64)>,
+    /// The writes with an unknown outcome, by value.
     unknown: BTreeMap<&'a Value, Vec<Use<'a>>>,
 }
 
@@ -47,20 +52,22 @@ struct ReadChecker<'a> {
     transactions: &'a [&'a Transaction],
     writes: BTreeMap<&'a Value, Writes<'a>>,
     checker: PartChecker<State>,
-    /// The steps of each search.
+    /// The budget for each search.
     steps: u64,
-    /// The value of [`PartChecker::steps`] from which on no search starts.
+    /// No further search starts once [`PartChecker::steps`] reaches this value.
     steps_end: u64,
 }
 
-/// The transactions are sorted by call, and none has failed. It gives up after about this many steps.
+/// Looks for a contradiction, and gives up after about `steps_end` steps. The transactions must be sorted by
+/// call, and none may have failed.
 pub(super) fn among_few_reads(
     model: &Keyed<AnyModel>,
     transactions: &[&Transaction],
     steps_end: u64,
 ) -> Option<Contradiction> {
     let AnyModel::Transactions(registers) = &model.0 else { return None };
-    let (mut by_end, mut writes) = (Vec::new(), BTreeMap::<_, Writes<'_>>::new());
+    let mut by_end = Vec::new();
+    let mut writes: BTreeMap<_, Writes<'_>> = BTreeMap::new();
     for (transaction, Operation { command, outcome, end, .. }) in (0..).zip(transactions.iter().copied()) {
         let effect = model.0.field_effect(&command.command, outcome.answer())?;
         let used = |(register, value)| Use {
@@ -71,9 +78,11 @@ pub(super) fn among_few_reads(
         by_end.extend(effect.reads.into_iter().map(used));
         for write in effect.writes.into_iter().map(used) {
             let Writes { certain, unknown } = writes.entry(write.register).or_default();
-            match outcome.is_certain() {
-                true => certain.push((write, certain.last().map_or(*end, |last| last.1.max(*end)))),
-                false => unknown.entry(write.value).or_default().push(write),
+            if outcome.is_certain() {
+                let latest_end = certain.last().map_or(*end, |(_, latest)| *end.max(latest));
+                certain.push((write, latest_end));
+            } else {
+                unknown.entry(write.value).or_default().push(write);
             }
         }
     }
@@ -102,8 +111,9 @@ impl<'a> ReadChecker<'a> {
         self.transactions[used.transaction as usize]
     }
 
-    /// The writes that can be the last one before a read. Leaving out any other write from an order does not change its answer.
-    /// `with_origin` adds the last overwritten write of its value, without which no overwrite would seem necessary.
+    /// Finds the writes that can be the last one before a read. Omitting any other write from an order does
+    /// not change the read's answer. `with_origin` adds the last overwritten write of the value that was
+    /// read, because without it no overwrite would seem necessary.
     fn writes_before(&self, read: &Use<'_>, with_origin: bool) -> Vec<Use<'a>> {
         let Some(Writes { certain, unknown }) = self.writes.get(read.register) else { return Vec::new() };
         let Operation { call, end, .. } = *self.transaction(read);
@@ -117,7 +127,7 @@ impl<'a> ReadChecker<'a> {
             .iter()
             .map(|(write, _)| write)
             .filter(|write| write.value == read.value && self.transaction(write).end < since);
-        let origin = with_origin.then(|| origins.max_by_key(|write| self.transaction(write).end)).flatten();
+        let origin = if with_origin { origins.max_by_key(|write| self.transaction(write).end) } else { None };
         let unknown = unknown.get(read.value).into_iter().flatten();
         recent
             .filter(|write| since <= self.transaction(write).end)
@@ -149,9 +159,11 @@ impl<'a> ReadChecker<'a> {
             answer.push(Some(read.value.clone()));
         }
         for Use { transaction, register, value } in self.writes_around(reads, required.is_some()) {
-            parts.entry(transaction).or_default().0.push(Access::Write(register.clone(), value.clone()));
+            let (accesses, _) = parts.entry(transaction).or_default();
+            accesses.push(Access::Write(register.clone(), value.clone()));
         }
-        let (mut history, mut roles) = (Vec::new(), Vec::new());
+        let mut history = Vec::new();
+        let mut roles = Vec::new();
         for (number, (accesses, answer)) in parts {
             let is_optional =
                 answer.is_empty() && required.is_some_and(|required| !required.contains(&number));
@@ -166,14 +178,17 @@ impl<'a> ReadChecker<'a> {
             history.push(Operation { process, command, outcome, call, end, position: None });
         }
         self.checker.steps += COPY_STEPS * history.len() as u64;
-        let (indices, start) = (&Vec::from_iter(0..history.len() as u32), &self.model.initial());
+        let indices = &Vec::from_iter(0..history.len() as u32);
+        let start = &self.model.initial();
         let selection = Selection { model: self.model, history: &history, indices, start };
         self.checker.decide(&selection, &|index| roles[index as usize], self.steps) == Found::NoOrder
     }
 
-    /// The contradiction among reads that have no order, and are sorted by end.
+    /// Shrinks and describes the contradiction among reads that cannot be ordered. The reads must be sorted
+    /// by end.
     fn reduced(mut self, reads: &[Use<'a>]) -> Contradiction {
-        (self.steps, self.steps_end) = (4 * self.steps, self.checker.steps + REDUCTION_STEPS);
+        self.steps *= REDUCTION_FACTOR;
+        self.steps_end = self.checker.steps + REDUCTION_STEPS;
         let reads = necessary(reads.iter().rev().copied().collect(), |reads| self.has_no_order(reads, None));
         let mut writes = self.writes_around(&reads, true);
         writes.retain(|write| self.transaction(write).outcome.is_certain());
@@ -182,8 +197,8 @@ impl<'a> ReadChecker<'a> {
             self.has_no_order(&reads, Some(writers))
         });
         let mut operations: Vec<u32> = reads.iter().map(|read| read.transaction).chain(writers).collect();
-        let mut met = BTreeSet::new();
-        operations.retain(|transaction| met.insert(*transaction));
+        let mut listed = BTreeSet::new();
+        operations.retain(|transaction| listed.insert(*transaction));
         if INVOLVED_MAX < operations.len() {
             let reason = format!(
                 "no order gives its answer and the answers of {} other transactions",
@@ -213,7 +228,8 @@ impl<'a> ReadChecker<'a> {
     }
 }
 
-/// Removes items, the first ones first, as long as the others suffice.
+/// Removes ever smaller chunks of items, as long as the remaining ones suffice. Earlier items are removed
+/// first.
 fn necessary<T: Copy>(mut items: Vec<T>, mut suffice: impl FnMut(&[T]) -> bool) -> Vec<T> {
     let mut size = items.len().div_ceil(2);
     while 0 < size {

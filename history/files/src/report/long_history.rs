@@ -1,4 +1,4 @@
-//! Checks a history that is too long for memory while it is read.
+//! Checks a history while reading it, for histories that are too long to keep in memory.
 
 use super::{Detail, Report, ReportedVerdict, counterexample, report};
 use crate::formats::{
@@ -38,7 +38,7 @@ pub fn check_with_interpreter<M: Model + Clone, R: Read>(
     check_in_batches(model, interpreter, events, reading)
 }
 
-/// What checking a file may use, and what it finds out.
+/// The limits for checking a file, and how much detail is wanted.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Reading {
     pub(super) budget: Budget,
@@ -49,6 +49,9 @@ pub(super) struct Reading {
     pub(super) detail: Detail,
 }
 
+/// A batch is [`Reading::in_memory_max`] divided by this.
+const BATCHES_IN_MEMORY: usize = 16;
+
 /// A key of an [`OnlineChecker`] takes as much memory as this many operations.
 const OPERATIONS_PER_KEY: usize = 4;
 
@@ -58,7 +61,7 @@ pub(super) fn check_in_batches<M: Model + Clone>(
     events: &mut dyn EventSource,
     Reading { budget, in_memory_max, kept_max, detail }: Reading,
 ) -> Result<Report, ReadError> {
-    let batch = (in_memory_max / 16).max(1);
+    let batch = (in_memory_max / BATCHES_IN_MEMORY).max(1);
     let mut feeder = Feeder {
         checker: OnlineChecker::new(model.clone(), budget).keeping(batch),
         batch,
@@ -94,25 +97,26 @@ pub(super) fn check_in_batches<M: Model + Clone>(
     Ok(Report { operations: removed + history.operations.len(), ..Report::new(&history, verdict) })
 }
 
-/// Passes events to a checker in the order of time, which need not be exactly that of the file.
+/// Passes events to a checker in time order, which may differ slightly from their order in the file.
 struct Feeder<M: Model> {
     checker: OnlineChecker<M>,
-    /// The number of recent operations that wait for earlier events in later lines, and of operations between two checks.
+    /// The number of recent operations that are held back, in case later lines have earlier events. It is
+    /// also the number of operations between two checks.
     batch: usize,
     /// See [`Reading::kept_max`].
     kept_max: usize,
-    /// For each operation in the recorder its handle, if the checker has its call.
+    /// The checker's handle for each operation in the recorder, if its call has been passed on.
     open: Vec<Option<OpenOperation>>,
     /// The time up to which events were passed on.
     passed_until: Option<u64>,
-    /// The number of calls among them.
+    /// The number of calls that have been passed on.
     calls: usize,
     result: Result<(), Stopped<M>>,
 }
 
 /// Why no more events are checked.
 enum Stopped<M: Model> {
-    /// `started` is the number of operations in the shortest prefix without an order.
+    /// `started` is the number of operations in the shortest prefix that cannot be ordered.
     Violated {
         violation: OnlineViolation<M::Command, M::Answer>,
         started: usize,
@@ -144,20 +148,17 @@ impl<M: Model> Feeder<M> {
         let mut events: Vec<Event> = Vec::new();
         for (index, operation) in operations.iter().enumerate() {
             let is_called = index < known && Some(operation.call) <= self.passed_until;
-            events.extend((!is_called && operation.call <= until).then_some((
-                operation.call,
-                false,
-                index as u32,
-            )));
+            if !is_called && operation.call <= until {
+                events.push((operation.call, false, index as u32));
+            }
             let has_ended = operation.end != u64::MAX || operation.outcome != Outcome::Unknown;
-            events.extend((has_ended && operation.end <= until).then_some((
-                operation.end,
-                true,
-                index as u32,
-            )));
+            if has_ended && operation.end <= until {
+                events.push((operation.end, true, index as u32));
+            }
         }
         events.sort_unstable();
-        // An event that comes too late also voids a violation: it may be the write of a value that was read.
+        // An event that arrives too late even invalidates a violation, because it may be the write of a value
+        // that was read.
         if events.first().is_some_and(|(time, ..)| Some(*time) <= self.passed_until) {
             self.result = Err(Stopped::Undecided);
         }
@@ -183,21 +184,23 @@ impl<M: Model> Feeder<M> {
                 self.calls += 1;
             }
         }
-        match self.checker.check() {
-            Ok(())
-                if self.kept_max
-                    < self.checker.operations().max(OPERATIONS_PER_KEY * self.checker.parts()) =>
-            {
-                Err(Stopped::Undecided)
-            }
-            Ok(()) if self.checker.undecided() == 0 => Ok(()),
-            Ok(()) => Err(Stopped::Undecided),
-            Err(violation) => {
-                let later = events
-                    .iter()
-                    .filter(|(time, is_end, _)| !is_end && violation.explanation.prefix_end < *time);
-                Err(Stopped::Violated { started: self.calls - later.count(), violation })
-            }
+        if let Err(violation) = self.checker.check() {
+            let later_calls =
+                events.iter().filter(|(time, is_end, _)| !is_end && violation.explanation.prefix_end < *time);
+            return Err(Stopped::Violated { started: self.calls - later_calls.count(), violation });
         }
+        let kept = self.checker.operations().max(OPERATIONS_PER_KEY * self.checker.parts());
+        if self.kept_max < kept || 0 < self.checker.undecided() {
+            return Err(Stopped::Undecided);
+        }
+        Ok(())
     }
+}
+
+/// Drops the operations that have ended, once there are too many to check and we only count them. Adds their
+/// number to `removed`, and returns the recorder's next limit.
+pub(super) fn count_and_discard<C, A>(recorder: &mut Recorder<C, A>, removed: &mut usize) -> usize {
+    const BATCH_MIN: usize = 1 << 16;
+    *removed += recorder.remove_ended(u64::MAX - 1);
+    2 * recorder.operations().len() + BATCH_MIN
 }

@@ -55,17 +55,21 @@ pub enum ReportedVerdict {
     NeedsWholeHistory,
 }
 
-/// The most characters of an operation in [`Counterexample::reason`].
+/// The maximum number of characters of an operation in [`Counterexample::reason`].
 const TEXT_MAX: usize = 100;
 
 impl Report {
     fn new<C, A>(history: &History<C, A>, verdict: ReportedVerdict) -> Self {
-        let (abandoned, cut_off) = (history.abandoned, history.cut_off.as_deref().cloned());
-        Self { operations: history.operations.len(), abandoned, cut_off, verdict }
+        Self {
+            operations: history.operations.len(),
+            abandoned: history.abandoned,
+            cut_off: history.cut_off.as_deref().cloned(),
+            verdict,
+        }
     }
 }
 
-/// What is found out about a violation.
+/// How much to find out about a violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Detail {
     /// Only the fact that there is a violation, with an empty counterexample.
@@ -99,13 +103,12 @@ fn report_verdict<M: Model>(
         }
         Verdict::Undecided(undecided) => ReportedVerdict::Undecided(undecided.parts.len()),
         Verdict::NotLinearizable(_) if detail == Detail::Verdict => {
-            let (reason, operations, orders) = Default::default();
             ReportedVerdict::NotLinearizable(Counterexample {
-                reason,
+                reason: String::new(),
                 started: 0,
-                operations,
+                operations: Vec::new(),
                 wrong: None,
-                orders,
+                orders: Vec::new(),
             })
         }
         Verdict::NotLinearizable(violation) => {
@@ -124,8 +127,8 @@ fn report_verdict<M: Model>(
     Report::new(history, verdict)
 }
 
-/// The latest operation that failed although only such an operation leads to the answer of `wrong`, like the write whose
-/// value a read returned.
+/// If only failed operations could have led to the answer of `wrong`, finds the latest of them. An example is
+/// a failed write whose value a read returned.
 fn failed_source<M: Model>(
     model: &M,
     operations: &[Operation<M::Command, M::Answer>],
@@ -144,19 +147,23 @@ fn failed_source<M: Model>(
     let is_candidate = |operation: &Operation<_, _>| {
         operation.call <= wrong.end && model.key(&operation.command) == model.key(&wrong.command)
     };
-    let sources = operations.iter().enumerate().filter(|(_, it)| is_candidate(it) && is_source(it));
+    let sources = operations
+        .iter()
+        .enumerate()
+        .filter(|(_, operation)| is_candidate(operation) && is_source(operation));
     let sources = Vec::from_iter(sources);
+    let (latest, _) = sources.last()?;
     let have_all_failed = sources.iter().all(|(_, source)| source.outcome == Outcome::Failed);
-    sources.last().filter(|_| have_all_failed && !gives_answer(&initial)).map(|(index, _)| *index)
+    (have_all_failed && !gives_answer(&initial)).then_some(*latest)
 }
 
-/// An operation in a sentence. A file need not name its processes.
+/// Names an operation in a sentence. `process` is empty if the file doesn't name its processes.
 fn operation_name(text: &str, process: &str) -> String {
     let text = shortened(text, TEXT_MAX);
     if process.is_empty() { text.to_string() } else { format!("{text} of process {process}") }
 }
 
-/// The text for an explanation of `operations`. `history` has the names of their processes.
+/// Turns an explanation of `operations` into text. `history` provides the names of their processes.
 fn counterexample<M: Model>(
     model: &M,
     history: &History<M::Command, M::Answer>,
@@ -167,10 +174,10 @@ fn counterexample<M: Model>(
     let shows_revisions = explanation.depends_on_positions(operations);
     let describe = |operation: &Operation<_, _>| {
         let text = model.describe(&operation.command, operation.outcome.answer());
-        match operation.position.filter(|_| shows_revisions) {
+        match operation.position {
             _ if operation.outcome == Outcome::Failed => format!("{text} (failed)"),
-            Some(position) => format!("{text} (revision {position})"),
-            None => text,
+            Some(position) if shows_revisions => format!("{text} (revision {position})"),
+            _ => text,
         }
     };
     let shown = |operation: &Operation<_, _>, is_involved| ShownOperation {
@@ -197,12 +204,22 @@ fn counterexample<M: Model>(
     context.sort_by_cached_key(|index| operations[*index].call);
     let first_recent = context.len().saturating_sub(SHOWN_MAX);
     let mut involved = explanation.operations.iter().peekable();
-    let operations = context.iter().enumerate().filter_map(|(number, index)| {
+    let mut indices = Vec::new();
+    let mut shown_operations = Vec::new();
+    for (number, index) in context.iter().enumerate() {
         let is_involved = involved.next_if_eq(&index).is_some() || failed_source == Some(*index);
-        (is_involved || first_recent <= number).then(|| (*index, shown(&operations[*index], is_involved)))
-    });
-    let (indices, operations): (Vec<usize>, _) = operations.unzip();
+        if is_involved || first_recent <= number {
+            indices.push(*index);
+            shown_operations.push(shown(&operations[*index], is_involved));
+        }
+    }
     let position = |index| indices.iter().position(|other| *other == index);
     let orders = explanation.orders.iter().filter_map(|order| order.renamed(position)).collect();
-    Counterexample { reason, started, operations, wrong: position(explanation.last), orders }
+    Counterexample {
+        reason,
+        started,
+        operations: shown_operations,
+        wrong: position(explanation.last),
+        orders,
+    }
 }

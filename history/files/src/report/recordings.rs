@@ -1,4 +1,5 @@
-//! Reads a file as the operations of workloads: from their own commands, or from those of a model.
+//! Reads a file as workload operations, either from workload commands or by converting the commands of a
+//! model.
 
 use super::any_model::{self, AnyModel, share_lists};
 use super::by_rules::{Judgement, Recording};
@@ -15,7 +16,8 @@ use seaworthy_history::models::{
 use seaworthy_history::workloads::{Answer, Command, Workload};
 use seaworthy_history::{Budget, Outcome, Value};
 
-/// The model by which a file without commands is read; `None` if only commands can state the operations.
+/// The model for reading a file without workload commands, or `None` if only commands can express these
+/// workloads.
 pub(super) fn model_of(rules: &Rules) -> Option<FileModel> {
     match rules.workloads[..] {
         [Workload::Register] => Some(FileModel::Standard(StandardModel::Register)),
@@ -25,7 +27,8 @@ pub(super) fn model_of(rules: &Rules) -> Option<FileModel> {
     }
 }
 
-/// Reads the events as those of a [model](model_of), or else as commands, and judges them.
+/// Reads the events with a [model](model_of), or else as workload commands, and checks them against the
+/// rules.
 pub(super) fn judge_events(
     events: &mut dyn EventSource,
     model: Option<FileModel>,
@@ -36,8 +39,8 @@ pub(super) fn judge_events(
         None => {
             let history =
                 &read_history_in_batches(&WorkloadCommands, events, usize::MAX, &mut |_| usize::MAX)?;
-            let (command, answer) =
-                (|(command, _): &(Command, _)| command.clone(), |answer: &Answer| Some(answer.clone()));
+            let command = |(command, _): &(Command, _)| command.clone();
+            let answer = |answer: &Answer| Some(answer.clone());
             // The clock of the file may have rounded an end down.
             let convert = |&[call, end]: &[Option<u64>; 2]| {
                 Some([events.nanoseconds(call?)?, events.nanoseconds(end?.checked_add(1)?)?])
@@ -49,8 +52,8 @@ pub(super) fn judge_events(
             let history = &read_history_in_batches(&WithoutAppends, events, usize::MAX, &mut |_| usize::MAX)?;
             let recording = Recording {
                 history,
-                command: of_register,
-                answer: from_register,
+                command: convert_register_command,
+                answer: convert_register_answer,
                 can_settle: false,
                 times: None,
             };
@@ -64,11 +67,17 @@ pub(super) fn judge_events(
         share_lists(&mut recorder.operations_mut()[count - BATCH..]);
         count + BATCH
     })?;
-    Ok(Recording { history, command: of_any_model, answer: from_any_model, can_settle: false, times: None }
-        .judge(rules, budget))
+    Ok(Recording {
+        history,
+        command: convert_command,
+        answer: convert_answer,
+        can_settle: false,
+        times: None,
+    }
+    .judge(rules, budget))
 }
 
-/// Registers without the one operation that their workload lacks.
+/// Reads registers, but rejects `append`, which the register workload lacks.
 struct WithoutAppends;
 
 impl Interpreter for WithoutAppends {
@@ -105,7 +114,7 @@ impl Interpreter for WithoutAppends {
     }
 }
 
-fn of_register(command: &KeyedCommand<RegisterCommand>) -> Command {
+fn convert_register_command(command: &KeyedCommand<RegisterCommand>) -> Command {
     let KeyedCommand { key, command } = command.clone();
     match command {
         RegisterCommand::Read => Command::Read { key },
@@ -116,7 +125,7 @@ fn of_register(command: &KeyedCommand<RegisterCommand>) -> Command {
     }
 }
 
-fn from_register(answer: &RegisterAnswer) -> Option<Answer> {
+fn convert_register_answer(answer: &RegisterAnswer) -> Option<Answer> {
     Some(match answer {
         RegisterAnswer::Value(value) => Answer::Value(value.clone()),
         RegisterAnswer::Ok => Answer::Swapped(true),
@@ -124,8 +133,8 @@ fn from_register(answer: &RegisterAnswer) -> Option<Answer> {
     })
 }
 
-fn of_any_model(KeyedCommand { key, command }: &KeyedCommand<any_model::Command>) -> Command {
-    // Each key of the file has lists of its own.
+fn convert_command(KeyedCommand { key, command }: &KeyedCommand<any_model::Command>) -> Command {
+    // Each key in the file has its own lists.
     let name = |list: &Value| match (key, list) {
         (Value::Nil, name) | (name, Value::Nil) => name.clone(),
         _ => Value::list([key.clone(), list.clone()].into_iter()),
@@ -146,7 +155,7 @@ fn of_any_model(KeyedCommand { key, command }: &KeyedCommand<any_model::Command>
     }
 }
 
-fn from_any_model(answer: &any_model::Answer) -> Option<Answer> {
+fn convert_answer(answer: &any_model::Answer) -> Option<Answer> {
     match answer {
         any_model::Answer::SharedLists(reads) => reads
             .iter()

@@ -38,8 +38,12 @@ impl Rules {
         let mut is_known = false;
         for (workload, name, promise) in own.clone() {
             if option == *name || option == full_name(workload, name) {
-                (*promise(&mut self.promises), is_known) = (true, true);
+                *promise(&mut self.promises) = true;
+                is_known = true;
             }
+        }
+        if is_known {
+            return Ok(());
         }
         let names = Vec::from_iter(own.map(|(workload, name, _)| full_name(workload, name)));
         let known = if names.is_empty() {
@@ -47,9 +51,7 @@ impl Rules {
         } else {
             format!("they have {}", names.join(", "))
         };
-        is_known
-            .then_some(())
-            .ok_or_else(|| format!("{option:?} is not an option of the named workloads: {known}"))
+        Err(format!("{option:?} is not an option of the named workloads: {known}"))
     }
 
     /// Whether only the operations after a [`Settle`](seaworthy_history::workloads::Command::Settle) can show that an update is lost.
@@ -59,7 +61,7 @@ impl Rules {
 }
 
 impl fmt::Display for Rules {
-    /// Such as `register; log, trims`.
+    /// Writes text such as `register; log, trims`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let described = self.workloads.iter().map(|workload| {
             let own =

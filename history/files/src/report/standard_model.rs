@@ -1,7 +1,7 @@
 //! Chooses a model for a file, and checks the file with it.
 
 use super::any_model::{AnyModel, share_lists};
-use super::long_history::{Reading, check_in_batches};
+use super::long_history::{Reading, check_in_batches, count_and_discard};
 use super::whole_history::report_whole;
 use super::{Detail, Report, ReportedVerdict};
 use crate::formats::{
@@ -91,7 +91,8 @@ impl Workload {
         let is_append = |event: &Event<'_>| {
             (event.function != Function::Read).then_some(event.function == Function::Append)
         };
-        // A key and a list with two elements look alike, but only the key is there at the start of a read.
+        // A key with its value looks like a two-element list. But only a key is present at the start of a
+        // read.
         let has_pairs =
             || events.find(|event| (event.function == Function::Read).then(|| is_list(&event.value)));
         let reads_list = || {
@@ -116,9 +117,11 @@ impl Workload {
     }
 }
 
-/// Whether a file without the answer of a read adds some number twice, and does nothing that only a set can do.
+/// Whether a file in which no read was answered adds some number twice, and does nothing that only a set can
+/// do.
 fn only_adds_numbers_again<R: Read>(events: &Events<R>) -> bool {
-    let (mut numbers, mut repeats) = (BTreeSet::new(), false);
+    let mut numbers = BTreeSet::new();
+    let mut repeats = false;
     let other = events.find(|event| match (event.function, event.kind, &event.value) {
         (Function::Add, EventKind::Invoke, Some(Data::Integer(number))) => {
             repeats |= !numbers.insert(*number);
@@ -138,15 +141,17 @@ fn is_list(value: &Option<Data<'_>>) -> bool {
 
 /// What a read returned, unless that is nil. If the file `has_pairs`, the answer follows its key in a list.
 pub(super) fn answer_of_read<'a>(event: &'a Event<'a>, has_pairs: bool) -> Option<&'a Data<'a>> {
+    if event.kind != EventKind::Ok || event.function != Function::Read {
+        return None;
+    }
     let answer = match event.value.as_ref()? {
-        _ if (event.kind, event.function) != (EventKind::Ok, Function::Read) => return None,
         Data::List(items) if has_pairs && items.len() == 2 => &items[1],
         answer => answer,
     };
     (*answer != Data::Nil).then_some(answer)
 }
 
-/// Whether a transaction writes or appends first.
+/// The function of a transaction's first access that isn't a read, which is either a write or an append.
 fn first_change(event: &Event<'_>) -> Option<Function> {
     let Some(Data::List(accesses)) = &event.value else { return None };
     accesses
@@ -204,7 +209,7 @@ pub(super) fn usual_initial<R: Read>(events: &Events<R>) -> Value {
     }
 }
 
-/// The number of operations whose reads of lists share their memory.
+/// The reads of lists are made to share their memory in batches of this many operations.
 pub(super) const BATCH: usize = 1 << 13;
 
 /// Checks the events with the workload's model. This isn't generic, so that the models are compiled only once, in this
@@ -234,16 +239,15 @@ pub(super) fn check_workload(
             AnyModel::Counter(Counter::new(if let Value::Integer(sum) = initial { sum } else { 0 }))
         }
     };
-    let (model, mut removed) = (Keyed(model), 0);
+    let model = Keyed(model);
+    let mut removed = 0;
     let history = read_history_in_batches(&model, events, BATCH, &mut |recorder| {
         let count = recorder.operations().len();
         if removed == 0 && count < reading.kept_max {
             share_lists(&mut recorder.operations_mut()[count - BATCH..]);
             return reading.kept_max.min(count + BATCH);
         }
-        // Too many operations are only counted.
-        removed += recorder.remove_ended(u64::MAX - 1);
-        2 * recorder.operations().len() + (1 << 16)
+        count_and_discard(recorder, &mut removed)
     })?;
     if 0 < removed {
         let report = Report::new(&history, ReportedVerdict::NeedsWholeHistory);

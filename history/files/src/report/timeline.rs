@@ -4,11 +4,11 @@ use super::ShownOperation;
 use seaworthy_history::safe_text::shortened;
 use std::collections::BTreeSet;
 
-/// The widest column of names and commands.
+/// The maximum widths of the columns for processes and commands.
 const PROCESS_MAX: usize = 20;
 const COMMAND_MAX: usize = 36;
 
-/// The columns between two moments: more look empty.
+/// The maximum number of columns between two moments. With more, the timeline looks empty.
 const GAP_MAX: usize = 8;
 
 /// Draws the operations as a timeline, in order of their starts. Each line shows the process, the command, and a bar
@@ -17,7 +17,7 @@ const GAP_MAX: usize = 8;
 /// The bars preserve the order of events but not the time between them, so `a` happened before `b` if and only if its
 /// bar ends before `b`'s starts. An open-ended bar means that the outcome is unknown.
 pub fn timeline(operations: &[ShownOperation], width: usize) -> Vec<String> {
-    // An operation that starts when another one ends is concurrent with it: starts come first.
+    // Starts sort before ends, because an operation that starts when another one ends is concurrent with it.
     let moments: BTreeSet<(u64, bool)> = operations
         .iter()
         .flat_map(|operation| [Some((operation.start, false)), operation.end.map(|end| (end, true))])
@@ -30,7 +30,8 @@ pub fn timeline(operations: &[ShownOperation], width: usize) -> Vec<String> {
     let names: Vec<String> = operations.iter().map(name).collect();
     let commands: Vec<String> = operations.iter().map(|one| shortened(&one.text, COMMAND_MAX)).collect();
     let widest = |texts: &[String]| texts.iter().map(|text| text.chars().count()).max().unwrap_or(0);
-    let (name_width, command_width) = (widest(&names), widest(&commands));
+    let name_width = widest(&names);
+    let command_width = widest(&commands);
     let room = width.saturating_sub(name_width + command_width + 2);
     let gap = (room.saturating_sub(1) / moments.len().max(1)).clamp(1, GAP_MAX);
     let column = |moment: (u64, bool)| moments.range(..moment).count() * gap;

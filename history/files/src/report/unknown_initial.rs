@@ -1,6 +1,7 @@
-//! Checks registers that had unknown values before the recording. Each key passes if it does with some first value.
+//! Checks registers that held unknown values before the recording began. A key passes if it does with some
+//! initial value.
 
-use super::long_history::Reading;
+use super::long_history::{Reading, count_and_discard};
 use super::{Detail, Report, ReportedVerdict, report};
 use crate::formats::{EventSource, ReadError, Static, read_history_in_batches};
 use indexmap::{IndexMap, IndexSet};
@@ -19,11 +20,7 @@ pub(super) fn check_with_unknown_initial(
         &Static::<Keyed<Register>>::new(),
         events,
         reading.kept_max,
-        &mut |recorder| {
-            // Too many operations are only counted.
-            removed += recorder.remove_ended(u64::MAX - 1);
-            2 * recorder.operations().len() + (1 << 16)
-        },
+        &mut |recorder| count_and_discard(recorder, &mut removed),
     )?;
     let whole = Report::new(&history, ReportedVerdict::NeedsWholeHistory);
     if 0 < removed {
@@ -41,7 +38,8 @@ pub(super) fn check_with_unknown_initial(
             report(&Keyed(Register::new(first.clone())), &history, reading.budget, detail)
                 .map(|report| report.verdict)
         };
-        let (candidates, mut is_decided) = (first_values(&history.operations), true);
+        let candidates = first_values(&history.operations);
+        let mut is_decided = true;
         for first in &candidates {
             match verdict(first, Detail::Verdict)? {
                 ReportedVerdict::Linearizable => continue 'keys,
@@ -73,16 +71,19 @@ pub(super) fn check_with_unknown_initial(
     Ok(Report { verdict, ..whole })
 }
 
-/// Values of which one is as good a first value of this key as any other.
+/// Lists the candidates for a key's initial value. If any initial value explains the history, one of these
+/// does.
 ///
-/// The first value is seen at most by the first operation in the order that determines the register's value, and that has
-/// started when the first such operation ends. Only appends can have changed the value until then.
+/// The initial value can be seen no later than by the first operation in the order that determines the
+/// register's value. That operation has started by the time the first such operation ends. Until then, only
+/// appends can have changed the value.
 fn first_values(operations: &[RegisterOperation]) -> IndexSet<Value, FxBuildHasher> {
     let model = Keyed(Register::default());
     let ends =
         operations.iter().filter(|operation| operation.is_checkpoint(&model)).map(|operation| operation.end);
     let first_end = ends.min().unwrap_or(u64::MAX);
-    let (mut values, mut appended) = (IndexSet::default(), Vec::new());
+    let mut values = IndexSet::default();
+    let mut appended = Vec::new();
     for operation in operations.iter().filter(|operation| operation.call <= first_end) {
         match (&operation.command.command, &operation.outcome) {
             (_, Outcome::Failed | Outcome::Ok(RegisterAnswer::Differs)) => {}
@@ -94,12 +95,13 @@ fn first_values(operations: &[RegisterOperation]) -> IndexSet<Value, FxBuildHash
             _ => {}
         }
     }
+    // A value that was seen may be the initial value followed by any of the appends.
     let mut next = 0;
     while let Some(text) = values.get_index(next).map(|value| value.text().into_owned()) {
         values.extend(appended.iter().filter_map(|end| text.strip_suffix(end)).map(Value::from));
         next += 1;
     }
-    // A value that no file has, so that each compare-and-set finds another one.
+    // No file contains this value, so every compare-and-set fails against it.
     values.insert(Value::from("\u{fdd1}"));
     values
 }

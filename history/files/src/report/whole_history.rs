@@ -1,9 +1,9 @@
-//! Checks a history that is in memory as a whole, and explains a violation by a [contradiction](super::contradiction).
+//! Checks a history that is entirely in memory, and explains a violation with a
+//! [contradiction](super::contradiction).
 
 use super::any_model::{Answer, AnyModel, Command};
 use super::contradiction::{Contradiction, INVOLVED_MAX};
 use super::few_reads::among_few_reads;
-
 use super::{
     Counterexample, Detail, Report, ReportedVerdict, counterexample, operation_name, report_verdict,
 };
@@ -18,18 +18,19 @@ use seaworthy_history::{
 type AnyHistory = History<KeyedCommand<Command>, Answer>;
 type AnyOperation = Operation<KeyedCommand<Command>, Answer>;
 
-/// The budget of the general explanation for transactions, whose steps take longest.
+/// The budget for the general explanation of transactions, whose steps are the slowest.
 const EXPLANATION_STEPS: u64 = 50_000_000;
 
-/// The search among few reads is only a shortcut, so it gets at most one of this many steps.
-const FEW_READS_SHARE: u64 = 8;
+/// The search among few reads is only a shortcut, so it gets at most the budget divided by this.
+const FEW_READS_DIVISOR: u64 = 8;
 
-/// The general search tries each subset of the additions to a counter whose outcome is unknown. With more than these it
-/// succeeds early or never, so it gets only one of [`COUNTER_SHARE`] steps.
+/// The general search tries every subset of the additions whose outcome is unknown. With more than this many,
+/// it succeeds early or never, so its budget is divided by [`COUNTER_DIVISOR`].
 const COUNTER_UNKNOWN_MAX: usize = 32;
-const COUNTER_SHARE: u64 = 100;
+const COUNTER_DIVISOR: u64 = 100;
 
-/// `cycle` gets the steps of a cycle of transactions, by their positions in the counterexample.
+/// Checks a history. If the violation is a cycle of transactions, its steps are added to `cycle`, by their
+/// positions in the counterexample.
 pub(super) fn report_whole(
     model: &Keyed<AnyModel>,
     history: &AnyHistory,
@@ -48,7 +49,7 @@ pub(super) fn report_whole(
     if unknown.nth(COUNTER_UNKNOWN_MAX).is_some()
         && history.operations.iter().all(|operation| operation.position.is_none())
     {
-        budget.steps /= COUNTER_SHARE;
+        budget.steps /= COUNTER_DIVISOR;
     }
     let verdict = check(model, &history.operations, budget)?;
     if matches!(verdict, Verdict::NotLinearizable(_))
@@ -61,7 +62,8 @@ pub(super) fn report_whole(
     Ok(report_verdict(model, history, verdict, detail))
 }
 
-/// Before the search gives up at a violation, it tries all orders of the earlier transactions. So the long search comes last.
+/// Checks transactions on registers. To prove a violation, the general search must try all orders of the
+/// earlier transactions, so the cheaper methods come first.
 fn report_transactions(
     model: &Keyed<AnyModel>,
     history: &AnyHistory,
@@ -82,7 +84,7 @@ fn report_transactions(
         Verdict::Undecided(_) => true,
     };
     let find = |part: &[&AnyOperation]| {
-        among_few_reads(model, part, budget.attempt(1, part.len()).min(budget.steps / FEW_READS_SHARE))
+        among_few_reads(model, part, budget.attempt(1, part.len()).min(budget.steps / FEW_READS_DIVISOR))
     };
     if needs_reads && let Some(mut found) = earliest_contradiction(model, history, &find, cycle)? {
         abridge(&mut found);
@@ -101,7 +103,7 @@ fn report_transactions(
     Ok(report)
 }
 
-/// Of too many transactions, shows only the impossible one and the latest others.
+/// If too many transactions are involved, shows only the impossible one and the latest of the others.
 fn abridge(found: &mut Counterexample) {
     let operations = found.operations.iter_mut().enumerate().rev();
     let others = operations.filter(|(place, operation)| operation.is_involved && Some(*place) != found.wrong);
@@ -127,25 +129,30 @@ fn earliest_contradiction(
         let indices: Vec<u32> =
             part.iter().copied().filter(|index| all[*index as usize].outcome != Outcome::Failed).collect();
         let mut found = find(&Vec::from_iter(indices.iter().map(|index| &all[*index as usize])))?;
-        found.operations.iter_mut().for_each(|number| *number = indices[*number as usize]);
+        for number in &mut found.operations {
+            *number = indices[*number as usize];
+        }
         Some((part, found))
     });
     let earliest = found.min_by_key(|(_, found)| all[found.operations[0] as usize].end);
-    Ok(earliest.map(|(indices, found)| {
-        let selection = Selection { model, history: all, indices, start: &model.initial() };
-        let explanation =
-            Explanation::of_known(selection, found.operations.iter().map(|index| *index as usize).collect());
-        let started = all.iter().filter(|operation| operation.call <= explanation.prefix_end).count();
-        let shown = counterexample(model, history, all, &explanation, started);
-        cycle.extend(found.cycle.iter().filter_map(|step| {
-            let member = &all[found.operations[step.operation] as usize];
-            let key = (member.call, &history.process_name(member.process));
-            let operation =
-                shown.operations.iter().position(|it| it.is_involved && (it.start, &it.process) == key)?;
-            Some(CycleStep { operation, ..step.clone() })
-        }));
-        Counterexample { reason: reason(model, history, &found), ..shown }
-    }))
+    let Some((indices, found)) = earliest else { return Ok(None) };
+    let selection = Selection { model, history: all, indices, start: &model.initial() };
+    let explanation =
+        Explanation::of_known(selection, found.operations.iter().map(|index| *index as usize).collect());
+    let started = all.iter().filter(|operation| operation.call <= explanation.prefix_end).count();
+    let shown = counterexample(model, history, all, &explanation, started);
+    for step in &found.cycle {
+        let member = &all[found.operations[step.operation] as usize];
+        let process = history.process_name(member.process);
+        let position = shown
+            .operations
+            .iter()
+            .position(|other| other.is_involved && other.start == member.call && other.process == process);
+        if let Some(operation) = position {
+            cycle.push(CycleStep { operation, ..step.clone() });
+        }
+    }
+    Ok(Some(Counterexample { reason: reason(model, history, &found), ..shown }))
 }
 
 fn reason(model: &Keyed<AnyModel>, history: &AnyHistory, found: &Contradiction) -> String {

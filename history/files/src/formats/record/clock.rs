@@ -1,4 +1,5 @@
-//! Reads the times of records. They stay as they are written, unless their units differ: then all become nanoseconds.
+//! Reads the times of records. They are used as written, unless their units differ. In that case, all are
+//! converted to nanoseconds.
 
 use super::RecordReader;
 use super::parts::{Part, Record};
@@ -10,34 +11,46 @@ use crate::formats::mistake::Mistake;
 use crate::formats::names::Field;
 use crate::formats::parsed_value::Data;
 use crate::formats::role::Role;
-use crate::formats::rounding::Tick;
+use crate::formats::rounding::Timestamp;
 use crate::formats::time::{TimeUnit, not_a_time};
 use crate::formats::unit::{DAY, Unit, same_date, with_units};
 use crate::formats::words::ANY;
 use seaworthy_history::safe_text::shell_quoted;
 use std::collections::BTreeSet;
 
-/// If the ends are this many times as large as the starts, they seem to have another unit. It is half the ratio of two
-/// units, because a start may be rounded up.
+/// If the ends are this many times as large as the starts, they probably use a different unit. This is half
+/// the ratio between two units, because a start may be rounded up.
 const SUSPECT_RATIO: u64 = 500;
+
+/// A number counts as a date in some unit if that puts it this close to a known date, in nanoseconds.
+const NEAR_DATE: u64 = 30 * DAY;
+
+/// The field that holds the starts or the ends, and the range of its times.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::formats) struct TimeRange {
+    field: Field,
+    first: u64,
+    last: u64,
+}
 
 /// What the times so far have shown about their units.
 #[derive(Clone, Debug, Default)]
 pub(in crate::formats) struct Clock {
     /// See [`ReadOptions::units`](crate::formats::ReadOptions::units).
     chosen: Vec<(String, Unit)>,
-    /// Whether all times become nanoseconds.
+    /// Whether all times are converted to nanoseconds.
     pub(in crate::formats) converts: bool,
     first_unit: Option<Unit>,
-    /// Whether a field such as `unit` had the name of a unit. Otherwise it may be about something else than times.
+    /// Whether a field such as `unit` has held the name of a time unit. Until it does, it may be about
+    /// something other than time.
     has_unit_field: bool,
     /// The whole part of the last time.
     last_number: u64,
-    /// A date that was written in two units. Without one, the size of a number does not tell its unit: the nanoseconds
-    /// since the start of a machine can look like microseconds since 1970.
+    /// A date that was written in two units. Without one, the size of a number does not reveal its unit,
+    /// because the nanoseconds since a machine booted can look like microseconds since 1970.
     date: Option<u64>,
-    /// For starts and for ends: their field, the least time, and the greatest one.
-    pub(in crate::formats) ranges: [Option<(Field, u64, u64)>; 2],
+    /// The range of the starts, and the range of the ends.
+    pub(in crate::formats) ranges: [Option<TimeRange>; 2],
     /// The units from which plain numbers and dates were converted, each in nanoseconds.
     pub(in crate::formats) converted_units: BTreeSet<u64>,
     /// The zones of the dates. A number counts from a fixed moment, so its zone is known.
@@ -71,7 +84,7 @@ impl RecordReader {
         record: &Record<'_>,
         role: Role,
         kind: EventKind,
-    ) -> Result<Option<Tick>, Mistake> {
+    ) -> Result<Option<Timestamp>, Mistake> {
         let Some(part) = record.part(role) else { return Ok(None) };
         if part.data.is_unset_time() {
             self.has_unset_times |= !kind.is_without_answer() && !part.data.word().is_empty();
@@ -80,7 +93,7 @@ impl RecordReader {
         match (self.time(record, role, kind.is_end()), self.uses_times) {
             (_, Some(false)) => Ok(None),
             (Err(_), None) if self.jepsen.is_evident(self.format) => Ok(None),
-            // In EDN the lines order the events if the times cannot.
+            // In EDN, we fall back on the order of the lines if the times can't be read.
             (Err(_), None) if self.format == Format::Edn => {
                 self.doubt(Doubt::NoTime(self.names.name(part.field).to_owned()));
                 Ok(None)
@@ -95,45 +108,61 @@ impl RecordReader {
         record: &Record<'_>,
         role: Role,
         is_end: bool,
-    ) -> Result<Option<Tick>, Mistake> {
+    ) -> Result<Option<Timestamp>, Mistake> {
         let Some(part) = record.part(role).filter(|part| part.data != Data::Nil) else { return Ok(None) };
-        let mut tick = self.tick(record, part)?;
-        if let Some(start) = record.part(Role::Start).filter(|_| role == Role::Duration) {
-            tick = self.tick(record, start)?.plus(tick);
+        let mut timestamp = self.timestamp(record, part)?;
+        if role == Role::Duration
+            && let Some(start) = record.part(Role::Start)
+        {
+            timestamp = self.timestamp(record, start)?.plus(timestamp);
         }
-        let Tick { time, .. } = tick;
-        let (_, least, greatest) =
-            self.clock.ranges[usize::from(is_end)].get_or_insert((part.field, time, time));
-        (*least, *greatest) = (time.min(*least), time.max(*greatest));
-        Ok(Some(tick))
+        let Timestamp { time, .. } = timestamp;
+        let range = self.clock.ranges[usize::from(is_end)].get_or_insert(TimeRange {
+            field: part.field,
+            first: time,
+            last: time,
+        });
+        range.first = range.first.min(time);
+        range.last = range.last.max(time);
+        Ok(Some(timestamp))
     }
 
-    fn tick(&mut self, record: &Record<'_>, part: &Part<'_>) -> Result<Tick, Mistake> {
+    /// Parses one time, which may be a date, a number with units, or a plain number, and learns what it
+    /// reveals about the units.
+    fn timestamp(&mut self, record: &Record<'_>, part: &Part<'_>) -> Result<Timestamp, Mistake> {
         let (date, span, number) = match &part.data {
-            Data::Integer(number) => (None, None, u64::try_from(*number).ok().map(Tick::whole)),
+            Data::Integer(number) => (None, None, u64::try_from(*number).ok().map(Timestamp::whole)),
             Data::Text(text) => (Date::parse(text), with_units(text), Unit::NANOSECOND.convert(text)),
             _ => (None, None, None),
         };
-        let (date, zone) = date.map(|date| (date.tick, date.zone)).unzip();
+        let (date, zone) = date.map(|date| (date.timestamp, date.zone)).unzip();
         let number = date.or(span).or(number).ok_or_else(|| not_a_time(part.at))?.time;
         if part.field.role != Some(Role::Duration) && self.clock.zones.len() < 2 {
             self.clock.zones.insert(zone.unwrap_or(Zone::Known));
         }
-        let (clock, name) = (&mut self.clock, self.names.name(part.field));
+        let clock = &mut self.clock;
+        let name = self.names.name(part.field);
         let chosen =
             |name: &str| Some(clock.chosen.iter().rfind(|(chosen, _)| chosen.eq_ignore_ascii_case(name))?.1);
-        let beside = record.unit(part.field);
-        let unit_beside = beside.and_then(|beside| Unit::of_name(&beside.data.word()));
-        let stated = chosen(name).or(self.names.unit(part.field)).or(unit_beside).or(chosen(ANY));
-        let stated = date.map(|_| Unit::NANOSECOND).or(stated);
-        clock.has_unit_field |= unit_beside.is_some();
-        if let Some(beside) = beside.filter(|_| clock.has_unit_field && stated.is_none() && span.is_none()) {
+        let unit_part = record.unit(part.field);
+        let unit_of_record = unit_part.and_then(|unit_part| Unit::of_name(&unit_part.data.word()));
+        let stated = if date.is_some() {
+            Some(Unit::NANOSECOND)
+        } else {
+            chosen(name).or(self.names.unit(part.field)).or(unit_of_record).or(chosen(ANY))
+        };
+        clock.has_unit_field |= unit_of_record.is_some();
+        if let Some(unit_part) = unit_part
+            && clock.has_unit_field
+            && stated.is_none()
+            && span.is_none()
+        {
             let help = format!(
                 "write s, ms, us or ns, or name the unit of all times that state none, such as --unit {}",
                 shell_quoted("*=ms")
             );
-            let message = format!("unknown unit in the field {:?}", self.names.name(beside.field));
-            return Err(Mistake::new(beside.at, message, help));
+            let message = format!("unknown unit in the field {:?}", self.names.name(unit_part.field));
+            return Err(Mistake::new(unit_part.at, message, help));
         }
         let last = std::mem::replace(&mut clock.last_number, number);
         if last.min(number) < last.max(number) / SUSPECT_RATIO {
@@ -156,52 +185,57 @@ impl RecordReader {
         if !clock.converts {
             return Err(mistake("differs from the unit of the first times"));
         }
-        if let Some(tick) = date.or(span) {
-            clock.converted_units.extend(date.map(|_| Unit::NANOSECOND.nanoseconds));
-            return Ok(tick);
+        if let Some(timestamp) = date.or(span) {
+            if date.is_some() {
+                clock.converted_units.insert(Unit::NANOSECOND.nanoseconds);
+            }
+            return Ok(timestamp);
         }
         let is_near =
-            |unit: &Unit| clock.date.is_some_and(|date| date.abs_diff(number * unit.nanoseconds) < 30 * DAY);
+            |unit: &Unit| clock.date.is_some_and(|date| date.abs_diff(number * unit.nanoseconds) < NEAR_DATE);
         let unit = chosen(name).or(Unit::of_date(number).filter(is_near)).or(stated);
+        // Zero is the same in every unit.
         let unit = unit.or((part.data == Data::Integer(0)).then_some(Unit::NANOSECOND));
         let unit = unit.ok_or_else(|| mistake("is not known"))?;
         clock.converted_units.insert(unit.nanoseconds);
         unit.convert(&part.data.word()).ok_or_else(|| mistake("makes this time too large"))
     }
 
-    /// The time of an event in billionths of a nanosecond, or of a number in the file if that states no unit.
+    /// Scales the time of an event to billionths of a nanosecond. If the file states no unit, the result is
+    /// in billionths of the numbers as they are written.
     pub(in crate::formats) fn comparable_time(&self, time: u64) -> u128 {
-        let (times, unit) = match self.clock.converts {
-            true => (TimeUnit::default(), None),
-            false => (self.times, self.clock.first_unit),
+        let (times, unit) = if self.clock.converts {
+            (TimeUnit::default(), None)
+        } else {
+            (self.times, self.clock.first_unit)
         };
         (u128::from(time) * times.billionths()).saturating_mul(unit.map_or(1, |unit| unit.nanoseconds.into()))
     }
 
-    /// The time of an event in nanoseconds; `None` if the file states no unit.
+    /// Converts the time of an event to nanoseconds. Returns `None` if the file states no unit.
     pub(in crate::formats) fn nanoseconds(&self, time: u64) -> Option<u64> {
         let has_unit = self.clock.converts || self.clock.first_unit.is_some();
         u64::try_from(self.comparable_time(time) / 1_000_000_000).ok().filter(|_| has_unit)
     }
 
-    /// The doubt that the starts and the ends have one unit.
+    /// Returns a doubt if the ends are so much larger than the starts that they probably use a finer unit.
     pub(in crate::formats) fn doubt_about_units(&self) -> Option<Doubt> {
-        let [Some((start, first_start, last_start)), Some((end, first_end, last_end))] = self.clock.ranges
-        else {
-            return None;
-        };
-        let ratio =
-            first_end.checked_div(first_start).unwrap_or(u64::MAX).min(last_end.checked_div(last_start)?);
-        if ratio < SUSPECT_RATIO || first_start == last_start || !self.clock.chosen.is_empty() {
+        let [Some(starts), Some(ends)] = self.clock.ranges else { return None };
+        let ratio_of_firsts = ends.first.checked_div(starts.first).unwrap_or(u64::MAX);
+        let ratio = ratio_of_firsts.min(ends.last.checked_div(starts.last)?);
+        if ratio < SUSPECT_RATIO || starts.first == starts.last || !self.clock.chosen.is_empty() {
             return None;
         }
-        let (units, apart) = (Unit::decimal(), ((ratio / SUSPECT_RATIO).ilog(1_000) as usize + 1).min(3));
-        let pairs = || units[apart..].iter().copied().zip(units);
-        let named = pairs()
-            .find(|pair| self.names.unit(start) == Some(pair.0) || self.names.unit(end) == Some(pair.1));
+        let units = Unit::decimal();
+        let units_apart = ((ratio / SUSPECT_RATIO).ilog(1_000) as usize + 1).min(units.len() - 1);
+        let pairs = || units[units_apart..].iter().copied().zip(units);
+        let named = pairs().find(|(coarse, fine)| {
+            self.names.unit(starts.field) == Some(*coarse) || self.names.unit(ends.field) == Some(*fine)
+        });
         let (coarse, fine) = named.or(pairs().next())?;
         Some(Doubt::Units(
-            [(start, coarse), (end, fine)].map(|(field, unit)| (self.names.name(field).to_owned(), unit)),
+            [(starts.field, coarse), (ends.field, fine)]
+                .map(|(field, unit)| (self.names.name(field).to_owned(), unit)),
         ))
     }
 }

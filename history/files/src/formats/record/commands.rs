@@ -1,4 +1,5 @@
-//! Records with a `command` and an `answer` of a [workload](seaworthy_history::workloads). Nothing in these two is guessed or unpacked.
+//! Reads records with a `command` and an `answer` of a [workload](seaworthy_history::workloads). Nothing in
+//! those two fields is guessed or unpacked.
 
 use super::parts::Record;
 use super::values::Content;
@@ -13,21 +14,27 @@ impl<'a> Record<'a> {
         self.get(Role::Command).is_some_and(is_object) || self.has_quoted_command()
     }
 
-    /// Leaves out the parts that only the command can state.
+    /// Drops the fields whose content must come from the command.
     pub(super) fn keep_only_command(&mut self) {
         for role in [Role::Function, Role::Key, Role::Value, Role::Input, Role::Position, Role::ReadMode] {
             *self.slot(role) = None;
         }
     }
 
-    /// Takes the command or the answer. A saved failure has both as texts with JSON.
+    /// Takes the command or the answer out of the record. A saved failure stores both as strings that contain
+    /// JSON.
     pub(super) fn take_json(&mut self, role: Role) -> Content<'a> {
         let is_quoted = self.has_quoted_command();
         let parsed = |data: Data<'a>| {
-            let (true, Data::Text(text)) = (is_quoted, &data) else { return data };
-            let mut notation = Notation::new(text.trim_ascii(), true, true);
-            let whole = notation.value().ok().filter(|_| notation.at == text.trim_ascii().len());
-            whole.map(Data::into_owned).unwrap_or(data)
+            let text = match &data {
+                Data::Text(text) if is_quoted => text.trim_ascii(),
+                _ => return data,
+            };
+            let mut notation = Notation::new(text, true, true);
+            match notation.value() {
+                Ok(value) if notation.at == text.len() => value.into_owned(),
+                _ => data,
+            }
         };
         (self.take(role).map(parsed), role)
     }

@@ -40,9 +40,10 @@ pub(super) struct RecordReader {
     pub(super) words: Words,
     pub(super) times: TimeUnit,
     pub(super) clock: Clock,
-    /// Whether each record is a whole operation. The first one decides.
-    pub(super) has_operations: Option<bool>,
-    /// Whether each record has the [command of a workload](commands). The first one decides, if they may.
+    /// Whether each record is a whole operation. The first record decides this.
+    pub(super) has_whole_operations: Option<bool>,
+    /// Whether each record has a [workload command](commands). If the options allow such commands, the first
+    /// record decides this.
     pub(super) has_commands: Option<bool>,
     pub(super) habits: Habits,
     pub(super) jepsen: JepsenSigns,
@@ -56,8 +57,9 @@ pub(super) struct RecordReader {
     /// Whether the reader is only learning the file's habits. If so, it skips mistakes, which a later record may
     /// resolve.
     pub(super) is_learning: bool,
-    /// Whether the next record is what remains of a line that is cut off. It then sets `lost`, and has no events.
-    pub(super) reads_remains: bool,
+    /// Whether the next record is the remainder of a truncated line. If so, it sets `lost` and produces no
+    /// events.
+    pub(super) is_reading_truncated_line: bool,
     pub(super) lost: Option<LostOperation>,
     /// The open operation of each process, if [`Habits::has_nameless_ends`].
     open: BTreeMap<String, Function>,
@@ -67,10 +69,11 @@ pub(super) struct RecordReader {
     is_failed_timeout_unknown: Option<bool>,
 }
 
-/// What some records of a file have shown about its recorder. It decides how those are read that leave a choice.
+/// What the records so far have revealed about the program that wrote the file. This decides how ambiguous
+/// records are read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Habits {
-    /// For each function the field that has said that it succeeded.
+    /// For each function, the field that has reported its success.
     success_fields: [Option<Field>; Function::NAMES.len()],
     /// Whether the end of an operation does not repeat its name.
     pub(super) has_nameless_ends: bool,
@@ -82,9 +85,10 @@ pub(super) struct Habits {
     has_outcome_in_output: bool,
     /// Whether the output of a write says that it succeeded.
     confirms_writes: bool,
-    /// For each function the output that has confirmed it, with a word such as `OK`, a count of 1, or a status of HTTP.
+    /// For each function, the output field that has confirmed it with a word such as `OK`, a count of 1, or
+    /// an HTTP status.
     confirming_outputs: [Option<Field>; Function::NAMES.len()],
-    /// Whether `swapped` has been false, so that an empty one does not stand for that.
+    /// Whether `swapped` has ever been false. If so, an empty `swapped` does not mean false.
     denies_swaps: bool,
     writes_maps: bool,
     /// Whether a word such as `ok` or `pending` is written as a value.
@@ -103,7 +107,7 @@ impl RecordReader {
             },
             times: TimeUnit::default(),
             clock: Clock::new(&options.units),
-            has_operations: None,
+            has_whole_operations: None,
             has_commands: (!options.is_for_rules).then_some(false),
             habits: Habits::default(),
             jepsen: JepsenSigns::default(),
@@ -113,7 +117,7 @@ impl RecordReader {
             written: WrittenTexts::default(),
             has_unset_times: false,
             is_learning: false,
-            reads_remains: false,
+            is_reading_truncated_line: false,
             lost: None,
             open: BTreeMap::new(),
             uses_times: options.uses_times,
@@ -130,9 +134,10 @@ impl RecordReader {
         };
         let outer = record.has(Role::Process).then(|| process_of(record));
         if !outer.as_ref().is_some_and(Process::is_nemesis) {
-            match *self.has_commands.get_or_insert_with(|| record.has_workload_command()) {
-                true => record.keep_only_command(),
-                false => self.unpack_request(record),
+            if *self.has_commands.get_or_insert_with(|| record.has_workload_command()) {
+                record.keep_only_command();
+            } else {
+                self.unpack_request(record);
             }
         }
         let process = outer.unwrap_or_else(|| process_of(record));
@@ -141,21 +146,24 @@ impl RecordReader {
             return Ok(());
         }
         let is_call = self.is_call(record);
-        if self.reads_remains {
+        if self.is_reading_truncated_line {
             self.lost = Some(self.lost_operation(record, is_call));
             return Ok(());
         }
         let event = Event { process, ..Event::blank() };
-        let result = match *self.has_operations.get_or_insert(record.has(Role::Start) && !is_call) {
-            true => self.operation(record, event, visit),
-            false => self.event(record, event, is_call, visit),
+        let is_whole_operation =
+            *self.has_whole_operations.get_or_insert(record.has(Role::Start) && !is_call);
+        let result = if is_whole_operation {
+            self.operation(record, event, visit)
+        } else {
+            self.event(record, event, is_call, visit)
         };
         record.note_uses(&mut self.names);
         if self.is_learning { Ok(()) } else { result }
     }
 
     fn lost_operation(&mut self, record: &Record<'_>, is_call: bool) -> LostOperation {
-        let is_end = self.has_operations == Some(false) && record.has(Role::Kind) && !is_call;
+        let is_end = self.has_whole_operations == Some(false) && record.has(Role::Kind) && !is_call;
         let start = self.time(record, record.either(Role::Start, Role::Time), false).ok().flatten();
         LostOperation {
             is_harmless: is_end || self.function(record) == Ok(Function::Read),
@@ -182,16 +190,19 @@ impl RecordReader {
             if !is_call {
                 event.kind = kind_of(self.outcome(record, event.function, true)?);
             }
-            // Seaworthy's own events are in their order, and several can happen at the same virtual time.
+            // No time is set, because Seaworthy's own events are already in order, and several can share one
+            // virtual time.
             let role = record.either(Role::Output, Role::Command);
             content = (record.take(role), role);
         } else {
-            (event.kind, content) = match is_call {
-                true => (EventKind::Invoke, self.argument(record, event.function)),
-                false => self.end(record, event.function, true)?,
-            };
+            if is_call {
+                event.kind = EventKind::Invoke;
+                content = self.argument(record, event.function);
+            } else {
+                (event.kind, content) = self.end(record, event.function, true)?;
+            }
             let own_time = if is_call { Role::Start } else { Role::End };
-            let has_own_times = self.names.has_met(Role::Start) && self.names.has_met(Role::End);
+            let has_own_times = self.names.has_seen(Role::Start) && self.names.has_seen(Role::End);
             let time = if has_own_times { record.either(Role::Time, own_time) } else { Role::Time };
             event.set_time(self.time_of_event(record, time, event.kind)?);
         }
@@ -203,8 +214,8 @@ impl RecordReader {
     /// The role of the field that tells when an operation has ended, if a record is a whole operation.
     #[inline]
     pub(super) fn end_role(&self) -> Role {
-        let has_durations = self.names.is_chosen(Role::Duration) || !self.names.has_met(Role::End);
-        if has_durations && self.names.has_met(Role::Duration) { Role::Duration } else { Role::End }
+        let has_durations = self.names.is_chosen(Role::Duration) || !self.names.has_seen(Role::End);
+        if has_durations && self.names.has_seen(Role::Duration) { Role::Duration } else { Role::End }
     }
 
     /// Passes on the start and the end of a record that is a whole operation.
@@ -216,6 +227,7 @@ impl RecordReader {
     ) -> Result<(), Mistake> {
         let start = self.time(record, Role::Start, false)?;
         let end_role = self.end_role();
+        // Recorders have several ways to say that an operation never ended.
         let end = match record.get(end_role) {
             Some(Data::Integer(i64::MAX)) => None,
             Some(Data::Integer(0)) if start.is_some_and(|start| 0 < start.time) && end_role == Role::End => {
@@ -225,7 +237,7 @@ impl RecordReader {
             _ => self.time(record, end_role, true)?,
         };
         let is_row_cut = self.format == Format::Csv && !record.has(end_role) && record.labels.is_empty();
-        if start.is_none() || is_row_cut || !self.names.has_met(end_role) {
+        if start.is_none() || is_row_cut || !self.names.has_seen(end_role) {
             let help = "write both times, and an empty `end` if there was no answer; --column start=NAME and --column \
                         end=NAME say which is which";
             return Err(Mistake::new(record.start, "the operation lacks its start or its end", help));
@@ -247,7 +259,7 @@ impl RecordReader {
         visit(&mut last)
     }
 
-    /// How an operation ended, and its answer.
+    /// Finds out how an operation ended, and what it answered.
     fn end<'a>(
         &mut self,
         record: &mut Record<'a>,
@@ -290,8 +302,8 @@ impl RecordReader {
         Ok((kind, (self.with_pair(record.get(Role::Value).cloned(), function), Role::Value)))
     }
 
-    /// Replaces the word in `swapped` or `found` by true or false, if the answer depends on it. Returns `info` if the word
-    /// stands for an error, and else `ok`.
+    /// Replaces the word in `swapped` or `found` with true or false, if the answer depends on it. Returns
+    /// `info` if the word means an error, and `ok` otherwise.
     fn read_flag(&mut self, record: &mut Record<'_>, function: Function) -> Result<EventKind, Mistake> {
         let role = match function {
             Function::CompareAndSet => Role::Swapped,
@@ -314,30 +326,34 @@ impl RecordReader {
         Ok(EventKind::Ok)
     }
 
-    /// The mistake of a word in a field that says yes or no.
+    /// The error for an unknown word in a field that should say yes or no.
     fn unknown_flag(&self, part: &Part<'_>) -> Mistake {
-        let (name, word) = (self.names.name(part.field), part.data.word());
+        let name = self.names.name(part.field);
+        let word = part.data.word();
         let help = format!("{}; or give the field another role with --column", help_for_flag(&word));
         let is_prefix = ["true", "false"].iter().any(|flag| flag.starts_with(&*word));
         let problem = if word.is_empty() { "is empty" } else { "has an unknown word" };
-        Mistake::new(part.at, format!("the field {name:?} {problem}"), help).cut_if(is_prefix)
+        Mistake::new(part.at, format!("the field {name:?} {problem}"), help).maybe_truncated_if(is_prefix)
     }
 
     fn function_of_event(&mut self, record: &Record<'_>, is_call: bool) -> Result<Function, Mistake> {
         let function = self.function(record);
         let is_nameless = function.is_err() && !is_call && record.word(Role::Function).is_empty();
-        // A row without the cell is cut off.
+        // A table row that lacks the cell altogether is truncated rather than nameless.
         let is_nameless = is_nameless && (self.format != Format::Csv || record.has(Role::Function));
         self.habits.has_nameless_ends |= is_nameless && self.is_learning;
         if self.habits.has_nameless_ends {
             let process = record.word(Role::Process);
             match (&function, self.open.remove(&*process)) {
-                (Ok(function), _) if is_call => _ = self.open.insert(process.into_owned(), *function),
+                (Ok(function), _) if is_call => {
+                    self.open.insert(process.into_owned(), *function);
+                }
                 (_, Some(started)) if is_nameless => return Ok(started),
                 _ => {}
             }
         }
-        // A wrong type comes first in the line, and an end without an answer needs no name.
+        // The outcome is parsed first, so that a wrong type is reported before a wrong name. An end without
+        // an answer needs no name.
         if function.is_err()
             && !is_call
             && kind_of(self.outcome(record, Function::Transaction, true)?).is_without_answer()
@@ -355,11 +371,11 @@ impl RecordReader {
         let name = record.either(Role::Function, Role::Command);
         let word = record.word(name);
         let is_named = matches!(record.get(Role::Function), Some(Data::Text(_)));
-        let is_own = !is_named && record.has(Role::Command) && !record.has(Role::Value);
+        let is_own_command = !is_named && record.has(Role::Command) && !record.has(Role::Value);
         let is_transaction = |role| record.get(role).is_some_and(Data::is_transaction);
         match (self.words.function(&word), record.get(name)) {
             (Some(function), _) => Ok(function),
-            _ if is_own && self.format != Format::Csv => Ok(Function::Command),
+            _ if is_own_command && self.format != Format::Csv => Ok(Function::Command),
             _ if [Role::Value, Role::Input, Role::Output].into_iter().any(is_transaction) => {
                 Ok(Function::Transaction)
             }
@@ -370,7 +386,7 @@ impl RecordReader {
                 );
                 Err(Mistake::new(record.at(name), "the operation is a number", help))
             }
-            (_, None) if self.format != Format::Csv || self.has_operations == Some(true) => {
+            (_, None) if self.format != Format::Csv || self.has_whole_operations == Some(true) => {
                 let help = "name the field that holds the operation with --column operation=NAME, and explain its words \
                             with --operation, such as read=fetch";
                 Err(Mistake::new(record.start, "the field `f` is missing", help))
@@ -383,7 +399,8 @@ impl RecordReader {
         record.take_key().filter(|key| self.format != Format::Csv || *key != Data::Nil)
     }
 
-    /// An event has a process and a type. A row that lacks a cell has an empty one.
+    /// Checks that a record has the process and the type that every event needs. In a table, a missing cell
+    /// counts as empty.
     fn require_event(&self, record: &Record<'_>) -> Result<(), Mistake> {
         let is_table = self.format == Format::Csv;
         let missing = match record.get(Role::Process) {
@@ -394,7 +411,7 @@ impl RecordReader {
                 return Err(Mistake::new(record.at(Role::Process), "the process is missing", help));
             }
             _ if record.labels.iter().any(|label| !label.data.word().is_empty()) => return Ok(()),
-            _ if is_table && self.names.has_met(Role::Kind) => {
+            _ if is_table && self.names.has_seen(Role::Kind) => {
                 return Err(unknown_kind("", record.at(Role::Kind)));
             }
             _ => "the field `type` is",
@@ -427,12 +444,13 @@ fn fill<'a>(
     (data, value): Content<'a>,
     time: Role,
 ) -> Result<(), Mistake> {
-    // These parts say that a read found nothing.
+    // If the value comes from one of these fields, the record says explicitly that the read found nothing.
     event.is_nil_unknown = !matches!(value, Role::Found | Role::Kind);
     event.is_previous_value = value == Role::Expected;
     let [process, kind, function, key, value, time] =
         [Role::Process, Role::Kind, Role::Function, Role::Key, value, time].map(|role| record.at(role));
-    (event.value, event.places) = (data, Places { process, kind, function, key, value, time });
+    event.value = data;
+    event.places = Places { process, kind, function, key, value, time };
     event.position = parse_position(&record.word(Role::Position), record.at(Role::Position))?;
     Ok(())
 }

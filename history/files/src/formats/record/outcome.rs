@@ -1,4 +1,5 @@
-//! Finds out from all fields of a record whether its operation starts, or how it ends.
+//! Works out whether a record starts an operation, or how it ends one. Every field that has a say in this is
+//! called a *label*.
 
 use super::RecordReader;
 use super::parts::{Part, Record};
@@ -10,13 +11,13 @@ use crate::formats::mistake::Mistake;
 use crate::formats::names::Field;
 use crate::formats::parsed_value::Data;
 use crate::formats::role::Role;
-use crate::formats::words::{ANY, Meaning, is_vague, letters};
+use crate::formats::words::{ANY, Meaning, is_vague, normalized};
 use seaworthy_history::safe_text::shell_quoted;
 
-/// The most words in doubt that are remembered one by one.
+/// The maximum number of doubtful words to remember individually.
 const DOUBTS_MAX: usize = 4;
 
-/// What the records so far have had in the field `timeout`, which may be a flag or a setting.
+/// The values seen so far in the field `timeout`, which may be either a flag or a setting.
 #[derive(Clone, Copy, Debug, Default)]
 pub(in crate::formats) struct Timeouts {
     /// The field that had the number 1.
@@ -26,7 +27,8 @@ pub(in crate::formats) struct Timeouts {
 }
 
 impl Timeouts {
-    /// The field, if it is a setting: it is 1 in every record, or also has numbers that are no flags.
+    /// Returns the field if it is a setting, meaning that it is 1 in every record or also holds larger
+    /// numbers.
     pub(in crate::formats) fn setting(self) -> Option<Field> {
         self.field.filter(|_| self.has_greater_numbers || !self.is_ever_unset)
     }
@@ -41,7 +43,8 @@ impl Timeouts {
 }
 
 impl RecordReader {
-    /// The type of a record, if it has one of the four of Jepsen. Other fields are then remarks, unless they deny an `ok`.
+    /// Returns the record's type if it is one of Jepsen's four. Other fields are then only remarks, unless
+    /// they contradict an `ok`.
     fn stated_type(&self, record: &Record<'_>) -> Option<Meaning> {
         let types = record.labels.iter().filter(|label| label.field.role == Some(Role::Kind));
         let word = types.min_by_key(|label| label.field.rank)?.data.word();
@@ -57,7 +60,7 @@ impl RecordReader {
         }
     }
 
-    /// What a label says; `None` if its word is unknown.
+    /// Returns what a label means, or `None` if its word is unknown.
     fn meaning(&self, label: &Part<'_>) -> Option<Meaning> {
         let word = label.data.word();
         let is_flag = matches!(label.field.role, Some(Role::Failed | Role::Unknown));
@@ -66,9 +69,11 @@ impl RecordReader {
         }
         let flag = if is_flag { self.words.flag(&label.data) } else { label.data.to_flag() };
         let is_code =
-            || ["status", "code"].iter().any(|part| letters(self.names.name(label.field)).contains(part));
+            || ["status", "code"].iter().any(|part| normalized(self.names.name(label.field)).contains(part));
+        if word.is_empty() {
+            return Some(Meaning::Return);
+        }
         let usual = match (label.field.role, flag) {
-            _ if word.is_empty() => return Some(Meaning::Return),
             (Some(Role::Failed), None) if label.data.is_placeholder() => Some(Meaning::Return),
             (Some(Role::Failed), Some(true)) => Some(Meaning::Refused),
             (Some(Role::Unknown), Some(true)) => Some(Meaning::Info),
@@ -77,7 +82,7 @@ impl RecordReader {
                 return Some(Meaning::Return);
             }
             (Some(Role::Unknown), None) => return self.words.chosen(&word),
-            // A field such as `errors` has a list of them.
+            // A field such as `errors` holds a list, so an empty one means no error.
             (Some(Role::Error), None) if word == "[]" && self.names.name(label.field).ends_with('s') => {
                 return Some(Meaning::Return);
             }
@@ -85,7 +90,7 @@ impl RecordReader {
             (Some(Role::Error), None) if word == "[]" => Some(Meaning::Error),
             (Some(Role::Error), Some(true)) => Some(Meaning::Error),
             (Some(Role::Error), None)
-                if label.data.is_placeholder() || matches!(&*letters(&word), "" | "noerror") =>
+                if label.data.is_placeholder() || matches!(&*normalized(&word), "" | "noerror") =>
             {
                 Some(Meaning::Return)
             }
@@ -96,12 +101,14 @@ impl RecordReader {
             (_, Some(is_ok)) => Some(if is_ok { Meaning::Ok } else { Meaning::Refused }),
             (_, None) => Meaning::of_status(&word),
         };
-        // A meaning for `true` is that of a field such as `failed`, and not of `ok` or `timeout` beside it.
-        if label.field.role != Some(Role::Failed) && self.names.has_met(Role::Failed) && flag == Some(true) {
+        // The user's meaning for `true` applies to a field such as `failed`, but not to an `ok` or `timeout`
+        // next to it.
+        if label.field.role != Some(Role::Failed) && self.names.has_seen(Role::Failed) && flag == Some(true) {
             return usual;
         }
-        let is_open = matches!(usual, None | Some(Meaning::Error | Meaning::Refused));
-        self.words.chosen(&word).or_else(|| self.words.chosen(ANY).filter(|_| is_open)).or(usual)
+        let is_ambiguous = matches!(usual, None | Some(Meaning::Error | Meaning::Refused));
+        let wildcard = || if is_ambiguous { self.words.chosen(ANY) } else { None };
+        self.words.chosen(&word).or_else(wildcard).or(usual)
     }
 
     fn is_named_timeout(&self, label: &Part<'_>) -> bool {
@@ -116,7 +123,7 @@ impl RecordReader {
         self.is_named_timeout(label) && !is_word
     }
 
-    /// What the labels of a record that is no call say together.
+    /// Combines the labels of a record that ends an operation into one outcome.
     pub(super) fn outcome(
         &mut self,
         record: &Record<'_>,
@@ -145,7 +152,8 @@ impl RecordReader {
         });
         let says_ok =
             stated.is_some() || record.labels.iter().any(|label| self.meaning(label) == Some(Meaning::Ok));
-        let (mut outcome, mut source) = (Meaning::Return, None);
+        let mut outcome = Meaning::Return;
+        let mut source = None;
         for label in &record.labels {
             let is_error = label.field.role == Some(Role::Error);
             let meaning = match self.meaning(label) {
@@ -166,7 +174,8 @@ impl RecordReader {
                 _ => return Err(self.unknown_word(label)),
             };
             if outcome < meaning {
-                (outcome, source) = (meaning, Some(label));
+                outcome = meaning;
+                source = Some(label);
             }
         }
         let Some(label) = source else { return Ok(self.unstated_outcome(function, has_returned)) };
@@ -193,11 +202,15 @@ impl RecordReader {
         if is_in_doubt && self.is_failed_timeout_unknown.is_none() {
             self.doubt(Doubt::FailedTimeout(usual));
         }
-        let chosen = |is_unknown| if is_unknown { Meaning::Info } else { Meaning::Fail };
-        self.is_failed_timeout_unknown.map_or(usual.into(), chosen)
+        match self.is_failed_timeout_unknown {
+            Some(true) => Meaning::Info,
+            Some(false) => Meaning::Fail,
+            None => usual.into(),
+        }
     }
 
-    /// If other operations of its kind say that they succeeded, one that says nothing may not have: Go leaves out `false`.
+    /// The outcome of a record that states none. If other operations of its kind say that they succeeded,
+    /// this one may have failed, because Go omits fields that are false.
     fn unstated_outcome(&mut self, function: Function, has_returned: bool) -> Meaning {
         let Some(field) = self.habits.success_fields[function as usize] else { return Meaning::Return };
         self.words.chosen("").or(self.words.chosen(ANY)).unwrap_or_else(|| {
@@ -216,13 +229,14 @@ impl RecordReader {
         {
             return;
         }
-        let is_bare = record
+        let has_no_error = record
             .labels
             .iter()
             .all(|other| other.field.role != Some(Role::Error) || !other.data.is_filled());
         if function != Function::Read {
             self.doubt_word(label.field, &label.data.word(), EventKind::Fail);
-        } else if is_bare && label.data.to_flag() == Some(false) && !self.names.is_chosen(Role::Outcome) {
+        } else if has_no_error && label.data.to_flag() == Some(false) && !self.names.is_chosen(Role::Outcome)
+        {
             self.doubt(Doubt::Found(self.names.name(label.field).to_owned()));
         }
         if function == Function::CompareAndSet && !self.has_failed_cas_compared {
@@ -230,7 +244,7 @@ impl RecordReader {
         }
     }
 
-    /// Notes that a word was taken for an outcome, and may stand for another one.
+    /// Notes that a word was interpreted as an outcome, although it may mean a different one.
     pub(super) fn doubt_word(&mut self, field: Field, word: &str, taken: EventKind) {
         let doubt = |word: &str| Doubt::Word {
             field: self.names.name(field).to_owned(),
@@ -248,9 +262,10 @@ impl RecordReader {
     }
 
     fn unknown_word(&self, label: &Part<'_>) -> Mistake {
-        let (name, word) = (self.names.name(label.field), label.data.word());
+        let name = self.names.name(label.field);
+        let word = label.data.word();
         let usual = unknown_kind(&word, label.at);
-        if label.field.role == Some(Role::Kind) && self.has_operations != Some(true) {
+        if label.field.role == Some(Role::Kind) && self.has_whole_operations != Some(true) {
             return usual;
         }
         let help = format!(
@@ -259,6 +274,6 @@ impl RecordReader {
             shell_quoted(&word)
         );
         Mistake::new(label.at, format!("unknown outcome in the field {name:?}"), help)
-            .cut_if(usual.can_be_cut)
+            .maybe_truncated_if(usual.may_be_truncated)
     }
 }

@@ -4,7 +4,7 @@ use crate::formats::names::{Field, Names};
 use crate::formats::parsed_value::Data;
 use crate::formats::role::{ROLES, Role};
 use crate::formats::unit::Unit;
-use crate::formats::words::letters;
+use crate::formats::words::normalized;
 use std::borrow::Cow;
 
 /// A row or a map.
@@ -13,13 +13,13 @@ pub(in crate::formats) struct Record<'a> {
     parts: [Option<Part<'a>>; ROLES],
     /// The parts that may say how the operation ended. All of them count.
     pub(super) labels: Vec<Part<'a>>,
-    /// The other parts of a key for which the user has named several fields.
+    /// The remaining parts of a key for which the user has named several fields.
     further_keys: Vec<Part<'a>>,
     /// Fields such as `unit` or `end_unit`, and the roles that their names mention.
     units: Vec<(Role, Part<'a>)>,
     /// Where the record starts.
     pub(in crate::formats) start: u32,
-    /// The place of the parts that it lacks.
+    /// The place to report for parts that the record lacks.
     pub(in crate::formats) absent_at: u32,
 }
 
@@ -31,16 +31,19 @@ pub(super) struct Part<'a> {
 }
 
 impl Part<'_> {
-    /// The role of the times whose unit it states, if this is a field such as `unit` or `end_unit`.
+    /// If this is a field such as `unit` or `end_unit`, returns the role of the times whose unit it states.
     fn subject_of_unit(&self, names: &mut Names) -> Option<Role> {
         let name = names.own_name(self.field).trim_end_matches(['s', 'S']);
         let (subject, end) = name.split_at_checked(name.len().checked_sub("unit".len())?)?;
-        let subject =
-            (end.eq_ignore_ascii_case("unit") && !self.data.word().is_empty()).then(|| letters(subject))?;
+        if !end.eq_ignore_ascii_case("unit") || self.data.word().is_empty() {
+            return None;
+        }
+        let subject = normalized(subject);
         if subject.is_empty() { Some(Role::Time) } else { names.peek(&subject) }
     }
 
-    /// The time of which this part has the seconds, and another one the rest, as in `start_sec` and `start_nsec`.
+    /// Combines a time that is split over two fields, as in `start_sec` and `start_nsec`. This part must hold
+    /// the seconds.
     fn with_fraction(&self, rest: &Self, names: &Names) -> Option<Self> {
         let (Data::Integer(seconds), Data::Integer(count)) = (&self.data, &rest.data) else { return None };
         let nanoseconds = u64::try_from(*count).ok()?.checked_mul(names.unit(rest.field)?.nanoseconds)?;
@@ -52,7 +55,8 @@ impl Part<'_> {
 }
 
 impl<'a> Record<'a> {
-    /// Adds a part. Of two with one role, that with the lower rank stays, and `names` note the other one as ignored.
+    /// Adds a part. If two parts have the same role, the one with the lower rank stays, and `names` notes the
+    /// other as ignored.
     pub(in crate::formats) fn add(&mut self, field: Field, data: Data<'a>, at: u32, names: &mut Names) {
         let mut part = Part { data, at, field };
         if let Some(other) = field.role.and_then(|role| self.slot(role).as_mut())
@@ -60,10 +64,11 @@ impl<'a> Record<'a> {
         {
             names.note_use(field, field.role);
             names.note_use(other.field, field.role);
-            return *other = time;
+            *other = time;
+            return;
         }
         for (name, data) in part.data.fields().into_iter().flatten() {
-            if let Some(inner) = names.meet_in_map(field, name) {
+            if let Some(inner) = names.observe_in_map(field, name) {
                 self.add(inner, data.clone(), at, names);
             }
         }
@@ -71,20 +76,28 @@ impl<'a> Record<'a> {
             Some(Role::Ignored) => return,
             Some(role) if role.is_label() => {
                 self.labels.retain(|other| other.field != field);
-                return self.labels.push(part);
+                self.labels.push(part);
+                return;
             }
             Some(role) => match &mut self.parts[role as usize] {
-                Some(other) if field == other.field => return *other = part,
+                Some(other) if field == other.field => {
+                    *other = part;
+                    return;
+                }
                 Some(other) if field.rank < other.field.rank || names.is_namesake(field, other.field) => {
                     std::mem::swap(other, &mut part)
                 }
                 Some(_) if role == Role::Key && names.is_chosen(role) => {
                     names.note_use(field, Some(role));
                     self.further_keys.retain(|other| other.field != field);
-                    return self.further_keys.push(part);
+                    self.further_keys.push(part);
+                    return;
                 }
                 Some(_) => {}
-                free => return *free = Some(part),
+                free => {
+                    *free = Some(part);
+                    return;
+                }
             },
             None => {
                 if let Some(subject) = part.subject_of_unit(names) {
@@ -92,7 +105,8 @@ impl<'a> Record<'a> {
                         Some(_) => names.note_use(field, Some(subject)),
                         None => names.ignore(field, &part.data),
                     }
-                    return self.units.push((subject, part));
+                    self.units.push((subject, part));
+                    return;
                 }
             }
         }
@@ -121,7 +135,7 @@ impl<'a> Record<'a> {
         self.part(role).is_some()
     }
 
-    /// Whether a part has more than what programs write for a field that they do not use.
+    /// Whether a part holds anything other than what programs write for an unused field.
     pub(super) fn is_filled(&self, role: Role) -> bool {
         self.get(role).is_some_and(Data::is_filled)
     }
@@ -130,7 +144,8 @@ impl<'a> Record<'a> {
         self.slot(role).as_mut().map(|part| std::mem::replace(&mut part.data, Data::Nil))
     }
 
-    /// Takes the key. One of several fields is a list, whose order is the same in all records.
+    /// Takes the key out of the record. A key that consists of several fields becomes a list, in the same
+    /// order for all records.
     pub(super) fn take_key(&mut self) -> Option<Data<'a>> {
         if self.further_keys.is_empty() {
             return self.take(Role::Key);
@@ -148,7 +163,7 @@ impl<'a> Record<'a> {
         part.map_or(self.absent_at, |part| part.at)
     }
 
-    /// The first of these roles that it has, or else the last one.
+    /// Returns `first` if the record has that role, and `second` otherwise.
     pub(super) fn either(&self, first: Role, second: Role) -> Role {
         if self.has(first) { first } else { second }
     }
@@ -170,28 +185,35 @@ impl<'a> Record<'a> {
         self.part(outer).is_some_and(|part| names.holds_chosen(names.name(part.field), outer))
     }
 
-    /// Notes the fields without a role in an answer that is a map. A `value` may also have the argument, but not as a flag.
+    /// Notes the fields without a role inside an answer that is a map. In a `value`, only flags count,
+    /// because the other fields may repeat the argument.
     pub(super) fn ignore_inside_answer(&self, names: &mut Names) {
         let Some(part) = self.part(self.either(Role::Output, Role::Value)) else { return };
         let fields = part.data.fields().into_iter().flatten();
         for (name, data) in
             fields.filter(|(_, data)| self.has(Role::Output) || matches!(data, Data::Boolean(_)))
         {
-            names.meet_unused(part.field, name).into_iter().for_each(|field| names.ignore(field, data));
+            if let Some(field) = names.observe_unused(part.field, name) {
+                names.ignore(field, data);
+            }
         }
     }
 
-    /// Notes the role that each field has had in this record. It may differ from that of its name.
+    /// Notes the role in which each field was used in this record. That may differ from the role that its
+    /// name suggests.
     pub(super) fn note_uses(&self, names: &mut Names) {
         for (role, part) in Role::all().zip(&self.parts) {
-            part.iter().for_each(|part| names.note_use(part.field, Some(role)));
+            if let Some(part) = part {
+                names.note_use(part.field, Some(role));
+            }
         }
         for Part { field, .. } in &self.labels {
             names.note_use(*field, field.role.filter(|role| role.is_label()).or(Some(Role::Outcome)));
         }
     }
 
-    /// Replaces a part that is a map by its fields. The value among them gets the role `value`.
+    /// If the part with the role `outer` is a map, replaces it with its fields. The map's value field gets
+    /// the role `value`.
     pub(super) fn unpack(&mut self, outer: Role, value: Role, names: &mut Names) {
         let Some(Part { data, at, field: map }) =
             self.slot(outer).take_if(|part| part.data.fields().is_some())
@@ -199,7 +221,7 @@ impl<'a> Record<'a> {
             return;
         };
         for (name, data) in data.fields().into_iter().flatten() {
-            let mut field = names.meet_unpacked(map, name);
+            let mut field = names.observe_unpacked(map, name);
             match field.role {
                 role if names.is_chosen_by_path(field) && role != Some(outer) => continue,
                 Some(Role::Value) if names.holds_chosen(names.name(map), outer) => field.role = None,

@@ -1,4 +1,5 @@
-//! Finds the value that an update reports from its register, so that the checker can judge it like the answer of a read.
+//! Finds the previous value that an update reports, so that the checker can treat it like the answer of a
+//! read.
 
 use super::RecordReader;
 use super::parts::{Part, Record};
@@ -11,8 +12,9 @@ use crate::formats::words::Meaning;
 use seaworthy_history::internal::integer;
 
 impl RecordReader {
-    /// The value that a write or a delete replaced, or that a failed compare-and-set found. An output counts as one only if a client
-    /// has written it, because it could also be a count, a version or a message. Any other output is noted as unchecked.
+    /// Finds the value that a write or a delete replaced, or that a failed compare-and-set found. An output
+    /// counts as such a value only if a client has written it, because it could also be a count, a version or
+    /// a message. Any other output is noted as unchecked.
     pub(super) fn previous_value<'a>(
         &mut self,
         record: &Record<'a>,
@@ -40,7 +42,7 @@ impl RecordReader {
         None
     }
 
-    /// A part that says more about an update than whether it succeeded.
+    /// Finds a part that says more about an update than whether it succeeded.
     fn unused_answer<'r, 'a>(
         &self,
         record: &'r Record<'a>,
@@ -52,6 +54,7 @@ impl RecordReader {
         let output = || filled(Role::Output).filter(|_| !is_echo(record));
         let other_than_code = || {
             output().filter(|output| match output.data {
+                // Flags and HTTP statuses only say whether the update succeeded.
                 Data::Integer(number) => matches!(number, 2..200 | 600..),
                 _ => matches!(output.data, Data::Text(_)) && self.written.contains(&output.data.word()),
             })

@@ -1,7 +1,7 @@
 //! Finds the argument and the answer of an operation among the fields of a record.
 
 use super::RecordReader;
-use super::parts::Record;
+use super::parts::{Part, Record};
 use crate::formats::Format;
 use crate::formats::conventions::Doubt;
 use crate::formats::event::{EventKind, Function};
@@ -9,7 +9,7 @@ use crate::formats::parsed_value::{Data, pair};
 use crate::formats::role::Role;
 use crate::formats::words::{ANY, Meaning};
 
-/// An argument or an answer, and the role of the part in which it stands.
+/// An argument or an answer, with the role of the part that it came from.
 pub(super) type Content<'a> = (Option<Data<'a>>, Role);
 
 /// Whether an operation has an answer and no argument.
@@ -29,7 +29,8 @@ pub(super) fn is_echo(record: &Record<'_>) -> bool {
 }
 
 impl RecordReader {
-    /// Unpacks the maps that hold a request, and finds the name of the operation if it stands in `type` or `kind`.
+    /// Unpacks the maps that hold a request, and finds the name of the operation if it is in `type` or
+    /// `kind`.
     pub(super) fn unpack_request(&mut self, record: &mut Record<'_>) {
         const NAMING: [Role; 2] = [Role::Function, Role::Kind];
         const CONTENT: [Role; 5] = [Role::Function, Role::Value, Role::Key, Role::Expected, Role::New];
@@ -48,22 +49,25 @@ impl RecordReader {
 
     fn find_name_in_labels(&self, record: &mut Record<'_>) {
         let is_name = |word: &str| EventKind::of_name(word).is_none() && self.words.function(word).is_some();
-        let is_named = || is_name(&record.word(Role::Function));
         let position = record.labels.iter().position(|label| {
             label.field.role == Some(Role::Kind)
                 && self.words.chosen(&label.data.word()).is_none()
                 && is_name(&label.data.word())
         });
-        let Some((position, is_named)) = position.map(|position| (position, is_named())) else { return };
+        let Some(position) = position else { return };
+        let is_named = is_name(&record.word(Role::Function));
         let label = record.labels.remove(position);
         if !is_named {
-            // A field such as `action` may have the type of the event instead.
-            let other = record.slot(Role::Function).replace(label);
-            record.labels.extend(other.filter(|other| Meaning::of(&other.data.word()).is_some()));
+            // A field such as `action` may hold the type of the event instead.
+            if let Some(other) = record.slot(Role::Function).replace(label)
+                && Meaning::of(&other.data.word()).is_some()
+            {
+                record.labels.push(other);
+            }
         }
     }
 
-    /// Unpacks an output that is a map, and makes one that says how the operation ended a label.
+    /// Unpacks an output that is a map. If the output says how the operation ended, turns it into a label.
     pub(super) fn unpack_response(&mut self, record: &mut Record<'_>, function: Function) {
         const CONTENT: [Role; 8] = [
             Role::Kind,
@@ -86,85 +90,102 @@ impl RecordReader {
             record.unpack(Role::Output, Role::Output, &mut self.names);
         }
         if function == Function::CompareAndSet || (is_write(function) && !self.habits.writes_maps) {
-            // The model has no use for a map as their answer, but one of its fields may deny the success.
+            // The model can't use a map as the answer to these operations, but one of its fields may report a
+            // failure.
             record.ignore_inside_answer(&mut self.names);
         }
-        if self.is_output_an_outcome(record, function) {
-            let output = record.slot(Role::Output).take();
-            if let Some(output) =
-                output.as_ref().filter(|output| Meaning::of(&output.data.word()) == Some(Meaning::Ok))
-            {
+        if self.is_output_an_outcome(record, function)
+            && let Some(output) = record.slot(Role::Output).take()
+        {
+            if Meaning::of(&output.data.word()) == Some(Meaning::Ok) {
                 self.habits.confirming_outputs[function as usize].get_or_insert(output.field);
             }
-            record.labels.extend(output);
+            record.labels.push(output);
         }
     }
 
+    /// Whether the output says how the operation ended, instead of being its answer.
     fn is_output_an_outcome(&mut self, record: &Record<'_>, function: Function) -> bool {
         let Some(output) = record.part(Role::Output) else { return false };
         let word = output.data.word();
-        match &output.data {
-            Data::Nil | Data::List(_) => false,
-            _ if word.is_empty() => false,
-            _ if function.answers_with_flag() && self.words.chosen_flag(&word).is_some() => false,
-            // A read that succeeded has its answer there, unless another field has it.
-            _ if is_read(function) && self.words.chosen(&word) == Some(Meaning::Ok) => {
-                record.is_filled(Role::Value) || !self.written.contains(&word)
+        if matches!(output.data, Data::Nil | Data::List(_)) || word.is_empty() {
+            return false;
+        }
+        if function.answers_with_flag() && self.words.chosen_flag(&word).is_some() {
+            return false;
+        }
+        match self.words.chosen(&word) {
+            // The output of a successful read is its answer if a client wrote that word, unless another field
+            // holds the answer.
+            Some(Meaning::Ok) if is_read(function) => {
+                return record.is_filled(Role::Value) || !self.written.contains(&word);
             }
-            _ if self.words.chosen(&word).is_some() => true,
-            data if function.answers_with_flag() && data.quoted_flag().is_some() => false,
-            _ if self.habits.has_outcome_in_output && is_read(function) => true,
-            Data::Integer(_) => false,
-            _ if is_echo(record) => false,
-            _ if is_read(function) || function == Function::HashGet => {
-                let has_value = record.is_filled(Role::Value) && is_read(function);
-                match Meaning::of(&word) {
-                    _ if self.names.is_chosen(Role::Output)
-                        || (self.habits.writes_outcome_words && !has_value) =>
-                    {
-                        false
-                    }
-                    Some(Meaning::Ok | Meaning::Return) => {
-                        self.habits.has_outcome_in_output |= has_value;
-                        record.has(Role::Value)
-                    }
-                    Some(Meaning::Invoke) | None => false,
-                    Some(_) if self.words.is_text(&word) => false,
-                    Some(Meaning::Absent) => {
-                        self.doubt(Doubt::NilWord(word.into_owned()));
-                        true
-                    }
-                    Some(_) => true,
-                }
-            }
-            Data::Boolean(_) => {
-                is_write(function) || (function == Function::Delete && self.habits.has_outcome_in_output)
-            }
-            Data::Text(_) => {
-                let meaning = Meaning::of_status(&word).filter(|_| word.parse::<u16>().is_err());
-                self.habits.confirms_writes |= meaning == Some(Meaning::Ok);
-                // A write may also return the value before it.
-                if meaning.is_none() && self.written.contains(&word) {
-                    return false;
-                }
-                let is_outcome = self.habits.has_outcome_in_output
-                    || self.words.chosen(ANY).is_some()
-                    || (meaning.is_some()
-                        && (self.habits.confirms_writes || !self.habits.writes_outcome_words));
-                let is_unused = output.data.is_placeholder()
-                    && self.habits.confirming_outputs[function as usize].is_none()
-                    && (is_write(function) || function == Function::Delete);
-                if !is_outcome && meaning.is_none() && !is_unused && !matches!(&*word, "200" | "201" | "204")
-                {
-                    self.doubt_word(output.field, &word, EventKind::Ok);
-                }
-                is_outcome
-            }
+            Some(_) => return true,
+            None => {}
+        }
+        if function.answers_with_flag() && output.data.quoted_flag().is_some() {
+            return false;
+        }
+        if self.habits.has_outcome_in_output && is_read(function) {
+            return true;
+        }
+        if matches!(output.data, Data::Integer(_)) || is_echo(record) {
+            return false;
+        }
+        if is_read(function) || function == Function::HashGet {
+            self.is_outcome_of_read(record, function, &word)
+        } else if matches!(output.data, Data::Boolean(_)) {
+            is_write(function) || (function == Function::Delete && self.habits.has_outcome_in_output)
+        } else {
+            self.is_outcome_of_update(output, function, &word)
         }
     }
 
-    /// The outcome of an operation whose labels say nothing. A code as its output may mean that it was refused, and so may
-    /// an empty output where others are confirmed.
+    /// Whether `word`, the output of a read, is an outcome rather than the value that was read.
+    fn is_outcome_of_read(&mut self, record: &Record<'_>, function: Function, word: &str) -> bool {
+        let has_value = record.is_filled(Role::Value) && is_read(function);
+        if self.names.is_chosen(Role::Output) || (self.habits.writes_outcome_words && !has_value) {
+            return false;
+        }
+        match Meaning::of(word) {
+            Some(Meaning::Ok | Meaning::Return) => {
+                self.habits.has_outcome_in_output |= has_value;
+                record.has(Role::Value)
+            }
+            Some(Meaning::Invoke) | None => false,
+            Some(_) if self.words.is_text(word) => false,
+            Some(Meaning::Absent) => {
+                self.doubt(Doubt::NilWord(word.to_owned()));
+                true
+            }
+            Some(_) => true,
+        }
+    }
+
+    /// Whether `word`, the text in the output of any other operation, is an outcome.
+    fn is_outcome_of_update(&mut self, output: &Part<'_>, function: Function, word: &str) -> bool {
+        let is_number = word.parse::<u16>().is_ok();
+        let meaning = if is_number { None } else { Meaning::of_status(word) };
+        self.habits.confirms_writes |= meaning == Some(Meaning::Ok);
+        // A write may also return the previous value.
+        if meaning.is_none() && self.written.contains(word) {
+            return false;
+        }
+        let is_outcome = self.habits.has_outcome_in_output
+            || self.words.chosen(ANY).is_some()
+            || (meaning.is_some() && (self.habits.confirms_writes || !self.habits.writes_outcome_words));
+        let is_unused = output.data.is_placeholder()
+            && self.habits.confirming_outputs[function as usize].is_none()
+            && (is_write(function) || function == Function::Delete);
+        let is_http_success = matches!(word, "200" | "201" | "204");
+        if !is_outcome && meaning.is_none() && !is_unused && !is_http_success {
+            self.doubt_word(output.field, word, EventKind::Ok);
+        }
+        is_outcome
+    }
+
+    /// Finds the outcome of an operation whose labels say nothing. A status code in its output may mean that
+    /// it was refused, and so may an empty output if other operations are confirmed there.
     pub(super) fn outcome_by_output(&mut self, record: &Record<'_>, function: Function) -> Meaning {
         if !is_write(function) && !matches!(function, Function::CompareAndSet | Function::Acquire)
             || is_echo(record)
@@ -172,8 +193,8 @@ impl RecordReader {
         {
             return Meaning::Return;
         }
-        let (confirming, word) =
-            (&mut self.habits.confirming_outputs[function as usize], record.word(Role::Output));
+        let confirming = &mut self.habits.confirming_outputs[function as usize];
+        let word = record.word(Role::Output);
         let doubted = match record.part(Role::Output).map(|output| (output.field, word.parse::<i64>())) {
             Some((field, Ok(1 | 200 | 201 | 204))) => {
                 confirming.get_or_insert(field);
@@ -190,22 +211,25 @@ impl RecordReader {
         })
     }
 
-    /// The argument of an operation. It is taken out of the record.
+    /// Takes the argument of an operation out of the record.
     pub(super) fn argument<'a>(&mut self, record: &mut Record<'a>, function: Function) -> Content<'a> {
         if self.has_commands == Some(true) {
             return record.take_json(Role::Command);
         }
         let (argument, role) = self.take_argument(record, function);
         let is_needed =
-            self.is_learning || self.names.has_met(Role::Output) || self.names.has_met(Role::Expected);
-        if is_needed && (is_write(function) || function == Function::CompareAndSet) {
-            argument.iter().for_each(|argument| self.written.add(argument));
+            self.is_learning || self.names.has_seen(Role::Output) || self.names.has_seen(Role::Expected);
+        if is_needed
+            && (is_write(function) || function == Function::CompareAndSet)
+            && let Some(argument) = &argument
+        {
+            self.written.add(argument);
         }
         (argument, role)
     }
 
     fn take_argument<'a>(&mut self, record: &mut Record<'a>, function: Function) -> Content<'a> {
-        let roles = match self.has_operations {
+        let roles = match self.has_whole_operations {
             Some(true) => [Role::Input, Role::Value, Role::New],
             _ => [Role::Value, Role::Input, Role::New],
         };
@@ -213,16 +237,18 @@ impl RecordReader {
         let filled = filled.min_by_key(|role| record.get(*role).is_some_and(Data::is_placeholder));
         let role = filled.or(roles.into_iter().find(|role| record.has(*role))).unwrap_or(Role::Value);
         let has_pair = matches!(record.get(role), Some(Data::List(_)));
-        if function == Function::CompareAndSet && !has_pair && self.names.has_met(Role::Expected) {
+        if function == Function::CompareAndSet && !has_pair && self.names.has_seen(Role::Expected) {
             let new = record.either(Role::New, role);
             let values = [Role::Expected, new].map(|role| record.take(role).unwrap_or(Data::Nil));
             return (Some(Data::List(values.into())), new);
         }
         let argument = record.take(role);
-        if let Some(written) = argument.as_ref().filter(|_| is_write(function)) {
+        if is_write(function)
+            && let Some(written) = &argument
+        {
             self.habits.writes_maps |= written.fields().is_some_and(|mut fields| fields.next().is_some());
             self.habits.writes_outcome_words |= matches!(written, Data::Text(_) | Data::Boolean(_))
-                && self.names.has_met(Role::Output)
+                && self.names.has_seen(Role::Output)
                 && Meaning::of(&written.word()).is_some();
         }
         (self.with_pair(argument, function), role)
@@ -230,37 +256,36 @@ impl RecordReader {
 
     /// The answer of an operation that took effect.
     pub(super) fn answer<'a>(&mut self, record: &mut Record<'a>, function: Function) -> Content<'a> {
-        let is_whole = self.has_operations == Some(true);
+        let is_whole = self.has_whole_operations == Some(true);
         let found = record.get(Role::Found).and_then(Data::to_flag);
         let output = record.get(Role::Output);
-        let is_apart = match function {
+        let is_in_output = match function {
             Function::Read | Function::Dequeue | Function::HashGet if found == Some(false) => {
                 return (Some(Data::Nil), Role::Found);
             }
             Function::Contains if found.is_some() => return (found.map(Data::Boolean), Role::Found),
-            Function::CompareAndSet if self.names.has_met(Role::Swapped) => {
+            Function::CompareAndSet if self.names.has_seen(Role::Swapped) => {
                 let is_swapped = record.get(Role::Swapped).and_then(Data::to_flag) == Some(true);
                 return (Some(Data::Boolean(is_swapped)), Role::Swapped);
             }
-            Function::CompareAndSet if self.names.has_met(Role::Expected) => {
-                let is_unused = |output: &&Data<'_>| output.word().is_empty();
-                let answer = output.filter(|output| !is_unused(output));
-                // The end may repeat the new value. Another text is its answer.
-                let is_answer = |value: &&Data<'_>| {
+            Function::CompareAndSet if self.names.has_seen(Role::Expected) => {
+                if let Some(output) = output
+                    && !output.word().is_empty()
+                {
+                    return (Some(output.clone()), Role::Output);
+                }
+                // The end may repeat the new value. Any other text is its answer.
+                let is_answer = |value: &Data<'_>| {
                     matches!(value, Data::Boolean(_))
                         || (value.is_other_text_than_ok() && self.written.lacks(&value.word()))
                 };
-                return match record
-                    .get(Role::Value)
-                    .filter(|_| answer.is_none() && !is_whole)
-                    .filter(is_answer)
-                {
-                    Some(value) => (Some(value.clone()), Role::Value),
-                    None => (answer.cloned(), Role::Output),
+                return match record.get(Role::Value) {
+                    Some(value) if !is_whole && is_answer(value) => (Some(value.clone()), Role::Value),
+                    _ => (None, Role::Output),
                 };
             }
             _ if is_read(function) => return self.answer_of_read(record),
-            // These have an argument and an answer, which one value cannot both be.
+            // These have both an argument and an answer, so one field cannot hold both.
             Function::HashGet | Function::Contains => {
                 output.is_some() || (is_whole && !record.has(Role::Input))
             }
@@ -272,13 +297,14 @@ impl RecordReader {
             }
             _ => matches!(output, Some(Data::Boolean(_))),
         };
-        let role = if is_apart { Role::Output } else { Role::Value };
+        let role = if is_in_output { Role::Output } else { Role::Value };
         let answer = if is_whole { record.get(role).cloned() } else { record.take(role) };
         (self.with_pair(answer, function), role)
     }
 
     fn answer_of_read<'a>(&mut self, record: &mut Record<'a>) -> Content<'a> {
-        let (habits, is_whole) = (&mut self.habits, self.has_operations == Some(true));
+        let habits = &mut self.habits;
+        let is_whole = self.has_whole_operations == Some(true);
         let has_answer = |role, other| {
             let is_unused = record.get(role).is_some_and(Data::is_placeholder) && record.is_filled(other);
             record.is_filled(role) && !is_unused
@@ -286,7 +312,7 @@ impl RecordReader {
         habits.answers_in_value |= has_answer(Role::Value, Role::Output);
         habits.answers_in_output |= has_answer(Role::Output, Role::Value);
         let role = match (habits.answers_in_value, habits.answers_in_output) {
-            _ if self.names.is_chosen(Role::Output) && self.names.has_met(Role::Output) => Role::Output,
+            _ if self.names.is_chosen(Role::Output) && self.names.has_seen(Role::Output) => Role::Output,
             (true, false) => Role::Value,
             (false, true) => Role::Output,
             _ if is_whole || record.get(Role::Value) == Some(&Data::Nil) => {
@@ -299,8 +325,8 @@ impl RecordReader {
         let may_be_omitted = self.format != Format::Csv
             && (habits.answers_in_value
                 || habits.answers_in_output
-                || (self.names.has_met(Role::Found) && !record.has(Role::Found)))
-            && (is_whole || habits.packs_answers || record.has(other) || self.names.has_met(Role::Found));
+                || (self.names.has_seen(Role::Found) && !record.has(Role::Found)))
+            && (is_whole || habits.packs_answers || record.has(other) || self.names.has_seen(Role::Found));
         if let Some(part) = record.part(other)
             && has_answer(other, role)
             && record.get(role) != Some(&part.data)
@@ -313,6 +339,7 @@ impl RecordReader {
         (answer.or_else(|| may_be_omitted.then(|| zero.unwrap_or(Data::Nil))), role)
     }
 
+    /// In a table, splits a cell that holds both values of a compare-and-set or an `hset`.
     pub(super) fn with_pair<'a>(&self, value: Option<Data<'a>>, function: Function) -> Option<Data<'a>> {
         match (self.format, function) {
             (Format::Csv, Function::CompareAndSet | Function::HashSet) => value.map(pair),

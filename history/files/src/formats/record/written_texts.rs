@@ -1,10 +1,11 @@
-//! The texts and positive numbers that operations have written. As an output, such a text is a value, and no word for an outcome.
+//! Remembers the texts and positive numbers that operations have written. If one of them appears as an
+//! output, it is a value rather than a word for an outcome.
 
 use crate::formats::parsed_value::Data;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 use std::hash::BuildHasher;
 
-/// The most texts that are remembered.
+/// The maximum number of texts to remember.
 const TEXTS_MAX: usize = 1 << 20;
 
 /// The hashes of the texts.
@@ -12,11 +13,11 @@ const TEXTS_MAX: usize = 1 << 20;
 pub(in crate::formats) struct WrittenTexts(FxHashSet<u64>);
 
 impl WrittenTexts {
-    /// Adds a text, or those of a compare-and-set.
+    /// Adds a text, or both texts of a compare-and-set.
     pub(super) fn add(&mut self, argument: &Data<'_>) {
         match argument {
             Data::Text(_) | Data::Integer(1..) if self.0.len() < TEXTS_MAX => {
-                _ = self.0.insert(FxBuildHasher.hash_one(argument.word()))
+                self.0.insert(FxBuildHasher.hash_one(argument.word()));
             }
             Data::List(pair) if pair.len() == 2 => pair.iter().for_each(|value| self.add(value)),
             _ => {}

@@ -1,36 +1,38 @@
-//! Finds a short cycle of transactions of which each must come before the next one (Adya 1999).
+//! Finds a short cycle of transactions in which each must come before the next (Adya 1999).
 
 use super::Contradiction;
 use rustc_hash::FxHashMap;
 use seaworthy_history::{CycleStep, OperationView};
 use std::collections::VecDeque;
 
-/// The most transactions of the first cycle through which a shorter one is looked for.
+/// We look for a shorter cycle through at most this many transactions of the first cycle.
 const STARTS_MAX: usize = 32;
 
-/// Returns the label of a transaction, which becomes a part of the explanation.
+/// Returns the label of a transaction, such as `T1`, and adds the transaction to the explanation.
 pub(super) type Label<'a> = dyn FnMut(u32) -> String + 'a;
 
 /// Why one transaction must come before another one.
 pub(super) trait Reason: Copy {
-    /// A clause about the transactions with these labels.
+    /// Gives the reason as a clause about the transactions with these labels.
     fn text(self, before: &str, after: &str, label: &mut Label<'_>) -> String;
 }
 
-/// Each transaction of a cycle, and why it comes before the next one; `None` if it ended before that began.
+/// Each transaction of a cycle, with the reason why it comes before the next. `None` means that it ended
+/// before the next began.
 pub(super) type Cycle<R> = Vec<(u32, Option<R>)>;
 
-/// The dependencies between transactions. Those of time are not stored.
+/// The dependencies between transactions. Real-time dependencies are not stored, because the times imply
+/// them.
 pub(super) struct Graph<R> {
     /// The call and the end of each transaction.
     times: Vec<(u64, u64)>,
     /// The transactions that certainly took effect, sorted by end.
     pub(super) by_end: Vec<u32>,
-    /// For each transaction those that must come before it. All of these took effect.
+    /// For each transaction, the transactions that must come before it. All of these took effect.
     earlier: Vec<Vec<(u32, R)>>,
     /// Whether a transaction is known to be in no cycle.
     is_ordered: Vec<bool>,
-    /// The first answer that is impossible without a cycle.
+    /// The first answer that is impossible for a reason other than a cycle.
     anomaly: Option<Contradiction>,
 }
 
@@ -74,41 +76,52 @@ impl<R: Reason> Graph<R> {
 
     /// Searches backwards from each transaction in the order of their ends, so that the cycle is an early one.
     fn first_cycle(&mut self) -> Option<Vec<u32>> {
-        let mut is_met = self.is_ordered.clone();
-        let mut way: Vec<(u32, usize)> = Vec::new();
+        let mut is_visited = self.is_ordered.clone();
+        // The path of a depth-first search. Each transaction is paired with the number of its edges that were
+        // tried.
+        let mut path: Vec<(u32, usize)> = Vec::new();
         for &root in &self.by_end {
-            way.extend((!std::mem::replace(&mut is_met[root as usize], true)).then_some((root, 0)));
-            while let Some((current, tried)) = way.last_mut() {
-                // All transactions that ended before the root are ordered.
+            if is_visited[root as usize] {
+                continue;
+            }
+            is_visited[root as usize] = true;
+            path.push((root, 0));
+            while let Some((current, tried)) = path.last_mut() {
+                // All transactions that ended before the root are ordered, so only the root can close a cycle
+                // through real time.
                 let by_time = (self.end(root) < self.call(*current)).then_some(root);
-                let before = by_time.or(self.earlier[*current as usize].get(*tried).map(|edge| edge.0));
+                let before =
+                    by_time.or(self.earlier[*current as usize].get(*tried).map(|(before, _)| *before));
                 *tried += 1;
                 match before {
                     None => {
                         self.is_ordered[*current as usize] = true;
-                        way.pop();
+                        path.pop();
                     }
                     Some(before) if self.is_ordered[before as usize] => {}
-                    Some(before) if std::mem::replace(&mut is_met[before as usize], true) => {
-                        return Some(
-                            way.iter().map(|step| step.0).skip_while(|step| *step != before).collect(),
-                        );
+                    Some(before) if is_visited[before as usize] => {
+                        let members = path.iter().map(|(member, _)| *member);
+                        return Some(members.skip_while(|member| *member != before).collect());
                     }
-                    Some(before) => way.push((before, 0)),
+                    Some(before) => {
+                        is_visited[before as usize] = true;
+                        path.push((before, 0));
+                    }
                 }
             }
         }
         None
     }
 
-    /// The shortest cycle through a transaction. `by_end` has those that are not ordered.
+    /// Finds the shortest cycle through `start`. `by_end` lists the transactions that are not ordered.
     fn cycle_through(&self, start: u32, mut by_end: &[u32]) -> Option<Cycle<R>> {
-        let (mut next, mut queue) = (FxHashMap::default(), VecDeque::from([start]));
+        let mut next = FxHashMap::default();
+        let mut queue = VecDeque::from([start]);
         while !next.contains_key(&start) {
             let after = queue.pop_front()?;
-            let ended;
-            (ended, by_end) =
+            let (ended, rest) =
                 by_end.split_at(by_end.partition_point(|other| self.end(*other) < self.call(after)));
+            by_end = rest;
             let edges = self.earlier[after as usize].iter().map(|(before, reason)| (*before, Some(*reason)));
             for (before, reason) in edges.chain(ended.iter().map(|before| (*before, None))) {
                 if !self.is_ordered[before as usize] {
@@ -124,14 +137,16 @@ impl<R: Reason> Graph<R> {
         Some(members.map(|member| (member, next[&member].1)).collect())
     }
 
-    /// The earliest contradiction. `shortcut` knows dependencies between two transactions that were too many to add.
+    /// Finds the earliest contradiction. `shortcut` supplies dependencies between two transactions that were
+    /// too numerous to add.
     pub(super) fn contradiction(mut self, shortcut: impl Fn(u32, u32) -> Option<R>) -> Option<Contradiction> {
         let Some(mut members) = self.first_cycle() else { return self.anomaly };
         members.drain(..members.len().saturating_sub(STARTS_MAX));
-        for (before, after) in members.iter().flat_map(|before| members.iter().map(|after| (*before, *after)))
-        {
-            if let Some(reason) = shortcut(before, after) {
-                self.add(before, after, reason);
+        for &before in &members {
+            for &after in &members {
+                if let Some(reason) = shortcut(before, after) {
+                    self.add(before, after, reason);
+                }
             }
         }
         let by_end: Vec<u32> =
@@ -139,7 +154,8 @@ impl<R: Reason> Graph<R> {
         let known_end = |member: u32| Some(self.end(member)).filter(|end| *end != u64::MAX);
         let cycles = members.iter().filter_map(|start| self.cycle_through(*start, &by_end));
         let explained = cycles.map(|mut cycle| {
-            // The answer that completes the contradiction may be that of a read which only shows an order.
+            // The contradiction may be completed by a read outside the cycle, which only shows the order of
+            // two writes.
             let involved = explained(&cycle, cycle[0].0).operations;
             let last = involved.into_iter().max_by_key(|member| known_end(*member)).unwrap_or(cycle[0].0);
             let place = cycle.iter().position(|(member, _)| *member == last);
@@ -152,19 +168,23 @@ impl<R: Reason> Graph<R> {
     }
 }
 
+/// Describes a cycle. `last` is the transaction whose answer completed the contradiction.
 fn explained<R: Reason>(cycle: &Cycle<R>, last: u32) -> Contradiction {
     let others = cycle.iter().map(|(member, _)| *member).filter(|member| *member != last);
     let mut operations: Vec<u32> = [last].into_iter().chain(others).collect();
     let mut label = |transaction: u32| {
-        let place = operations.iter().position(|known| *known == transaction).unwrap_or(operations.len());
-        operations.extend((place == operations.len()).then_some(transaction));
+        let place = operations.iter().position(|known| *known == transaction).unwrap_or_else(|| {
+            operations.push(transaction);
+            operations.len() - 1
+        });
         format!("T{}", place + 1)
     };
     let part = if cycle[0].0 == last { " in" } else { ", and shows" };
     let mut reason = format!("it is T1{part} a cycle of {} transactions.", cycle.len());
     let mut reasons = Vec::new();
     for (place, (member, edge)) in cycle.iter().enumerate() {
-        let (before, after) = (label(*member), label(cycle[(place + 1) % cycle.len()].0));
+        let before = label(*member);
+        let after = label(cycle[(place + 1) % cycle.len()].0);
         let why = match edge {
             Some(edge) => edge.text(&before, &after, &mut label),
             None => format!("{before} ended before {after} began"),

@@ -1,4 +1,5 @@
-//! The dependencies between transactions on lists. A list to which some element is appended twice is left out.
+//! Finds the dependencies between transactions on lists. A list is ignored if some element is appended to it
+//! twice.
 
 use super::cycle::{Graph, Label, Reason};
 use super::{Contradiction, shown};
@@ -9,16 +10,17 @@ use seaworthy_history::{OperationView, Value};
 
 type Transaction<'a> = OperationView<'a, Vec<ListAccess>, SharedAnswer>;
 
-/// The most appends that no read has seen, of which each read of the whole list is said to come first.
+/// Every read of a list precedes the appends that no read has seen. We add these edges for at most this many
+/// appends per list.
 const UNSEEN_MAX: usize = 32;
 
 #[derive(Clone, Copy)]
 enum Dependency<'a> {
-    /// The later one read this element of the earlier one.
+    /// The later transaction read this element, which the earlier one appended.
     Seen { list: &'a Value, element: &'a Value },
-    /// The earlier one read the list without this element of the later one.
+    /// The earlier transaction read the list without this element, which the later one appended.
     Missed { list: &'a Value, element: &'a Value },
-    /// A third one read their elements in this order.
+    /// A third transaction read their elements in this order.
     Appended { list: &'a Value, elements: &'a [Value], reader: u32 },
 }
 
@@ -32,7 +34,8 @@ impl Reason for Dependency<'_> {
                 format!("{before} read {} without {}, which {after} appended", named(list), shown(element))
             }
             Self::Appended { list, elements, reader } => {
-                let (first, second) = (shown(&elements[0]), shown(&elements[1]));
+                let first = shown(&elements[0]);
+                let second = shown(&elements[1]);
                 format!(
                     "{} read {} with {first} of {before} before {second} of {after}",
                     label(reader),
@@ -49,14 +52,42 @@ fn named(list: &Value) -> String {
 
 #[derive(Default)]
 struct List<'a> {
-    /// In the order of their transactions.
-    appends: Vec<(u32, &'a Value)>,
-    /// Each with the number of appends that its transaction and those before it had made.
-    reads: Vec<(u32, &'a [Value], u32)>,
+    /// The appends, in the order of their transactions.
+    appends: Vec<Append<'a>>,
+    reads: Vec<Read<'a>>,
     has_repeats: bool,
 }
 
-/// Each access of a transaction with what it has read.
+#[derive(Clone, Copy)]
+struct Append<'a> {
+    writer: u32,
+    element: &'a Value,
+}
+
+#[derive(Clone, Copy)]
+struct Read<'a> {
+    reader: u32,
+    elements: &'a [Value],
+    /// The number of items in [`List::appends`] that come before this read.
+    earlier_appends: u32,
+}
+
+/// One element of the longest read.
+#[derive(Clone, Copy)]
+struct SeenElement {
+    /// The element's index in [`List::appends`].
+    append: usize,
+    first_reader: u32,
+}
+
+/// Why a read is impossible.
+struct ImpossibleRead {
+    /// Another transaction that proves it, if one is needed.
+    witness: Option<u32>,
+    reason: String,
+}
+
+/// Pairs each access of a transaction with the elements that it read.
 fn accesses<'a>(
     transaction: &Transaction<'a>,
 ) -> impl Iterator<Item = (&'a ListAccess, Option<&'a [Value]>)> + use<'a> {
@@ -72,134 +103,154 @@ pub(in crate::report) fn among_lists(transactions: &[Transaction<'_>]) -> Option
     for (number, transaction) in (0..).zip(transactions) {
         for (access, read) in accesses(transaction) {
             let list = lists.entry(access.list()).or_default();
-            list.reads.extend(read.map(|elements| (number, elements, list.appends.len() as u32)));
+            if let Some(elements) = read {
+                list.reads.push(Read {
+                    reader: number,
+                    elements,
+                    earlier_appends: list.appends.len() as u32,
+                });
+            }
             if let ListAccess::Append(_, element) = access {
-                list.appends.push((number, element));
+                list.appends.push(Append { writer: number, element });
             }
         }
     }
-    let (mut graph, mut unseen) = (Graph::new(transactions), Vec::new());
+    let mut graph = Graph::new(transactions);
     let mut has_effect: Vec<bool> = transactions.iter().map(|transaction| transaction.is_required).collect();
+    let mut unseen_by_list = Vec::new();
     for (name, list) in &mut lists {
-        unseen.push(list.add_seen(name, &mut graph, &mut has_effect));
+        unseen_by_list.push(list.add_seen(name, &mut graph, &mut has_effect));
     }
-    for ((name, list), mut unseen) in lists.iter().zip(unseen) {
-        unseen.retain(|(writer, _)| has_effect[*writer as usize]);
-        unseen.sort_by_cached_key(|(writer, _)| graph.end(*writer));
-        for (writer, element) in unseen.into_iter().take(UNSEEN_MAX) {
-            list.reads
-                .iter()
-                .for_each(|read| graph.add(read.0, writer, Dependency::Missed { list: name, element }));
+    for ((name, list), mut unseen) in lists.iter().zip(unseen_by_list) {
+        unseen.retain(|append| has_effect[append.writer as usize]);
+        unseen.sort_by_cached_key(|append| graph.end(append.writer));
+        for Append { writer, element } in unseen.into_iter().take(UNSEEN_MAX) {
+            for read in &list.reads {
+                graph.add(read.reader, writer, Dependency::Missed { list: name, element });
+            }
         }
     }
-    // An append of one transaction that another one has read, or has not.
-    let met = |writer: u32, reader: u32, is_seen: bool| {
+    // Finds an append by `writer` that `reader` has seen, or one that it has missed.
+    let find_append = |writer: u32, reader: u32, is_seen: bool| {
         transactions[writer as usize].command.iter().find_map(|access| {
             let ListAccess::Append(list, element) = access else { return None };
             let mut reads = accesses(&transactions[reader as usize]).filter(|(read, _)| read.list() == list);
-            let is_met = reads.any(|(_, read)| read.is_some_and(|read| read.contains(element) == is_seen));
-            (is_met && !lists[list].has_repeats).then_some((list, element))
+            let matches = reads.any(|(_, read)| read.is_some_and(|read| read.contains(element) == is_seen));
+            (matches && !lists[list].has_repeats).then_some((list, element))
         })
     };
     graph.contradiction(|before, after| {
-        let seen = met(before, after, true).map(|(list, element)| Dependency::Seen { list, element });
-        seen.or_else(|| met(after, before, false).map(|(list, element)| Dependency::Missed { list, element }))
+        if let Some((list, element)) = find_append(before, after, true) {
+            return Some(Dependency::Seen { list, element });
+        }
+        let (list, element) = find_append(after, before, false)?;
+        Some(Dependency::Missed { list, element })
     })
 }
 
 impl<'a> List<'a> {
-    /// Adds what the elements show that were read, and returns the other appends. Only the possible reads stay.
+    /// Adds the dependencies that follow from the elements that were read, and returns the appends that no
+    /// read has seen. The first impossible read and all later ones are dropped.
     fn add_seen(
         &mut self,
         list: &'a Value,
         graph: &mut Graph<Dependency<'a>>,
         has_effect: &mut [bool],
-    ) -> Vec<(u32, &'a Value)> {
+    ) -> Vec<Append<'a>> {
         let mut unseen: FxHashMap<&Value, usize> =
-            self.appends.iter().map(|append| append.1).zip(0..).collect();
+            self.appends.iter().map(|append| append.element).zip(0..).collect();
         self.has_repeats = unseen.len() < self.appends.len();
         if self.has_repeats {
             return Vec::new();
         }
-        self.reads.sort_by_cached_key(|read| graph.end(read.0));
-        // For each element of the longest read: its append, and its first reader.
-        let mut seen: Vec<(usize, u32)> = Vec::new();
-        let possible =
-            self.reads.iter().take_while(|read| match self.follow(**read, &mut seen, &mut unseen) {
-                Ok(()) => true,
-                Err((other, reason)) => {
-                    let involved: Vec<u32> =
-                        [read.0].into_iter().chain(other.filter(|other| *other != read.0)).collect();
-                    graph.add_anomaly(&involved, format!("it read {} {reason}", named(list)));
-                    false
-                }
-            });
-        self.reads.truncate(possible.count());
-        let longest = self.reads.iter().map(|read| read.1).max_by_key(|read| read.len()).unwrap_or_default();
-        let writer = |place: usize| self.appends[seen[place].0].0;
-        (0..longest.len()).for_each(|place| has_effect[writer(place) as usize] = true);
-        for (reader, elements, _) in &self.reads {
-            if let Some(last) = (0..elements.len()).rfind(|place| writer(*place) != *reader) {
-                graph.add(writer(last), *reader, Dependency::Seen { list, element: &elements[last] });
+        self.reads.sort_by_cached_key(|read| graph.end(read.reader));
+        let mut seen = Vec::new();
+        let mut possible_reads = 0;
+        for read in &self.reads {
+            if let Err(ImpossibleRead { witness, reason }) = self.follow(*read, &mut seen, &mut unseen) {
+                let mut involved = vec![read.reader];
+                involved.extend(witness.filter(|witness| *witness != read.reader));
+                graph.add_anomaly(&involved, format!("it read {} {reason}", named(list)));
+                break;
+            }
+            possible_reads += 1;
+        }
+        self.reads.truncate(possible_reads);
+        let longest = self
+            .reads
+            .iter()
+            .map(|read| read.elements)
+            .max_by_key(|elements| elements.len())
+            .unwrap_or_default();
+        let writer = |place: usize| self.appends[seen[place].append].writer;
+        for place in 0..longest.len() {
+            has_effect[writer(place) as usize] = true;
+        }
+        for &Read { reader, elements, .. } in &self.reads {
+            if let Some(last) = (0..elements.len()).rfind(|place| writer(*place) != reader) {
+                graph.add(writer(last), reader, Dependency::Seen { list, element: &elements[last] });
             }
             if let Some(element) = longest.get(elements.len()) {
-                graph.add(*reader, writer(elements.len()), Dependency::Missed { list, element });
+                graph.add(reader, writer(elements.len()), Dependency::Missed { list, element });
             }
         }
         for (place, elements) in longest.windows(2).enumerate() {
-            graph.add(
-                writer(place),
-                writer(place + 1),
-                Dependency::Appended { list, elements, reader: seen[place + 1].1 },
-            );
+            let reader = seen[place + 1].first_reader;
+            graph.add(writer(place), writer(place + 1), Dependency::Appended { list, elements, reader });
         }
-        self.appends.iter().copied().filter(|(_, element)| unseen.contains_key(element)).collect()
+        self.appends.iter().copied().filter(|append| unseen.contains_key(append.element)).collect()
     }
 
-    /// Moves the elements of a read to those that are seen. If it is impossible: another transaction that shows that, and why.
+    /// Checks a read against the earlier ones, and moves its new elements from `unseen` to `seen`.
     fn follow(
         &self,
-        (reader, elements, appended): (u32, &'a [Value], u32),
-        seen: &mut Vec<(usize, u32)>,
+        read: Read<'a>,
+        seen: &mut Vec<SeenElement>,
         unseen: &mut FxHashMap<&'a Value, usize>,
-    ) -> Result<(), (Option<u32>, String)> {
+    ) -> Result<(), ImpossibleRead> {
+        let Read { reader, elements, earlier_appends } = read;
         for (place, element) in elements.iter().enumerate() {
-            let wrong = |other, why: &str| Err((other, format!("with {}{why}", shown(element))));
-            if seen.get(place).is_none_or(|(append, _)| self.appends[*append].1 != element) {
-                if let Some((append, other)) = seen.get(place) {
+            let wrong = |witness, why: &str| {
+                Err(ImpossibleRead { witness, reason: format!("with {}{why}", shown(element)) })
+            };
+            if let Some(known) = seen.get(place) {
+                let expected = self.appends[known.append].element;
+                if expected != element {
                     return wrong(
-                        Some(*other),
-                        &format!(" where another read has {}", shown(self.appends[*append].1)),
+                        Some(known.first_reader),
+                        &format!(" where another read has {}", shown(expected)),
                     );
                 }
-                match unseen.remove(element) {
-                    Some(append) => seen.push((append, reader)),
+            } else {
+                let append = match unseen.remove(element) {
+                    Some(append) => append,
                     None if elements[..place].contains(element) => {
                         return wrong(None, " twice, which is appended only once");
                     }
                     None => return wrong(None, ", which no transaction appended, or only one that failed"),
-                }
-                let (writer, _) = self.appends[seen[place].0];
-                if let Some((_, skipped)) = self.appends[..seen[place].0]
-                    .last()
-                    .filter(|before| before.0 == writer && unseen.contains_key(before.1))
+                };
+                seen.push(SeenElement { append, first_reader: reader });
+                let writer = self.appends[append].writer;
+                if let Some(previous) = self.appends[..append].last()
+                    && previous.writer == writer
+                    && unseen.contains_key(previous.element)
                 {
+                    let skipped = shown(previous.element);
                     return wrong(
                         Some(writer),
-                        &format!(
-                            ", but not after {}, which the same transaction appended first",
-                            shown(skipped)
-                        ),
+                        &format!(", but not after {skipped}, which the same transaction appended first"),
                     );
                 }
             }
-            if self.appends[seen[place].0].0 == reader && appended as usize <= seen[place].0 {
+            let append = seen[place].append;
+            if self.appends[append].writer == reader && earlier_appends as usize <= append {
                 return wrong(None, " before it appended that");
             }
         }
-        match self.appends[..appended as usize].last() {
-            Some((writer, own)) if *writer == reader && elements.last() != Some(own) => {
-                Err((None, format!("without its own {} at the end", shown(own))))
+        match self.appends[..earlier_appends as usize].last() {
+            Some(own) if own.writer == reader && elements.last() != Some(own.element) => {
+                let reason = format!("without its own {} at the end", shown(own.element));
+                Err(ImpossibleRead { witness: None, reason })
             }
             _ => Ok(()),
         }

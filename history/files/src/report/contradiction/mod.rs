@@ -1,7 +1,8 @@
-//! Explains a violation from what is known about one model, in about the time that its verdict takes.
+//! Explains a violation using knowledge of one model, in about the time that the verdict itself takes.
 //!
-//! The [general explanation](seaworthy_history::Explanation) decides hundreds of variants of a history, and cannot say why one
-//! transaction must come before another one. It remains for the violations that are not found here.
+//! The [general explanation](seaworthy_history::Explanation) checks hundreds of variants of a history, and
+//! cannot say why one transaction must come before another. It is the fallback for the violations that are
+//! not found here.
 
 mod cycle;
 mod lists;
@@ -15,12 +16,15 @@ pub(super) use totals::{in_counter, in_set};
 use seaworthy_history::safe_text::shortened;
 use seaworthy_history::{CycleStep, Value};
 
-/// The most transactions that are shown for a violation without a cycle.
+/// The maximum number of transactions to show for a violation without a cycle.
 pub(super) const INVOLVED_MAX: usize = 10;
 
-/// Operations that have no order, whatever the others did.
+/// The maximum number of characters of a key or a value in a sentence.
+const VALUE_MAX: usize = 40;
+
+/// Operations that cannot be ordered, whatever the others did.
 pub(super) struct Contradiction {
-    /// The first one is that whose answer is called impossible.
+    /// The operations, starting with the one whose answer is reported as impossible.
     pub(super) operations: Vec<u32>,
     /// Why the first operation's answer is impossible. This may span several lines.
     pub(super) reason: String,
@@ -36,7 +40,7 @@ impl Contradiction {
     }
 }
 
-/// A key or a value in a sentence.
+/// Formats a key or a value for a sentence.
 pub(super) fn shown(value: &Value) -> String {
-    shortened(&value.to_string(), 40)
+    shortened(&value.to_string(), VALUE_MAX)
 }

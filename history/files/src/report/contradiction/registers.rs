@@ -1,6 +1,8 @@
-//! The dependencies between transactions on registers. Reads of a value that is written twice are left out.
+//! Finds the dependencies between transactions on registers. Reads of a value that is written twice are
+//! ignored.
 //!
-//! No read shows the order of the writes to a register. It is inferred where the times or one other read decide it.
+//! No read shows the order of the writes to a register, so we infer it wherever the times or another read
+//! determine it.
 
 use super::cycle::{Graph, Label, Reason};
 use super::{Contradiction, shown};
@@ -11,7 +13,7 @@ use seaworthy_history::{OperationView, Value};
 
 type Transaction<'a> = OperationView<'a, Vec<Access>, TransactionAnswer>;
 
-/// The most writes that are compared with one value by their times.
+/// The maximum number of neighbouring writes or readers to compare with one value.
 const NEIGHBOURS_MAX: usize = 32;
 
 #[derive(Clone, Copy)]
@@ -22,25 +24,31 @@ struct Dependency<'a> {
     kind: Kind,
 }
 
+/// Why the earlier of two transactions must come before the later one.
 #[derive(Clone, Copy)]
 enum Kind {
-    /// The later one read the value of the earlier one.
+    /// The later transaction read the value that the earlier one wrote.
     Seen,
-    /// The earlier one read the initial value, and the later one wrote.
+    /// The earlier transaction read the initial value, and the later one wrote the register.
     Initial,
-    /// The earlier one read the value. The later one wrote, and began after the end of this one, which had the value.
+    /// The earlier transaction read the value. The later one wrote the register, and began after the end of
+    /// the given transaction, which had read or written that value.
     OverwrittenAfter(u32),
-    /// The earlier one read the value of this one. The later one read from this one, too, and wrote.
+    /// The earlier transaction read the value that the given transaction wrote. The later one also read from
+    /// the given transaction, and wrote the register.
     OverwrittenByReader(u32),
-    /// Both wrote. The first of these read the value of the later one after the end of the second, which had the other value.
-    Survived(u32, u32),
-    /// Both wrote. This one read the value of the later one, and something else of the earlier one.
+    /// Both transactions wrote the register. `reader` saw the later one's value after the end of `witness`,
+    /// which had read or written the earlier one's value.
+    Survived { reader: u32, witness: u32 },
+    /// Both transactions wrote the register. The given transaction saw the later one's value, and also read
+    /// from the earlier one.
     Preferred(u32),
 }
 
 impl Reason for Dependency<'_> {
     fn text(self, before: &str, after: &str, label: &mut Label<'_>) -> String {
-        let (register, value) = (shown(self.register), shown(self.value));
+        let register = shown(self.register);
+        let value = shown(self.value);
         let read = format!("read {value} from the register {register}");
         match self.kind {
             Kind::Seen => format!("{after} {read}, which {before} wrote"),
@@ -57,16 +65,16 @@ impl Reason for Dependency<'_> {
                     label(writer)
                 )
             }
-            Kind::Survived(reader, other) if label(other) == before => {
+            Kind::Survived { reader, witness } if label(witness) == before => {
                 format!(
                     "{0} {read}, which {after} wrote, and {before} wrote there before {0} began",
                     label(reader)
                 )
             }
-            Kind::Survived(reader, other) => format!(
+            Kind::Survived { reader, witness } => format!(
                 "{0} {read}, which {after} wrote, and {1} read the value of {before} there before {0} began",
                 label(reader),
-                label(other)
+                label(witness)
             ),
             Kind::Preferred(reader) => {
                 format!(
@@ -82,15 +90,16 @@ impl Reason for Dependency<'_> {
 struct Version<'a> {
     writer: u32,
     value: &'a Value,
-    /// Sorted by end.
+    /// The transactions that read this version, sorted by end.
     readers: Vec<u32>,
 }
 
 #[derive(Default)]
 struct Register<'a> {
-    /// Sorted by the call of the writer.
+    /// The versions, sorted by the call of their writer.
     versions: Vec<Version<'a>>,
-    /// The version of the transaction that wrote a value; `None` if several did.
+    /// The version of the transaction that wrote each value, or `None` if the value has several possible
+    /// sources.
     by_value: FxHashMap<&'a Value, Option<usize>>,
     initial_readers: Vec<u32>,
 }
@@ -108,22 +117,24 @@ pub(in crate::report) fn among_registers<'a>(
             let Register { versions, by_value, .. } = registers.entry(name).or_default();
             versions.pop_if(|last| last.writer == writer);
             let version = (value != initial).then_some(versions.len());
-            by_value
-                .entry(value)
-                .and_modify(|known| *known = known.filter(|_| *known == version))
-                .or_insert(version);
+            let known = by_value.entry(value).or_insert(version);
+            if *known != version {
+                *known = None;
+            }
             versions.push(Version { writer, value, readers: Vec::new() });
         }
     }
     let mut graph = Graph::new(transactions);
-    // For each transaction those from which it has read.
+    // For each transaction, this lists the transactions that it read from.
     let mut sources = vec![Vec::new(); transactions.len()];
     for reader in graph.by_end.clone() {
         sources[reader as usize] =
-            add_reads((reader, &transactions[reader as usize]), initial, &mut registers, &mut graph);
+            add_reads(reader, &transactions[reader as usize], initial, &mut registers, &mut graph);
     }
     let mut has_effect: Vec<bool> = transactions.iter().map(|transaction| transaction.is_required).collect();
-    sources.iter().flatten().for_each(|writer| has_effect[*writer as usize] = true);
+    for writer in sources.iter().flatten() {
+        has_effect[*writer as usize] = true;
+    }
     for (name, mut register) in registers {
         register.versions.retain(|version| has_effect[version.writer as usize]);
         register.add_by_reads(name, &sources, &mut graph);
@@ -134,13 +145,16 @@ pub(in crate::report) fn among_registers<'a>(
 
 /// Notes which versions a transaction has read, and returns their writers.
 fn add_reads<'a>(
-    (reader, transaction): (u32, &Transaction<'a>),
+    reader: u32,
+    transaction: &Transaction<'a>,
     initial: &Value,
     registers: &mut Registers<'a>,
     graph: &mut Graph<Dependency<'a>>,
 ) -> Vec<u32> {
-    let (mut answers, mut own, mut sources) =
-        (transaction.answer.into_iter().flatten(), FxHashMap::default(), Vec::new());
+    let mut answers = transaction.answer.into_iter().flatten();
+    // The value that the transaction last read from or wrote to each register.
+    let mut own = FxHashMap::default();
+    let mut sources = Vec::new();
     for access in transaction.command {
         let name = match access {
             Access::Read(name) => name,
@@ -150,7 +164,7 @@ fn add_reads<'a>(
             }
         };
         let Some(Some(value)) = answers.next() else { continue };
-        let mut refuse = |involved: &[u32], why: &str| {
+        let mut report = |involved: &[u32], why: &str| {
             graph.add_anomaly(
                 involved,
                 format!("it read {} from the register {}{why}", shown(value), shown(name)),
@@ -159,15 +173,15 @@ fn add_reads<'a>(
         let register = registers.entry(name).or_default();
         match (own.insert(name, value), register.by_value.get(value)) {
             (Some(known), _) if known != value => {
-                refuse(&[reader], &format!(" after it had {} there", shown(known)))
+                report(&[reader], &format!(" after it had {} there", shown(known)))
             }
             (Some(_), _) | (None, Some(None)) => {}
             (None, None) if value == initial => register.initial_readers.push(reader),
-            (None, None) => refuse(&[reader], ", which no transaction wrote, or only one that failed"),
+            (None, None) => report(&[reader], ", which no transaction wrote, or only one that failed"),
             (None, Some(Some(version))) => match &mut register.versions[*version] {
-                version if version.writer == reader => refuse(&[reader], " before it wrote that"),
+                version if version.writer == reader => report(&[reader], " before it wrote that"),
                 version if version.value != value => {
-                    refuse(&[reader, version.writer], ", which its writer replaced in the same transaction")
+                    report(&[reader, version.writer], ", which its writer replaced in the same transaction")
                 }
                 version => {
                     version.readers.push(reader);
@@ -181,6 +195,7 @@ fn add_reads<'a>(
 }
 
 impl<'a> Register<'a> {
+    /// Adds the order of versions that follows from which transaction read from which.
     fn add_by_reads(&self, register: &'a Value, sources: &[Vec<u32>], graph: &mut Graph<Dependency<'a>>) {
         let versions_before = |transaction: u32| {
             let find =
@@ -190,31 +205,30 @@ impl<'a> Register<'a> {
         for version in &self.versions {
             for Version { writer, value, readers } in versions_before(version.writer) {
                 let dependency = Dependency { register, value, kind: Kind::OverwrittenByReader(*writer) };
-                readers
-                    .iter()
-                    .rev()
-                    .take(NEIGHBOURS_MAX)
-                    .for_each(|reader| graph.add(*reader, version.writer, dependency));
+                for reader in readers.iter().rev().take(NEIGHBOURS_MAX) {
+                    graph.add(*reader, version.writer, dependency);
+                }
             }
             for reader in &version.readers {
                 let dependency =
                     Dependency { register, value: version.value, kind: Kind::Preferred(*reader) };
-                versions_before(*reader)
-                    .for_each(|other| graph.add(other.writer, version.writer, dependency));
+                for other in versions_before(*reader) {
+                    graph.add(other.writer, version.writer, dependency);
+                }
             }
         }
     }
 
+    /// Adds the order of versions that follows from real time.
     fn add_by_times(&self, register: &'a Value, initial: &'a Value, graph: &mut Graph<Dependency<'a>>) {
-        // For each version the first end of a transaction that had it, and that transaction.
+        // A version's witness is the first transaction to end that read or wrote it. By then, the version
+        // certainly existed.
         let proof = |version: &Version<'_>| {
-            let first = version
-                .readers
-                .first()
-                .copied()
-                .filter(|reader| graph.end(*reader) < graph.end(version.writer));
-            let first = first.unwrap_or(version.writer);
-            (graph.end(first), first, version.writer)
+            let witness = match version.readers.first() {
+                Some(&reader) if graph.end(reader) < graph.end(version.writer) => reader,
+                _ => version.writer,
+            };
+            (graph.end(witness), witness, version.writer)
         };
         let proofs: Vec<_> = self.versions.iter().map(proof).collect();
         let mut by_time = proofs.clone();
@@ -225,7 +239,7 @@ impl<'a> Register<'a> {
             Dependency { register, value: initial, kind: Kind::Initial },
             graph,
         );
-        for (Version { writer, value, readers }, (time, first, _)) in self.versions.iter().zip(proofs) {
+        for (Version { writer, value, readers }, (time, witness, _)) in self.versions.iter().zip(proofs) {
             let Some(last) = readers.iter().copied().max_by_key(|reader| graph.call(*reader)) else {
                 continue;
             };
@@ -236,16 +250,20 @@ impl<'a> Register<'a> {
             add_overwrites(
                 readers,
                 later,
-                Dependency { register, value, kind: Kind::OverwrittenAfter(first) },
+                Dependency { register, value, kind: Kind::OverwrittenAfter(witness) },
                 graph,
             );
-            let earlier = &by_time[..by_time.partition_point(|other| other.0 < graph.call(last))];
-            for (_, first, other) in earlier.iter().rev().take(NEIGHBOURS_MAX) {
+            let earlier = &by_time[..by_time.partition_point(|(time, ..)| *time < graph.call(last))];
+            for (_, witness, other) in earlier.iter().rev().take(NEIGHBOURS_MAX) {
                 if *other != last && graph.call(*other) <= time {
                     graph.add(
                         *other,
                         *writer,
-                        Dependency { register, value, kind: Kind::Survived(last, *first) },
+                        Dependency {
+                            register,
+                            value,
+                            kind: Kind::Survived { reader: last, witness: *witness },
+                        },
                     );
                 }
             }
@@ -253,7 +271,8 @@ impl<'a> Register<'a> {
     }
 }
 
-/// Lets readers come before the first of these versions. The others follow by their times.
+/// Puts the readers before the earliest of the `later` versions. Real time already puts them before the
+/// remaining ones.
 fn add_overwrites<'a>(
     readers: &[u32],
     later: &[Version<'a>],
@@ -266,6 +285,8 @@ fn add_overwrites<'a>(
             break;
         }
         first_end = first_end.min(graph.end(*writer));
-        readers.iter().for_each(|reader| graph.add(*reader, *writer, dependency));
+        for reader in readers {
+            graph.add(*reader, *writer, dependency);
+        }
     }
 }

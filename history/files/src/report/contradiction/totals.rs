@@ -1,18 +1,19 @@
-//! Reads of a counter or a set that do not fit the additions. Such a read depends on all operations before it.
+//! Finds reads of a counter or a set that contradict the additions. Such a read depends on all operations
+//! before it.
 
 use super::{Contradiction, shown};
 use rustc_hash::{FxHashMap, FxHashSet};
 use seaworthy_history::models::{CounterCommand, Refutation, SetAnswer, SetCommand, decide_counter};
 use seaworthy_history::{OperationView, Value};
 
-/// Up to this many operations, the general explanation is short, and shows more.
-const FEW: usize = 8;
+/// Up to this many operations, the general explanation is short and more informative, so we use that instead.
+const FEW_OPERATIONS: usize = 8;
 
 pub(in crate::report) fn in_counter(
     start: i64,
     operations: &[OperationView<'_, CounterCommand, Option<i64>>],
 ) -> Option<Contradiction> {
-    if operations.len() <= FEW {
+    if operations.len() <= FEW_OPERATIONS {
         return None;
     }
     Some(match decide_counter(start, operations)?.err()? {
@@ -38,28 +39,37 @@ pub(in crate::report) fn in_counter(
     })
 }
 
-/// Finds the first read that has a member too many, or has lost one that is never removed.
+/// Finds the first read that contains a member too early, or lacks one that is never removed.
 pub(in crate::report) fn in_set(
     operations: &[OperationView<'_, SetCommand, SetAnswer>],
 ) -> Option<Contradiction> {
-    if operations.len() <= FEW {
+    if operations.len() <= FEW_OPERATIONS {
         return None;
     }
-    let (mut first_calls, mut settled) = (FxHashMap::default(), FxHashSet::default());
+    let mut first_calls = FxHashMap::default();
+    // The members that must not be added to `lasting`, because they are removed somewhere or are in it
+    // already.
+    let mut excluded = FxHashSet::default();
     for operation in operations {
         match operation.command {
-            SetCommand::Add(member) => _ = first_calls.entry(member).or_insert(operation.call),
-            SetCommand::Remove(member) => _ = settled.insert(member),
+            SetCommand::Add(member) => {
+                first_calls.entry(member).or_insert(operation.call);
+            }
+            SetCommand::Remove(member) => {
+                excluded.insert(member);
+            }
             SetCommand::Contains(_) | SetCommand::Read => {}
         }
     }
     let mut by_end: Vec<_> = (0..).zip(operations).filter(|(_, operation)| operation.is_required).collect();
     by_end.sort_by_cached_key(|(_, operation)| operation.end);
-    // Each member that stays, with the first operation that shows it.
+    // The members that are never removed, each with the first operation that shows it.
     let mut lasting: Vec<(&Value, u32)> = Vec::new();
     for (number, operation) in by_end {
-        if let SetCommand::Add(member) = operation.command {
-            lasting.extend(settled.insert(member).then_some((member, number)));
+        if let SetCommand::Add(member) = operation.command
+            && excluded.insert(member)
+        {
+            lasting.push((member, number));
         }
         let Some(SetAnswer::Values(members)) = operation.answer else { continue };
         let mut before =
@@ -80,8 +90,11 @@ pub(in crate::report) fn in_set(
             );
             return Some(Contradiction::new([number], reason));
         }
-        lasting
-            .extend(members.iter().filter(|member| settled.insert(*member)).map(|member| (member, number)));
+        for member in members {
+            if excluded.insert(member) {
+                lasting.push((member, number));
+            }
+        }
     }
     None
 }

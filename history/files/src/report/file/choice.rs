@@ -1,4 +1,5 @@
-//! One answer to a question that a file leaves open, as a change of the options and as the flag that makes it.
+//! One answer to a question that a file leaves open. It can be applied to the options, or shown as a
+//! command-line flag.
 
 use super::{Convention, FileOptions};
 use crate::formats::{EventKind, Role, Rounding, Unit, ValueMeaning};
@@ -28,7 +29,9 @@ impl Choice {
         let reading = &mut options.reading;
         match self.clone() {
             Self::Column(role, name) => {
-                reading.uses_times = (role == Role::Time).then_some(true).or(reading.uses_times);
+                if role == Role::Time {
+                    reading.uses_times = Some(true);
+                }
                 reading.columns.push((role, name));
             }
             Self::Outcome(kind, word) => reading.outcomes.push((kind, word)),
@@ -36,8 +39,8 @@ impl Choice {
             Self::Unit(name, unit) => reading.units.push((name, unit)),
             Self::Initial(value) => options.initial = Some(value),
             Self::UnknownInitial => options.is_initial_unknown = true,
-            Self::IsNilUnknown(is) => reading.is_nil_unknown = Some(is),
-            Self::IsFailedTimeoutUnknown(is) => reading.is_failed_timeout_unknown = Some(is),
+            Self::IsNilUnknown(is_unknown) => reading.is_nil_unknown = Some(is_unknown),
+            Self::IsFailedTimeoutUnknown(is_unknown) => reading.is_failed_timeout_unknown = Some(is_unknown),
             Self::UsesTimes(uses) => reading.uses_times = Some(uses),
             Self::Rounding(rounding) => reading.rounding = Some(rounding),
             Self::Against(Convention::DigitsAreNumbers) => reading.are_digits_text = true,
@@ -75,14 +78,21 @@ impl fmt::Display for Choice {
             Self::Initial(Value::Text(text)) => write!(f, "--initial {}", shell_quoted(text)),
             Self::Initial(value) => write!(f, "--initial {value}"),
             Self::UnknownInitial => write!(f, "--unknown-initial"),
-            Self::IsNilUnknown(is) => write!(f, "--nil-read {}", if *is { "unknown" } else { "absent" }),
-            Self::IsFailedTimeoutUnknown(is) => {
-                write!(f, "--failed-timeout {}", if *is { "info" } else { "fail" })
-            }
-            Self::UsesTimes(uses) => write!(f, "--order {}", if *uses { "time" } else { "lines" }),
+            Self::IsNilUnknown(true) => f.write_str("--nil-read unknown"),
+            Self::IsNilUnknown(false) => f.write_str("--nil-read absent"),
+            Self::IsFailedTimeoutUnknown(true) => f.write_str("--failed-timeout info"),
+            Self::IsFailedTimeoutUnknown(false) => f.write_str("--failed-timeout fail"),
+            Self::UsesTimes(true) => f.write_str("--order time"),
+            Self::UsesTimes(false) => f.write_str("--order lines"),
             Self::Rounding(rounding) => write!(f, "--rounding {}", rounding.name()),
-            Self::Against(convention) => write!(f, "{} {}", convention.flag()[0], convention.flag()[2]),
-            Self::Confirm(convention) => write!(f, "{} {}", convention.flag()[0], convention.flag()[1]),
+            Self::Against(convention) => {
+                let [flag, _, opposite] = convention.flag();
+                write!(f, "{flag} {opposite}")
+            }
+            Self::Confirm(convention) => {
+                let [flag, value, _] = convention.flag();
+                write!(f, "{flag} {value}")
+            }
         }
     }
 }

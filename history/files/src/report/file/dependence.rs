@@ -1,8 +1,9 @@
-//! Reads a file with other guesses, alone and together, to find those that decide its verdict.
+//! Rereads a file with different guesses, alone and in combination, to find the guesses that decide its
+//! verdict.
 
 use super::choice::Choice;
 use super::guesses::{Guess, guesses};
-use super::pass::{Pass, Settled};
+use super::pass::{FinalPass, Pass};
 use super::{FileError, FileOptions, Open};
 use crate::formats::{Role, ValueMeaning};
 use crate::report::Detail;
@@ -10,11 +11,15 @@ use seaworthy_history::Budget;
 use std::collections::VecDeque;
 use std::fmt;
 
-/// About this many operations are read for combinations of guesses, within [`COMBINATIONS`].
+/// No further combination of guesses is begun once about this many operations have been reread.
 const OPERATIONS_MAX: usize = 2_000_000;
 
-/// The least and the most readings after which no further combination is begun.
-const COMBINATIONS: (usize, usize) = (32, 512);
+/// However long the file is, that limit is kept between these numbers of readings.
+const READINGS_MIN: usize = 32;
+const READINGS_MAX: usize = 512;
+
+/// Each reading gets at most the default budget divided by this.
+const BUDGET_DIVISOR: u64 = 10;
 
 /// An assumption about how to read a file, on which its verdict depends.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,19 +48,19 @@ impl fmt::Display for Dependence {
     }
 }
 
-/// The result of a reading with the alternatives of some guesses.
+/// The result of rereading the file with the alternatives to some guesses.
 enum Trial {
     /// The reading gave the same verdict, and made these guesses.
     Same(Vec<Guess>),
     /// The reading gave the opposite verdict, or might give it.
     Other { is_certain: bool },
-    /// The file is not meant so.
+    /// The file cannot have been meant that way.
     Wrong,
 }
 
 /// The search for the guesses that decide the verdict of a pass.
 pub(super) struct Trials<'a, 'b> {
-    /// `None` if the file is not read again.
+    /// This is `None` if the file can't be read again.
     open: Option<&'a mut Open<'b>>,
     pass: &'a Pass,
     options: &'a FileOptions,
@@ -70,17 +75,18 @@ pub(super) struct Trials<'a, 'b> {
 impl<'a, 'b> Trials<'a, 'b> {
     pub(super) fn new(
         open: Option<&'a mut Open<'b>>,
-        Settled { pass, options, are_times_open, .. }: &'a Settled,
+        FinalPass { pass, options, are_times_open, .. }: &'a FinalPass,
         given: &'a FileOptions,
     ) -> Self {
         Self { open, pass, options, given, are_times_open: *are_times_open, readings: 0, found: Vec::new() }
     }
 
-    /// The smallest sets of guesses that decide the verdict, and whether the search was complete. A reading with another
-    /// guess can make new ones, so the readings form a tree, which is searched breadth first.
+    /// Finds the smallest sets of guesses that decide the verdict, and says whether the search was complete.
+    /// Changing one guess can lead to new guesses, so the readings form a tree, which is searched breadth
+    /// first.
     pub(super) fn run(mut self) -> Result<(Vec<Dependence>, bool), FileError> {
         let readings_max =
-            (OPERATIONS_MAX / self.pass.report.operations.max(1)).clamp(COMBINATIONS.0, COMBINATIONS.1);
+            (OPERATIONS_MAX / self.pass.report.operations.max(1)).clamp(READINGS_MIN, READINGS_MAX);
         let mut queue = VecDeque::from([(Vec::new(), guesses(self.pass, self.options, self.are_times_open))]);
         let mut tried: Vec<Vec<Guess>> = Vec::new();
         while self.found.is_empty()
@@ -107,12 +113,14 @@ impl<'a, 'b> Trials<'a, 'b> {
         Ok((self.dependences(), is_complete))
     }
 
-    /// Adds guesses that all lead towards the other verdict. If they do not reach it together, no part of them does.
+    /// Tries guesses whose alternatives all push towards the other verdict. If they don't reach it together,
+    /// no subset of them does.
     fn attempt_together(&mut self, taken: &[Guess], all: Vec<Guess>) -> Result<(), FileError> {
         if 1 < all.len() && matches!(self.read(&[taken, &all].concat())?, Trial::Same(_)) {
             return Ok(());
         }
-        let (known, mut needed) = (self.found.len(), Vec::new());
+        let known = self.found.len();
+        let mut needed = Vec::new();
         for guess in all {
             if self.attempt(&[taken, std::slice::from_ref(&guess)].concat())?.is_some() {
                 needed.push(guess);
@@ -130,19 +138,18 @@ impl<'a, 'b> Trials<'a, 'b> {
         self.attempt(&[taken, &needed].concat()).map(drop)
     }
 
-    /// Notes a set of guesses if it decides the verdict. If the verdict stays, returns the guesses that are still open.
+    /// Records a set of guesses if it decides the verdict. If the verdict is unchanged, returns the guesses
+    /// that are still open.
     fn attempt(&mut self, set: &[Guess]) -> Result<Option<Vec<Guess>>, FileError> {
         let is_alternative = |(known, _): &(Vec<Guess>, bool)| {
             known.iter().map(|guess| &guess.confirmation).eq(set.iter().map(|guess| &guess.confirmation))
         };
-        // Another initial value explains the same reads.
+        // Reading a word as nil would only explain the same reads as a different initial value does.
+        let is_nil_word =
+            set.last().is_some_and(|guess| matches!(guess.instead[..], [Choice::Word(ValueMeaning::Nil, _)]));
+        let mut decisive = self.found.iter().flat_map(|(known, _)| known);
         let is_explained =
-            matches!(set.last().map(|guess| &guess.instead[..]), Some([Choice::Word(ValueMeaning::Nil, _)]))
-                && self
-                    .found
-                    .iter()
-                    .flat_map(|(known, _)| known)
-                    .any(|guess| matches!(guess.instead[..], [Choice::Initial(_)]));
+            is_nil_word && decisive.any(|guess| matches!(guess.instead[..], [Choice::Initial(_)]));
         if is_explained || self.found.iter().any(is_alternative) {
             return Ok(None);
         }
@@ -157,13 +164,16 @@ impl<'a, 'b> Trials<'a, 'b> {
     fn read(&mut self, set: &[Guess]) -> Result<Trial, FileError> {
         let Some(open) = &mut self.open else { return Ok(Trial::Other { is_certain: false }) };
         self.readings += 1;
-        let budget = Budget { steps: self.options.budget.steps.min(Budget::default().steps / 10) };
+        let budget =
+            Budget { steps: self.options.budget.steps.min(Budget::default().steps / BUDGET_DIVISOR) };
         let mut options = FileOptions { budget, workload: self.pass.workload, ..self.options.clone() };
         let choices = || set.iter().flat_map(|guess| &guess.instead);
-        choices().for_each(|choice| choice.apply(&mut options));
+        for choice in choices() {
+            choice.apply(&mut options);
+        }
         let other = match Pass::over(open, &options, Detail::Verdict) {
             Ok(other) if 0 < other.observed.answered => other,
-            // Only a word has to be explained.
+            // The error may only mean that the user would also have to explain a word.
             Err(_) if matches!(set, [Guess { is_plausible: true, .. }]) => {
                 return Ok(Trial::Other { is_certain: false });
             }
@@ -173,24 +183,26 @@ impl<'a, 'b> Trials<'a, 'b> {
             Choice::Column(Role::Key, name) if !self.pass.observed.has_keys => Some(name),
             _ => None,
         });
-        // A column with another value for each operation is more likely its number than its key.
+        // A column with a different value for each operation is more likely its number than its key.
         let is_unlikely = key.is_some() && !other.survey.repeats_a_key;
         let passes = other.is_linearizable() == Some(true);
+        if is_unlikely && (self.pass.is_linearizable() == Some(true) || !passes) {
+            return Ok(Trial::Wrong);
+        }
+        if other.is_linearizable() == self.pass.is_linearizable() {
+            let mut open = guesses(&other, &options, self.are_times_open);
+            open.retain(|guess| {
+                set.iter().all(|taken| guess.instead != taken.instead && guess.instead != taken.confirmation)
+            });
+            return Ok(Trial::Same(open));
+        }
         let is_key_unnamed = self.options.reading.columns.iter().all(|(role, _)| *role != Role::Key);
-        Ok(match key {
-            _ if is_unlikely && (self.pass.is_linearizable() == Some(true) || !passes) => Trial::Wrong,
-            _ if other.is_linearizable() == self.pass.is_linearizable() => {
-                let mut open = guesses(&other, &options, self.are_times_open);
-                open.retain(|guess| {
-                    set.iter().all(|taken| ![&taken.instead, &taken.confirmation].contains(&&guess.instead))
-                });
-                Trial::Same(open)
-            }
+        match key {
             Some(name) if passes && !is_unlikely && is_key_unnamed && set.len() == 1 => {
-                return Err(FileError::KeyUnclear(name.clone()));
+                Err(FileError::KeyUnclear(name.clone()))
             }
-            _ => Trial::Other { is_certain: other.is_linearizable().is_some() },
-        })
+            _ => Ok(Trial::Other { is_certain: other.is_linearizable().is_some() }),
+        }
     }
 
     /// Whether the verdict stays if the user adds these options.
@@ -200,26 +212,31 @@ impl<'a, 'b> Trials<'a, 'b> {
             return true;
         }
         let mut options = self.given.clone();
-        choices.iter().for_each(|choice| choice.apply(&mut options));
-        Settled::new(open, true, &options, Detail::Verdict).is_ok_and(|Settled { pass, .. }| {
+        for choice in choices {
+            choice.apply(&mut options);
+        }
+        FinalPass::new(open, true, &options, Detail::Verdict).is_ok_and(|FinalPass { pass, .. }| {
             0 < pass.observed.answered && pass.is_linearizable() == self.pass.is_linearizable()
         })
     }
 
     fn dependences(&mut self) -> Vec<Dependence> {
         let flags = |choices: Vec<&Choice>| Vec::from_iter(choices.iter().map(ToString::to_string)).join(" ");
-        let (mut dependences, mut confirmed) = (Vec::new(), Vec::new());
+        let mut dependences = Vec::new();
+        let mut confirmed = Vec::new();
         for (set, is_certain) in std::mem::take(&mut self.found) {
             // The later guesses may belong to another reading, and matter only together with the first one.
             let own = &set[0].confirmation;
             // A flag applies to the whole file, so it can also change the meaning of another field.
             let all = [&confirmed[..], own].concat();
             let confirms = self.keeps_verdict(own) && (confirmed.is_empty() || self.keeps_verdict(&all));
-            confirmed = if confirms { all } else { confirmed };
+            if confirms {
+                confirmed = all;
+            }
             dependences.push(Dependence {
                 convention: Vec::from_iter(set.iter().map(|guess| &*guess.convention)).join(", and "),
                 flag: flags(set.iter().flat_map(|guess| &guess.instead).collect()),
-                confirmation: flags(own.iter().filter(|_| confirms).collect()),
+                confirmation: if confirms { flags(own.iter().collect()) } else { String::new() },
                 is_certain,
                 would_pass: self.pass.is_linearizable() == Some(false),
             });

@@ -4,24 +4,24 @@ use crate::formats::{Data, Event, EventKind, Function, ValueUse};
 use seaworthy_history::Value;
 use seaworthy_history::safe_text::shortened;
 
-/// The most characters of a value in a warning.
+/// The maximum number of characters of a value in a warning.
 pub(super) const SHOWN_MAX: usize = 60;
 
-/// What the events so far have had.
+/// What the events so far show about how well the history tests the system.
 #[derive(Default)]
 pub(super) struct Evidence {
     initial: Value,
     events: u64,
     answers: u64,
-    /// The first value that was written, after its key.
+    /// The key and the value of the first write.
     first_write: Option<(Option<Value>, Value)>,
     /// Whether the value in `first_write` was written to the same key again.
     repeats_write: bool,
     /// Whether a value was written that is not [empty](is_empty).
     has_values: bool,
-    /// Whether another value than that was written, or some operation does more than to replace a value.
+    /// Whether a second distinct value was written, or some operation does more than replace a value.
     has_other_changes: bool,
-    /// Whether some answer differs from that of a system that stores nothing.
+    /// Whether some answer differs from what a system that stores nothing would give.
     shows_state: bool,
     /// Whether an operation removes a value, so that an empty answer can be evidence too.
     has_removals: bool,
@@ -56,7 +56,7 @@ impl Evidence {
                 event.visit_values(false, &mut |data, usage| {
                     if usage == ValueUse::Written {
                         self.has_values |= !is_empty(data);
-                        self.add_write((key.clone(), data.to_any_value()));
+                        self.add_write(key.clone(), data.to_any_value());
                     }
                 });
             }
@@ -70,10 +70,13 @@ impl Evidence {
         }
     }
 
-    fn add_write(&mut self, write: (Option<Value>, Value)) {
-        let Some(first) = &self.first_write else { return self.first_write = Some(write) };
-        self.has_other_changes |= write.1 != first.1;
-        self.repeats_write |= write == *first;
+    fn add_write(&mut self, key: Option<Value>, value: Value) {
+        let Some((first_key, first_value)) = &self.first_write else {
+            self.first_write = Some((key, value));
+            return;
+        };
+        self.has_other_changes |= value != *first_value;
+        self.repeats_write |= key == *first_key && value == *first_value;
     }
 
     /// Whether an answer can depend on what other operations have stored.
@@ -99,7 +102,8 @@ impl Evidence {
         self.first_end.is_some_and(|end| end < self.last_start)
     }
 
-    /// Why a pass says nothing. A single answer only tries out a format.
+    /// Says why a pass proves nothing, if that is so. A history with a single answer is exempt, because it
+    /// only tries out a format.
     pub(super) fn why_unchecked(&self) -> Option<&'static str> {
         if self.first_write.is_some() && !self.has_values {
             Some(

@@ -1,6 +1,6 @@
-//! Tells the files of the clients of one run from those of separate runs.
+//! Distinguishes the files of one run's clients from the files of separate runs.
 
-/// The most clients, keys and values of a file that are compared with those of others.
+/// The maximum number of clients, keys and values of a file to compare with other files.
 const SAMPLE_MAX: usize = 256;
 
 /// The files of two single clients belong to separate runs if the time between them is this many times as long as they are.
@@ -18,11 +18,11 @@ pub(super) struct Extent {
     /// The earliest and the latest time.
     pub(super) times: Option<[u128; 2]>,
     pub(super) written: Vec<u64>,
-    /// The values that it reads, and does not write.
+    /// The values that the file reads but never writes.
     pub(super) unwritten: Vec<u64>,
 }
 
-/// The least hashes, sorted. Two sets that have much in common have some of these in common.
+/// Returns the smallest hashes, sorted. If two sets overlap a lot, their samples overlap too (MinHash).
 pub(super) fn sample(hashes: impl Iterator<Item = u64>) -> Vec<u64> {
     let mut hashes = Vec::from_iter(hashes);
     hashes.sort_unstable();
@@ -58,7 +58,8 @@ impl Extent {
         fits && common(&self.keys, &other.keys).next().is_some()
     }
 
-    /// Whether one file reads values that only the other one writes. A single one may be the first value of a register.
+    /// Whether one file reads at least two values that only the other writes. A single value could be a
+    /// register's initial value.
     fn exchanges_values_with(&self, other: &Self) -> bool {
         common(&self.unwritten, &other.written)
             .chain(common(&other.unwritten, &self.written))

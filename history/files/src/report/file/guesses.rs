@@ -1,4 +1,4 @@
-//! The guesses that one reading of a file has made, as far as they could have caused its verdict.
+//! Lists the guesses that one reading of a file made, as far as they could have caused its verdict.
 
 use super::choice::Choice;
 use super::evidence::SHOWN_MAX;
@@ -11,25 +11,28 @@ use crate::formats::{
 use crate::report::{StandardModel, Workload};
 use seaworthy_history::Value;
 
-/// The most columns that are tried in each role.
+/// The maximum number of columns to try in each role.
 const COLUMNS_MAX: usize = 8;
 
-/// The most words that are tried in another meaning.
+/// The maximum number of words to try with a different meaning.
 const WORDS_MAX: usize = 3;
 
-/// The most bytes of a value that is tried as the initial one. A longer one comes from a write.
+/// The maximum length of a value to try as the initial one, in bytes. A longer value must come from a write.
 const INITIAL_MAX: usize = 20;
 
-/// Something that a reading has assumed, with one alternative.
+/// An assumption that a reading made, with one alternative.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Guess {
     /// What was assumed, as a clause.
     pub(super) convention: String,
+    /// The options that select the alternative.
     pub(super) instead: Vec<Choice>,
+    /// The options that confirm the assumption.
     pub(super) confirmation: Vec<Choice>,
-    /// Whether the alternative can only lead towards the other verdict. All such alternatives need one reading together.
+    /// Whether the alternative can only push towards the other verdict. All such alternatives can be tried in
+    /// a single reading.
     pub(super) is_one_way: bool,
-    /// Whether the file may be meant so even if it has a mistake then.
+    /// Whether the alternative stays plausible even if reading the file that way gives an error.
     pub(super) is_plausible: bool,
 }
 
@@ -41,44 +44,56 @@ struct Guesses<'a> {
     found: Vec<Guess>,
 }
 
-/// The guesses that could have caused a verdict. `are_times_open` if the user has not said what orders the events.
+/// Lists the guesses that could have caused a verdict. `are_times_open` means that the user has not said what
+/// orders the events.
 pub(super) fn guesses(pass: &Pass, options: &FileOptions, are_times_open: bool) -> Vec<Guess> {
     let (Some(is_linearizable), 1..) = (pass.is_linearizable(), pass.observed.answered) else {
         return Vec::new();
     };
     let mut guesses = Guesses { pass, options, is_linearizable, found: Vec::new() };
-    guesses.of_rounding();
+    guesses.guess_rounding();
     let Some(workload) = pass.workload else { return guesses.found };
     // Jepsen's format fixes the role of each field, the outcomes and the order of the events.
-    let is_layout_open = !pass.observed.is_of_jepsen;
+    let is_layout_open = !pass.observed.is_from_jepsen;
     let are_times_open = are_times_open && is_layout_open;
-    let doubts = pass.observed.doubts.iter().filter(|doubt| is_layout_open || **doubt == Doubt::FailedCas);
-    doubts.for_each(|doubt| guesses.of_doubt(doubt));
-    if is_layout_open {
-        guesses.of_ignored_outcomes();
-        guesses.of_columns(are_times_open);
-        guesses.of_key_parts();
+    for doubt in &pass.observed.doubts {
+        if is_layout_open || *doubt == Doubt::FailedCas {
+            guesses.guess_from_doubt(doubt);
+        }
     }
-    guesses.of_initial_value(workload);
-    guesses.of_values();
-    guesses.of_words();
+    if is_layout_open {
+        guesses.guess_ignored_outcomes();
+        guesses.guess_columns(are_times_open);
+        guesses.guess_key_parts();
+    }
+    guesses.guess_initial_value(workload);
+    guesses.guess_values();
+    guesses.guess_words();
     if (are_times_open && pass.observed.has_unsorted_times)
         || pass.origins.as_ref().is_some_and(|origins| origins.is_joined)
     {
-        guesses.of_same_time();
+        guesses.guess_same_time();
     }
     if are_times_open {
-        guesses.of_order();
+        guesses.guess_order();
     }
-    let is_confirmed = |guess: &Guess| matches!(guess.confirmation[..], [Choice::Confirm(convention)] if options.confirmed.contains(&convention));
+    let is_confirmed = |guess: &Guess| match guess.confirmation[..] {
+        [Choice::Confirm(convention)] => options.confirmed.contains(&convention),
+        _ => false,
+    };
     guesses.found.retain(|guess| !is_confirmed(guess));
     guesses.found
 }
 
 impl<'a> Guesses<'a> {
     fn add(&mut self, convention: impl Into<String>, instead: Choice, confirmation: Choice) -> &mut Guess {
-        let (convention, instead, confirmation) = (convention.into(), vec![instead], vec![confirmation]);
-        self.found.push(Guess { convention, instead, confirmation, is_one_way: false, is_plausible: false });
+        self.found.push(Guess {
+            convention: convention.into(),
+            instead: vec![instead],
+            confirmation: vec![confirmation],
+            is_one_way: false,
+            is_plausible: false,
+        });
         self.found.last_mut().expect("it was added")
     }
 
@@ -93,7 +108,7 @@ impl<'a> Guesses<'a> {
         self.add(format!("{name:?} is ignored"), instead, confirmation)
     }
 
-    /// Adds the guess that a word in the place of a value has one meaning, and not the other one.
+    /// Adds the guess that a word in place of a value has the meaning `taken` rather than `other`.
     fn add_word(&mut self, word: &str, taken: ValueMeaning, other: ValueMeaning) {
         let convention = format!(
             "the answer {word:?} counts as {}",
@@ -106,14 +121,16 @@ impl<'a> Guesses<'a> {
     /// The names that the user has given for a role, without those that match no field.
     fn chosen(&self, role: Role) -> impl Iterator<Item = &'a String> {
         let names = &self.pass.observed.names;
-        let columns = self.options.reading.columns.iter().filter(move |column| column.0 == role);
+        let columns = self.options.reading.columns.iter().filter(move |(chosen, _)| *chosen == role);
         columns.filter(|column| names.unmatched().all(|unmatched| unmatched != *column)).map(|(_, name)| name)
     }
 
+    /// Whether the user has left it to us to find the field for this role.
     fn is_open(&self, role: Role) -> bool {
         self.chosen(role).next().is_none()
     }
 
+    /// Whether the user has left it to us to decide what this word means as a value.
     fn is_open_word(&self, word: &str) -> bool {
         self.options
             .reading
@@ -122,7 +139,7 @@ impl<'a> Guesses<'a> {
             .all(|(meaning, chosen)| chosen != word || meaning.to_flag().is_some())
     }
 
-    fn of_doubt(&mut self, doubt: &Doubt) {
+    fn guess_from_doubt(&mut self, doubt: &Doubt) {
         let column = |role, name: &str| Choice::Column(role, name.to_owned());
         match doubt {
             Doubt::Word { field, word, taken } => {
@@ -181,11 +198,11 @@ impl<'a> Guesses<'a> {
         }
     }
 
-    fn of_ignored_outcomes(&mut self) {
+    fn guess_ignored_outcomes(&mut self) {
         let observed = &self.pass.observed;
-        // The types of Jepsen say it all.
+        // Jepsen's event types already state every outcome.
         if self.chosen(Role::Outcome).any(String::is_empty)
-            || (self.pass.format == Format::Edn && observed.may_be_of_jepsen && observed.has_failures)
+            || (self.pass.format == Format::Edn && observed.may_be_from_jepsen && observed.has_failures)
         {
             return;
         }
@@ -201,12 +218,13 @@ impl<'a> Guesses<'a> {
             if is_flag && may_be_swapped && self.is_open(Role::Swapped) {
                 self.add_ignored(field, Role::Swapped);
             }
-            // Beside a field for the outcome, a flag such as `cached` is a remark.
+            // If another field holds the outcome, a flag such as `cached` is only a remark.
             if is_flag && has_outcomes && !field.is_named_like_outcome() {
                 continue;
             }
             for role in field.outcome_roles() {
-                // An error alone makes the outcome unknown, which no history fails by.
+                // An error alone only makes the outcome unknown, which can never cause a violation. So we
+                // also try it as a failure.
                 let failure = (*role == Role::Error && self.is_linearizable)
                     .then(|| Choice::Outcome(EventKind::Fail, ANY.to_owned()));
                 let guess = self.add_ignored(field, *role);
@@ -216,19 +234,21 @@ impl<'a> Guesses<'a> {
         }
     }
 
-    fn of_columns(&mut self, are_times_open: bool) {
+    fn guess_columns(&mut self, are_times_open: bool) {
         let Pass { observed, survey, workload, .. } = self.pass;
         let is_register = *workload == Some(Workload::Standard(StandardModel::Register));
         for role in [Role::Key, Role::Time, Role::Output, Role::Value, Role::Input] {
+            if !self.is_open(role) {
+                continue;
+            }
             let is_wanted = match role {
-                _ if !self.is_open(role) => continue,
                 Role::Key => !observed.has_keys,
                 Role::Time => observed.last_time.is_none() && are_times_open,
                 // A recorder may leave 0 in the field of the argument, but not if it has Jepsen's fields.
                 Role::Output => {
                     is_register
                         && !survey.has_filled_read
-                        && !(observed.may_be_of_jepsen && survey.first_read.is_some())
+                        && !(observed.may_be_from_jepsen && survey.first_read.is_some())
                 }
                 _ => false,
             };
@@ -238,25 +258,32 @@ impl<'a> Guesses<'a> {
                 Some(_) => is_wanted && role == Role::Output,
                 None => is_wanted && !field.is_remark,
             });
-            fields.take(COLUMNS_MAX).for_each(|field| _ = self.add_ignored(field, role));
+            for field in fields.take(COLUMNS_MAX) {
+                self.add_ignored(field, role);
+            }
         }
     }
 
-    fn of_key_parts(&mut self) {
+    fn guess_key_parts(&mut self) {
         let names = &self.pass.observed.names;
-        let Some(key) = names.name_of(Role::Key).filter(|_| self.is_open(Role::Key)) else { return };
+        if !self.is_open(Role::Key) {
+            return;
+        }
+        let Some(key) = names.name_of(Role::Key) else { return };
         for field in names.ignored().filter(|field| field.may_be_part_of_key()).take(COLUMNS_MAX) {
             self.add_ignored(field, Role::Key).instead.push(Choice::Column(Role::Key, key.to_owned()));
         }
     }
 
-    fn of_initial_value(&mut self, workload: Workload) {
+    fn guess_initial_value(&mut self, workload: Workload) {
         let Pass { initial, survey, .. } = self.pass;
+        // The rules of workloads don't support other initial values.
+        let is_fixed =
+            self.options.initial.is_some() || self.options.is_initial_unknown || self.options.rules.is_some();
+        if self.is_linearizable || is_fixed {
+            return;
+        }
         let convention = match workload {
-            _ if self.is_linearizable => return,
-            _ if self.options.initial.is_some() || self.options.is_initial_unknown => return,
-            // Workloads have no other initial values.
-            _ if self.options.rules.is_some() => return,
             Workload::Counter => "counters start at 0",
             Workload::Standard(StandardModel::Register | StandardModel::Transactions) => match initial {
                 Value::Nil => "registers start without a value",
@@ -283,8 +310,9 @@ impl<'a> Guesses<'a> {
         }
     }
 
-    fn of_values(&mut self) {
-        let (observed, reading) = (&self.pass.observed, &self.options.reading);
+    fn guess_values(&mut self) {
+        let observed = &self.pass.observed;
+        let reading = &self.options.reading;
         let is_unknown = self.pass.is_nil_unknown(self.options);
         if is_unknown && self.is_linearizable && observed.has_nil_reads && reading.is_nil_unknown.is_none() {
             let convention = "a read of nil counts as one whose answer is not known";
@@ -298,7 +326,7 @@ impl<'a> Guesses<'a> {
         }
     }
 
-    fn of_words(&mut self) {
+    fn guess_words(&mut self) {
         let Pass { observed, survey, .. } = self.pass;
         let guessed = observed
             .words
@@ -325,31 +353,35 @@ impl<'a> Guesses<'a> {
                 errors.push(word);
             }
         }
-        // A recorder has one word for nil.
+        // A recorder uses only one word for nil, so we try an unwritten value only if the user hasn't named
+        // that word.
         let lacks_nil = self.options.reading.values.iter().all(|(meaning, _)| *meaning != ValueMeaning::Nil);
         let nils =
             observed.words.written.iter().cloned().chain(unwritten(ValueUse::Read).take(lacks_nil.into()));
         let nils = Vec::from_iter(nils.filter(|word| !errors.contains(word)).take(WORDS_MAX));
-        errors.iter().for_each(|word| self.add_word(word, ValueMeaning::Text, ValueMeaning::Unknown));
-        nils.iter().for_each(|word| self.add_word(word, ValueMeaning::Text, ValueMeaning::Nil));
+        for word in &errors {
+            self.add_word(word, ValueMeaning::Text, ValueMeaning::Unknown);
+        }
+        for word in &nils {
+            self.add_word(word, ValueMeaning::Text, ValueMeaning::Nil);
+        }
     }
 
-    fn of_rounding(&mut self) {
+    fn guess_rounding(&mut self) {
         let Pass { observed, uses_times, intervals, .. } = self.pass;
         if !uses_times || !observed.precisions.differ() || self.options.reading.rounding.is_some() {
             return;
         }
         let is_evident = observed.has_several_units || observed.precisions.is_rounding_evident();
-        let other = match self.is_linearizable {
-            true if is_evident || intervals.is_none() => return,
-            true => Rounding::None,
-            false => Rounding::Nearest,
-        };
+        if self.is_linearizable && (is_evident || intervals.is_none()) {
+            return;
+        }
+        let other = if self.is_linearizable { Rounding::None } else { Rounding::Nearest };
         let convention = "the times differ in precision, and count as rounded down";
         self.add(convention, Choice::Rounding(other), Choice::Rounding(Rounding::Down));
     }
 
-    fn of_same_time(&mut self) {
+    fn guess_same_time(&mut self) {
         let is_same_time_open = !self.options.reading.orders_same_time
             && !self.options.confirmed.contains(&Convention::SameTimeIsConcurrent);
         if is_same_time_open && self.pass.survey.has_same_time && self.is_linearizable {
@@ -359,11 +391,11 @@ impl<'a> Guesses<'a> {
         }
     }
 
-    fn of_order(&mut self) {
+    fn guess_order(&mut self) {
         let Pass { observed, uses_times, format, .. } = self.pass;
         let convention = match (uses_times, observed.has_unsorted_times) {
             (true, true)
-                if !self.is_linearizable && (*format == Format::Edn || observed.may_be_of_jepsen) =>
+                if !self.is_linearizable && (*format == Format::Edn || observed.may_be_from_jepsen) =>
             {
                 "the times order the events"
             }

@@ -1,4 +1,5 @@
-//! Checks a file as `seaworthy check` does: within limits of memory, and with the conventions on which the verdict depends.
+//! Checks a file as `seaworthy check` does. It limits the memory, and reports the conventions that the
+//! verdict depends on.
 
 mod evidence;
 mod extent;
@@ -18,7 +19,7 @@ use crate::formats::{
 use choice::Choice;
 use dependence::{Dependence, Trials};
 use extent::Extent;
-use pass::{Pass, Settled};
+use pass::{FinalPass, Pass};
 use seaworthy_history::safe_text::shell_quoted;
 use seaworthy_history::workloads::Rule;
 use seaworthy_history::{Budget, CycleStep, Value};
@@ -26,10 +27,11 @@ use std::collections::BTreeMap;
 use std::io::{self, Cursor, Read};
 use std::rc::Rc;
 
-/// The most operations that [`check_file`] keeps in memory, unless [`FileOptions::in_memory`] is set.
+/// The maximum number of operations that [`check_file`] keeps in memory, unless [`FileOptions::in_memory`] is
+/// set.
 pub const KEPT_MAX: usize = 4_000_000;
 
-/// The most bytes of a pipe that are kept, so that it can be read again.
+/// The maximum number of bytes to keep from a pipe, so that it can be read again.
 const PIPE_MAX: u64 = 16 << 20;
 
 /// A function that checks the commands of a store whose model isn't in this crate. Its last argument is
@@ -183,7 +185,8 @@ pub fn check_file(
     judge(&mut open, can_be_opened_again, options)
 }
 
-/// Keeps the start of a pipe. Returns what opens the file, and whether that can be done more than once.
+/// Buffers the start of a pipe. Returns a function that opens the file, and whether it can be called more
+/// than once.
 fn reopenable<'a>(
     open: &'a mut OpenFile<'_>,
     can_be_opened_again: bool,
@@ -191,12 +194,14 @@ fn reopenable<'a>(
     if can_be_opened_again {
         return Ok((Box::new(open), true));
     }
-    let (mut pipe, mut start) = (open()?, Vec::new());
+    let mut pipe = open()?;
+    let mut start = Vec::new();
     let length = pipe.by_ref().take(PIPE_MAX).read_to_end(&mut start)?;
-    let (start, mut pipe): (Rc<[u8]>, _) = (start.into(), Some(pipe));
+    let start: Rc<[u8]> = start.into();
     let is_whole = (length as u64) < PIPE_MAX;
+    let mut unread = (!is_whole).then_some(pipe);
     let open = move || -> io::Result<Box<dyn Read>> {
-        let rest = pipe.take().filter(|_| !is_whole).unwrap_or_else(|| Box::new(io::empty()));
+        let rest = unread.take().unwrap_or_else(|| Box::new(io::empty()));
         Ok(Box::new(Cursor::new(start.clone()).chain(rest)))
     };
     Ok((Box::new(open), is_whole))
@@ -207,22 +212,28 @@ fn judge(
     can_be_opened_again: bool,
     given: &FileOptions,
 ) -> Result<FileReport, FileError> {
-    let settled = Settled::new(open, can_be_opened_again, given, Detail::Counterexample)?;
+    let final_pass = FinalPass::new(open, can_be_opened_again, given, Detail::Counterexample)?;
     let (dependences, is_complete) =
-        Trials::new(can_be_opened_again.then_some(&mut *open), &settled, given).run()?;
-    let Settled { mut pass, options, unmatched, depends_on_last_line, .. } = settled;
+        Trials::new(can_be_opened_again.then_some(&mut *open), &final_pass, given).run()?;
+    let FinalPass { mut pass, options, unmatched, depends_on_last_line, .. } = final_pass;
     let findings = pass.findings.take();
-    let untried = "too many guesses to try them in all combinations; name the fields that do not matter with --column \
-                   ignored=NAME";
-    let guesses = signs_of_misreading(&pass, &options)
-        .filter(|_| dependences.is_empty())
-        .or((!is_complete).then(|| untried.to_owned()));
-    let cut_off = "the last line may be cut off, and its missing part could explain the violation; complete the line and \
-                   end it with a line break, or remove it";
-    let ambiguities = depends_on_last_line.then(|| cut_off.to_owned()).into_iter().chain(mixed_zones(&pass));
-    let guesses = Vec::from_iter(guesses.into_iter().chain(ambiguities));
+    let mut guesses = Vec::new();
+    if dependences.is_empty() {
+        guesses.extend(signs_of_misreading(&pass, &options));
+    }
+    if guesses.is_empty() && !is_complete {
+        let untried = "too many guesses to try them in all combinations; name the fields that do not matter with --column \
+                       ignored=NAME";
+        guesses.push(untried.to_owned());
+    }
+    if depends_on_last_line {
+        let cut_off = "the last line may be cut off, and its missing part could explain the violation; complete the line and \
+                       end it with a line break, or remove it";
+        guesses.push(cut_off.to_owned());
+    }
+    guesses.extend(mixed_zones(&pass));
     let rests_on_guess = !dependences.is_empty() || !guesses.is_empty();
-    // Rules have a reason of their own for each workload.
+    // With rules, `findings` says for each workload whether it was tested.
     let is_constraining = findings.is_some()
         || pass.observed.has_constraining_answers
         || (pass.observed.has_nil_reads && !pass.is_nil_unknown(&options));
@@ -234,21 +245,29 @@ fn judge(
         }
         _ => None,
     };
-    let of_files = pass.origins.iter().flat_map(Origins::warnings);
-    let warnings = unmatched.iter().map(|(role, name)| unmatched_column(*role, name));
-    let warnings = warnings.chain(guesses).chain(unchecked_fields(&pass)).chain(weakness).chain(of_files);
-    let revisions =
-        pass.observed.names.name_of(Role::Position).filter(|_| findings.is_some() && pass.workload.is_some());
-    let warnings = warnings.chain(revisions.map(|name| format!("no rule checks the revisions in {name:?}")));
-    let warnings = warnings.chain(findings.iter().flat_map(|findings| findings.warnings.clone())).collect();
+    let mut warnings: Vec<String> =
+        unmatched.iter().map(|(role, name)| unmatched_column(*role, name)).collect();
+    warnings.extend(guesses);
+    warnings.extend(unchecked_fields(&pass));
+    warnings.extend(weakness);
+    warnings.extend(pass.origins.iter().flat_map(Origins::warnings));
+    if let Some(findings) = &findings {
+        if pass.workload.is_some()
+            && let Some(name) = pass.observed.names.name_of(Role::Position)
+        {
+            warnings.push(format!("no rule checks the revisions in {name:?}"));
+        }
+        warnings.extend_from_slice(&findings.warnings);
+    }
     let extent = pass.survey.extent(pass.times);
     let Pass {
         format, workload, mut report, origins, cycle, observed: Observed { answered, names, .. }, ..
     } = pass;
     let indices = origins.as_ref().map(|origins| take_indices(&mut report, origins));
-    let places =
-        origins.iter().zip(&indices).flat_map(|(origins, all)| all.iter().map(|index| origins.place(*index)));
-    let places = places.collect();
+    let places = match (&origins, &indices) {
+        (Some(origins), Some(indices)) => indices.iter().map(|index| origins.place(*index)).collect(),
+        _ => Vec::new(),
+    };
     let quotations = match &report.verdict {
         ReportedVerdict::NotLinearizable(found)
             if given.quotes_operations && can_be_opened_again && report.operations <= KEPT_MAX =>
@@ -291,7 +310,8 @@ fn why_unchecked(pass: &Pass, findings: Option<&Findings>, is_constraining: bool
     of_rules.or_else(|| pass.workload.and(pass.survey.evidence.why_unchecked()).map(str::to_owned))
 }
 
-/// The indices of the operations of a counterexample. The names of their processes tell them by their places, and lose these here.
+/// Finds the indices of a counterexample's operations. Up to here, each process name includes the operation's
+/// place, which identifies it. This replaces those names with the plain names of the clients.
 fn take_indices(report: &mut Report, origins: &Origins) -> Vec<usize> {
     let ReportedVerdict::NotLinearizable(found) = &mut report.verdict else { return Vec::new() };
     let mut indices = BTreeMap::from_iter(found.operations.iter().map(|shown| (shown.process.clone(), 0)));
@@ -310,10 +330,11 @@ fn unmatched_column(role: Role, name: &str) -> String {
     format!("`{}` matches no field", Choice::Column(role, name.to_owned()))
 }
 
-/// The warning that the recorder may have caused the verdict in a way that none of the tried flags undoes.
+/// Warns that the recorder may have caused the verdict, in a way that none of the flags that we tried can
+/// undo.
 fn signs_of_misreading(pass: &Pass, options: &FileOptions) -> Option<String> {
     let is_linearizable = pass.is_linearizable()?;
-    let is_layout_open = !pass.observed.is_of_jepsen && options.rules.is_none();
+    let is_layout_open = !pass.observed.is_from_jepsen && options.rules.is_none();
     let is_register = pass.workload == Some(Workload::Standard(StandardModel::Register));
     if is_layout_open
         && is_register
@@ -322,8 +343,10 @@ fn signs_of_misreading(pass: &Pass, options: &FileOptions) -> Option<String> {
     {
         return Some(warning);
     }
-    for doubt in pass.observed.doubts.iter().filter(|_| !pass.observed.is_of_jepsen) {
-        if let Doubt::NoTime(field) = doubt {
+    for doubt in &pass.observed.doubts {
+        if !pass.observed.is_from_jepsen
+            && let Doubt::NoTime(field) = doubt
+        {
             return Some(format!(
                 "the field {field:?} contains values that are not times, so events are ordered by line; correct it, or pass \
                  `--order lines`"
@@ -339,14 +362,17 @@ fn signs_of_misreading(pass: &Pass, options: &FileOptions) -> Option<String> {
     })
 }
 
-/// The warning that the dates cannot be compared.
+/// Warns that the dates cannot be compared, because their time zones differ.
 fn mixed_zones(pass: &Pass) -> Option<String> {
+    if !pass.uses_times {
+        return None;
+    }
     let describe = |zone: &Zone| match zone {
         Zone::Known => "have a known time zone".to_owned(),
         Zone::Named(name) if name.is_empty() => "have no time zone".to_owned(),
         Zone::Named(name) => format!("only name their time zone as {name:?}"),
     };
-    let mut zones = pass.observed.zones.iter().filter(|_| pass.uses_times).map(describe);
+    let mut zones = pass.observed.zones.iter().map(describe);
     Some(format!(
         "some times {}, and others {}, so they may be hours apart; write an offset such as Z or +01:00 after every date",
         zones.next()?,
@@ -354,11 +380,11 @@ fn mixed_zones(pass: &Pass) -> Option<String> {
     ))
 }
 
-/// The warnings that a history has passed without answers that the model lacks.
+/// Warns that a history passed without checking some fields, because the model has no place for them.
 fn unchecked_fields(pass: &Pass) -> impl Iterator<Item = String> {
-    let doubts = pass.observed.doubts.iter().filter(|_| pass.is_linearizable() == Some(true));
-    doubts.filter_map(|doubt| match doubt {
-        Doubt::Unchecked { field, function } => Some(format!(
+    let passes = pass.is_linearizable() == Some(true);
+    pass.observed.doubts.iter().filter_map(move |doubt| match doubt {
+        Doubt::Unchecked { field, function } if passes => Some(format!(
             "the field {field:?} of the operation `{}` is not checked",
             Function::NAMES[*function as usize][0]
         )),

@@ -1,4 +1,4 @@
-//! Reads a history and checks it: once, or as often as it takes to learn how it must be read.
+//! Reads and checks a history, repeating that as often as it takes to learn how the file must be read.
 
 use super::survey::{Survey, Surveyed};
 use super::{FileError, FileOptions, KEPT_MAX, Open};
@@ -15,13 +15,13 @@ use crate::report::{CheckOptions, Counterexample, Detail, Report, ReportedVerdic
 use seaworthy_history::workloads;
 use seaworthy_history::{CycleStep, Value};
 
-/// The most operations that a [`Survey`] remembers.
+/// The maximum number of operations that a [`Survey`] remembers.
 const SURVEYED_MAX: usize = 200_000;
 
 /// The reading that gives a history its verdict.
-pub(super) struct Settled {
+pub(super) struct FinalPass {
     pub(super) pass: Pass,
-    /// The options of the user, and what earlier readings have shown.
+    /// The user's options, extended with what earlier readings have shown.
     pub(super) options: FileOptions,
     /// The columns that the user has named, and that match no field.
     pub(super) unmatched: Vec<(Role, String)>,
@@ -31,7 +31,7 @@ pub(super) struct Settled {
     pub(super) depends_on_last_line: bool,
 }
 
-/// The options of the user, and what follows from them before the file is read.
+/// Extends the user's options with what follows from them before the file is read.
 fn for_first_reading(options: &FileOptions) -> FileOptions {
     let mut options = options.clone();
     options.reading.guesses_nil = true;
@@ -49,7 +49,7 @@ fn for_first_reading(options: &FileOptions) -> FileOptions {
     options
 }
 
-impl Settled {
+impl FinalPass {
     pub(super) fn new(
         open: &mut Open<'_>,
         can_be_opened_again: bool,
@@ -58,7 +58,8 @@ impl Settled {
     ) -> Result<Self, FileError> {
         let mut options = for_first_reading(options);
         let mut pass = match Pass::over(open, &options, detail) {
-            // An end can seem to precede its own start if it is the coarser time.
+            // An end that is rounded more coarsely than its start can seem to precede it, so we retry with
+            // intervals.
             Err(error @ (FileError::Read(ReadError::Format(_)) | FileError::InFile(..)))
                 if can_be_opened_again =>
             {
@@ -70,10 +71,12 @@ impl Settled {
         if options.is_initial_unknown && pass.workload != Some(Workload::Standard(StandardModel::Register)) {
             return Err(FileError::InitialMustBeKnown);
         }
-        let unmatched =
-            Vec::from_iter(pass.observed.names.unmatched().filter(|_| 0 < pass.report.operations).cloned());
-        // The same flags may serve for several files, of which only some have a field that is to be ignored.
-        let unmatched = Vec::from_iter(unmatched.into_iter().filter(|(role, _)| *role != Role::Ignored));
+        // A missing field that is to be ignored is no error, because the same flags may serve several files.
+        let mut unmatched = Vec::new();
+        if 0 < pass.report.operations {
+            unmatched
+                .extend(pass.observed.names.unmatched().filter(|(role, _)| *role != Role::Ignored).cloned());
+        }
         if let Some((role, name)) = unmatched.iter().find(|(role, _)| !is_occasional(*role)) {
             return Err(FileError::UnmatchedColumn(*role, name.clone()));
         }
@@ -87,13 +90,15 @@ impl Settled {
         }
         let are_times_open =
             options.reading.uses_times.is_none() || unmatched.iter().any(|(role, _)| *role == Role::Time);
-        let needs_times = pass.observed.has_unsorted_times && !pass.observed.is_of_jepsen;
+        let needs_times = pass.observed.has_unsorted_times && !pass.observed.is_from_jepsen;
         if can_be_opened_again && are_times_open && needs_times && !pass.uses_times {
-            // The times go back only after the first events. If they cannot order the events, the lines do.
+            // The times go backwards only after the sampled events. If ordering by time fails, we keep the
+            // order of the lines.
             let reading = ReadOptions { uses_times: Some(true), ..options.reading.clone() };
             let by_time = FileOptions { reading, ..options.clone() };
             if let Ok(again) = Pass::over(open, &by_time, detail) {
-                (pass, options) = (again, by_time);
+                pass = again;
+                options = by_time;
             }
         }
         if let Some(intervals) = pass.needed_intervals(&options) {
@@ -115,10 +120,10 @@ impl Settled {
                 pass = Pass::over(open, &options, detail)?;
             }
         }
-        let mut settled = Self { pass, options, unmatched, are_times_open, depends_on_last_line: false };
-        settled.doubt_last_line(can_be_opened_again.then_some(open), detail);
-        settled.pass.observed.words.written = written_words;
-        Ok(settled)
+        let mut final_pass = Self { pass, options, unmatched, are_times_open, depends_on_last_line: false };
+        final_pass.doubt_last_line(can_be_opened_again.then_some(open), detail);
+        final_pass.pass.observed.words.written = written_words;
+        Ok(final_pass)
     }
 
     /// Finds out whether a violation remains if the end of the file is missing.
@@ -145,7 +150,7 @@ impl Settled {
     }
 }
 
-/// Whether only some records have a field with this role, so that a whole file may lack it.
+/// Whether only some records have a field with this role, so that a whole file may happen to lack it.
 fn is_occasional(role: Role) -> bool {
     use Role::{Error, Expected, Failed, Found, New, Swapped, Unknown};
     matches!(role, Error | Failed | Unknown | Found | Expected | New | Swapped)
@@ -157,7 +162,7 @@ fn reads_single_values(workload: Workload) -> bool {
     matches!(workload, Workload::Standard(Register | Hash | Queue | Transactions))
 }
 
-/// One reading of a file with its verdict.
+/// One pass over a file, with its verdict. Elsewhere this is also called a *reading*.
 pub(super) struct Pass {
     pub(super) format: Format,
     pub(super) workload: Option<Workload>,
@@ -166,13 +171,13 @@ pub(super) struct Pass {
     pub(super) survey: Survey,
     pub(super) initial: Value,
     pub(super) uses_times: bool,
-    /// `None` if the times were taken as they are written.
+    /// How rounded times were widened, or `None` if the times were used as they are written.
     pub(super) intervals: Option<Intervals>,
     /// See [`Events::comparable_times`](crate::formats::Events::comparable_times).
     pub(super) times: Option<[u128; 2]>,
-    /// `None` unless several files are joined, or the file is judged by rules.
+    /// This is `None` unless several files are joined, or the file is judged by rules.
     pub(super) origins: Option<Origins>,
-    /// `None` unless it is judged by rules.
+    /// This is `None` unless the file is judged by rules.
     pub(super) findings: Option<Findings>,
     /// See [`FileReport::cycle`](super::FileReport::cycle).
     pub(super) cycle: Vec<CycleStep>,
@@ -185,22 +190,23 @@ impl Pass {
         detail: Detail,
     ) -> Result<Self, FileError> {
         let mut events = open(&options.reading)?;
-        let (in_memory_max, kept_max) = match options.in_memory {
-            true => (usize::MAX, usize::MAX),
-            false => (CheckOptions::default().in_memory_max, KEPT_MAX),
-        };
+        let in_memory_max =
+            if options.in_memory { usize::MAX } else { CheckOptions::default().in_memory_max };
+        let kept_max = if options.in_memory { usize::MAX } else { KEPT_MAX };
         let has_commands = events.find(|event| Some(event.function == Function::Command)) == Some(true);
         let initial = options.initial.clone().unwrap_or_else(|| usual_initial(&events));
-        let (mut survey, mut findings, mut cycle) = (Survey::default(), None, Vec::new());
-        let commands = options.commands.filter(|_| has_commands && options.workload.is_none());
+        let mut survey = Survey::default();
+        let mut findings = None;
+        let mut cycle = Vec::new();
+        let commands = if has_commands && options.workload.is_none() { options.commands } else { None };
         let (workload, report) = match (&options.rules, commands) {
             (Some(rules), _) => {
-                let workload = model_of(rules).filter(|_| !has_commands);
+                let workload = if has_commands { None } else { model_of(rules) };
                 if let Some(workload) = workload {
                     survey = Survey::new(SURVEYED_MAX, reads_single_values(workload), Value::Nil);
                 }
-                let judgement =
-                    judge_events(&mut Surveyed(&mut events, &mut survey), workload, rules, options.budget);
+                let surveyed = &mut Surveyed { events: &mut events, survey: &mut survey };
+                let judgement = judge_events(surveyed, workload, rules, options.budget);
                 let report = judgement.map(|Judgement { report, findings: mut found }| {
                     cycle = std::mem::take(&mut found.cycle);
                     findings = Some(found);
@@ -213,7 +219,7 @@ impl Pass {
                 let workload = options.workload.unwrap_or_else(|| Workload::recognise(&events));
                 let reading = Reading { budget: options.budget, in_memory_max, kept_max, detail };
                 survey = Survey::new(SURVEYED_MAX, reads_single_values(workload), initial.clone());
-                let events = &mut Surveyed(&mut events, &mut survey);
+                let events = &mut Surveyed { events: &mut events, survey: &mut survey };
                 let report = match workload {
                     Workload::Standard(StandardModel::Register) if options.is_initial_unknown => {
                         check_with_unknown_initial(events, reading)
@@ -228,30 +234,28 @@ impl Pass {
             Some(name) => FileError::in_file(name, error),
             None => error.into(),
         })?;
-        if let Some(misfit) =
-            origins.as_ref().and_then(|origins| origins.misfit(!options.reading.units.is_empty()))
+        if let Some(reason) =
+            origins.as_ref().and_then(|origins| origins.why_incompatible(!options.reading.units.is_empty()))
         {
-            return Err(FileError::CannotJoin(misfit));
+            return Err(FileError::CannotJoin(reason));
         }
-        let times = events.comparable_times();
-        let (format, observed, uses_times) = (events.format(), events.observed(), events.uses_times());
         Ok(Self {
-            format,
+            format: events.format(),
             workload,
             report,
-            observed,
+            observed: events.observed(),
             survey,
             initial,
-            uses_times,
+            uses_times: events.uses_times(),
             intervals: events.conventions().intervals,
-            times,
+            times: events.comparable_times(),
             origins,
             findings,
             cycle,
         })
     }
 
-    /// `None` if that is not decided.
+    /// Whether the history is linearizable, or `None` if that is undecided.
     pub(super) fn is_linearizable(&self) -> Option<bool> {
         match self.report.verdict {
             ReportedVerdict::Linearizable => Some(true),
@@ -264,7 +268,7 @@ impl Pass {
         if let ReportedVerdict::NotLinearizable(found) = &self.report.verdict { Some(found) } else { None }
     }
 
-    /// How the times must be read; `None` if they can be compared as they are written.
+    /// How the times must be widened, or `None` if they can be compared as they are written.
     fn needed_intervals(&self, options: &FileOptions) -> Option<Intervals> {
         let precisions = &self.observed.precisions;
         let rounding = options.reading.rounding.unwrap_or(Rounding::Down);
@@ -272,7 +276,7 @@ impl Pass {
             .then(|| Intervals { rounding, padded_step: precisions.padded_step() })
     }
 
-    /// Whether an operation that was left out with a last line could explain the violation.
+    /// Whether an operation that was lost with a truncated last line could explain the violation.
     fn may_lack_cause(&self, options: &FileOptions) -> bool {
         let is_joined = self.origins.as_ref().is_some_and(|origins| origins.is_joined);
         // If the lines are in the order of the events, the last one comes after all answers.
@@ -284,7 +288,7 @@ impl Pass {
         let involved = self.counterexample().map(Counterexample::involved).unwrap_or_default();
         let end = involved.iter().map(|operation| operation.end.unwrap_or(operation.start)).max();
         // With this option, the times of a counterexample are only ranks.
-        let end = end.filter(|_| !options.reading.orders_same_time).unwrap_or(u64::MAX);
+        let end = if options.reading.orders_same_time { u64::MAX } else { end.unwrap_or(u64::MAX) };
         self.observed.lost.iter().any(|lost| lost.may_matter(end))
     }
 
@@ -292,7 +296,7 @@ impl Pass {
     pub(super) fn is_nil_unknown(&self, options: &FileOptions) -> bool {
         let has_single_values =
             matches!(self.workload, Some(Workload::Standard(StandardModel::Register) | Workload::Counter));
-        let is_of_jepsen = matches!(self.format, Format::Edn | Format::JepsenLog);
-        options.reading.is_nil_unknown.unwrap_or(is_of_jepsen && has_single_values)
+        let is_from_jepsen = matches!(self.format, Format::Edn | Format::JepsenLog);
+        options.reading.is_nil_unknown.unwrap_or(is_from_jepsen && has_single_values)
     }
 }

@@ -1,4 +1,5 @@
-//! Finds the operations of a counterexample in their file. That takes further readings, so that a check need not keep any lines.
+//! Finds the operations of a counterexample in their file. This rereads the file, so that the check itself
+//! need not keep any lines.
 
 use super::{FileError, Open};
 use crate::formats::{Event, Interpreter, Mistake, Quotation, ReadOptions, key_of, read_history_in_batches};
@@ -6,7 +7,8 @@ use crate::report::ShownOperation;
 use seaworthy_history::{Outcome, Value};
 use std::collections::BTreeMap;
 
-/// The events of each of these operations. `known` has their indices in the history, if the check has kept those.
+/// Quotes the events of each shown operation. `known` holds their indices in the history, if the check kept
+/// those.
 pub(super) fn quotations(
     open: &mut Open<'_>,
     reading: &ReadOptions,
@@ -21,7 +23,8 @@ pub(super) fn quotations(
     Ok(indices.iter().map(|index| index.and_then(|index| found.remove(&index)).unwrap_or_default()).collect())
 }
 
-/// The index in the history of each of these operations; `None` for one that cannot be told from another one.
+/// Finds the index in the history of each shown operation, or `None` if it cannot be distinguished from
+/// another operation.
 fn indices(
     open: &mut Open<'_>,
     reading: &ReadOptions,
@@ -43,7 +46,7 @@ fn indices(
     }
     let groups = Vec::from_iter(groups.into_values().flat_map(BTreeMap::into_values));
     let key = |index: &usize| &history.operations[*index].command;
-    // The operations of a counterexample have one key.
+    // All operations of a counterexample have the same key.
     let shown_key =
         groups.iter().find(|group| group.is_certain()).and_then(|group| group.indices.first()).map(key);
     let mut found = vec![None; shown.len()];
@@ -56,17 +59,16 @@ fn indices(
             group.indices.retain(|index| Some(key(index)) == shown_key);
         }
         if group.is_certain() {
-            group
-                .positions
-                .iter()
-                .zip(group.indices)
-                .for_each(|(position, index)| found[*position] = Some(index));
+            for (position, index) in group.positions.into_iter().zip(group.indices) {
+                found[position] = Some(index);
+            }
         }
     }
     Ok(found)
 }
 
-/// Operations with the same process and times: in the counterexample, and in the history.
+/// Operations with the same process and times, given by their positions in the counterexample and their
+/// indices in the history.
 #[derive(Default)]
 struct Group {
     positions: Vec<usize>,

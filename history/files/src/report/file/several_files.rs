@@ -1,4 +1,5 @@
-//! The files of the clients of one run: checks them as one history, and notices them among others.
+//! Checks the files of one run's clients as a single history, and detects such files when they are checked
+//! separately.
 
 use super::dependence::Dependence;
 use super::{FileError, FileOptions, FileReport, judge, reopenable};
@@ -7,7 +8,8 @@ use crate::report::ReportedVerdict;
 use std::fmt;
 use std::io::{self, Cursor, Read};
 
-/// A file of at most this many bytes is closed at once, so that there can be more files than a process may have open.
+/// A file of at most this many bytes is read and closed at once, so that we can join more files than a
+/// process may have open.
 const CLOSED_MAX: u64 = 1 << 20;
 
 /// A file for [`check_joined`].
@@ -45,7 +47,8 @@ pub fn check_joined(files: &mut [NamedFile<'_>], options: &FileOptions) -> Resul
     if files.is_empty() {
         return Err(FileError::CannotJoin("there is no history".to_owned()));
     }
-    let (mut openers, mut can_be_opened_again) = (Vec::new(), true);
+    let mut openers = Vec::new();
+    let mut can_be_opened_again = true;
     for NamedFile { name, open, can_be_opened_again: is_file } in files {
         let (open, is_whole) =
             reopenable(open, *is_file).map_err(|error| FileError::in_file(name, error.into()))?;
@@ -53,7 +56,8 @@ pub fn check_joined(files: &mut [NamedFile<'_>], options: &FileOptions) -> Resul
         can_be_opened_again &= is_whole;
     }
     let mut options = options.clone();
-    (options.reading.uses_times, options.in_memory) = (Some(true), true);
+    options.reading.uses_times = Some(true);
+    options.in_memory = true;
     let mut open = |reading: &ReadOptions| {
         let mut readers = Vec::new();
         for (name, open) in &mut openers {
@@ -83,7 +87,7 @@ pub fn notice_shared_runs(files: &mut [(&str, &mut FileReport)]) {
             _ => continue,
         };
         let shares_run = |other: &FileReport| {
-            // Reads alone do not tell the workload.
+            // A file with only reads does not reveal its workload.
             let may_be_same =
                 other.workload == report.workload || !other.extent.has_changes || !report.extent.has_changes;
             may_be_same && report.extent.shares_run_with(&other.extent)

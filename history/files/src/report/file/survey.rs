@@ -1,4 +1,5 @@
-//! Looks at the events of a file while they are checked, for signs that the recorder has caused a violation.
+//! Watches the events of a file while they are checked, looking for signs that the recorder caused a
+//! violation.
 
 use super::evidence::{Evidence, SHOWN_MAX};
 use super::extent::{Extent, sample};
@@ -12,11 +13,11 @@ use seaworthy_history::Value;
 use seaworthy_history::safe_text::shortened;
 use std::hash::BuildHasher;
 
-/// What the first events of a file have had. Keys, values and clients are remembered by their hashes.
+/// What the first events of a file have contained. Keys, values and clients are remembered by their hashes.
 #[derive(Default)]
 pub(super) struct Survey {
-    /// The number of events that it has seen, and the most that it looks at.
     events: usize,
+    /// The number of events after which the survey stops looking.
     events_max: usize,
     /// Whether the survey remembers values, which would be slow for reads of whole sets or lists.
     has_values: bool,
@@ -28,17 +29,17 @@ pub(super) struct Survey {
     pub(super) has_cas: bool,
     /// Whether two operations have the same key.
     pub(super) repeats_a_key: bool,
-    /// Whether a client started an operation at the time at which another one of it ended.
+    /// Whether a client started an operation at the same time as its previous one ended.
     pub(super) has_same_time: bool,
     keys: FxHashSet<u64>,
-    /// For each client the key of its last operation, and the time of its last end.
+    /// The key of each client's last operation, and the time of its last end.
     clients: FxHashMap<u64, (u64, Option<u64>)>,
-    /// For each value its first write: the key, and when it started.
+    /// The key and the start time of each value's first write.
     written: FxHashMap<u64, (u64, u64)>,
     /// When a value was first written to each of the other keys, indexed by key and value.
     written_again: FxHashMap<(u64, u64), u64>,
     last_written: Option<Value>,
-    /// Keys with values that no line before them has written: how each was used first, and when.
+    /// The keys and values that were seen before any line wrote them, with how and when each was first used.
     seen: IndexMap<(u64, Value), (ValueUse, u64), FxBuildHasher>,
     reads_written_value: bool,
     /// Whether a client started an operation before its last one had ended.
@@ -48,28 +49,31 @@ pub(super) struct Survey {
     pub(super) evidence: Evidence,
 }
 
-/// The events of a file, which a survey sees after the model.
-pub(super) struct Surveyed<'a>(pub(super) &'a mut dyn EventSource, pub(super) &'a mut Survey);
+/// Wraps the events of a file, and shows each to a survey after the model has seen it.
+pub(super) struct Surveyed<'a> {
+    pub(super) events: &'a mut dyn EventSource,
+    pub(super) survey: &'a mut Survey,
+}
 
 impl EventSource for Surveyed<'_> {
     fn read_all(&mut self, visit: &mut Visit<'_>) -> Result<Option<Box<FormatError>>, ReadError> {
-        self.0.read_all(&mut |event| {
+        self.events.read_all(&mut |event| {
             visit(event)?;
-            self.1.events += 1;
-            self.1.evidence.add(event);
-            if !self.1.is_partial() {
-                self.1.add(event);
+            self.survey.events += 1;
+            self.survey.evidence.add(event);
+            if !self.survey.is_partial() {
+                self.survey.add(event);
             }
             Ok(())
         })
     }
 
     fn nanoseconds(&self, time: u64) -> Option<u64> {
-        self.0.nanoseconds(time)
+        self.events.nanoseconds(time)
     }
 
     fn conventions(&self) -> &Conventions {
-        self.0.conventions()
+        self.events.conventions()
     }
 }
 
@@ -83,7 +87,7 @@ impl Survey {
         }
     }
 
-    /// Whether the file has events that it has not looked at.
+    /// Whether the file has events that the survey has not looked at.
     pub(super) fn is_partial(&self) -> bool {
         self.events_max < self.events
     }
@@ -103,7 +107,8 @@ impl Survey {
         } else {
             *last_end = event.time;
         }
-        let (key, time) = (*key, event.time.unwrap_or(self.events as u64));
+        let key = *key;
+        let time = event.time.unwrap_or(self.events as u64);
         self.has_appends |= event.function == Function::Append;
         self.has_cas |= event.function == Function::CompareAndSet;
         if !self.has_filled_read
@@ -114,19 +119,20 @@ impl Survey {
         }
         if self.has_values {
             event.visit_values(false, &mut |data, usage| {
-                self.add_value((key, data.to_any_value()), usage, time)
+                self.add_value(key, data.to_any_value(), usage, time)
             });
         }
     }
 
-    fn add_value(&mut self, (key, value): (u64, Value), usage: ValueUse, time: u64) {
+    fn add_value(&mut self, key: u64, value: Value, usage: ValueUse, time: u64) {
         if usage == ValueUse::Written {
             let hash = FxBuildHasher.hash_one(&value);
             let first = match self.written.entry(hash).or_insert((key, time)) {
                 (first_key, first) if *first_key == key => first,
                 _ => self.written_again.entry((key, hash)).or_insert(time),
             };
-            (*first, self.last_written) = (time.min(*first), Some(value));
+            *first = time.min(*first);
+            self.last_written = Some(value);
             return;
         }
         let has_many_appends = self.has_appends && SHOWN_MAX < value.text().len();
@@ -134,20 +140,24 @@ impl Survey {
             return;
         }
         if self.may_be_initial(key, &value, time) {
-            let first = self.seen.entry((key, value)).or_insert((usage, time));
+            let (first_usage, first_time) = self.seen.entry((key, value)).or_insert((usage, time));
             if usage != ValueUse::Repeated {
-                *first = (usage, time.min(first.1));
+                *first_usage = usage;
+                *first_time = time.min(*first_time);
             }
         } else {
             self.reads_written_value |= usage == ValueUse::Read;
         }
     }
 
-    /// Whether no write of this value to this key has started by this time, or it is one with which registers often start.
+    /// Whether no write of this value to this key has started by this time, or the value is one that
+    /// registers often start with.
     fn may_be_initial(&self, key: u64, value: &Value, time: u64) -> bool {
         let hash = FxBuildHasher.hash_one(value);
-        let first = self.written.get(&hash).filter(|first| first.0 == key).map(|first| &first.1);
-        let first = first.or_else(|| self.written_again.get(&(key, hash)));
+        let first = match self.written.get(&hash) {
+            Some((first_key, first)) if *first_key == key => Some(first),
+            _ => self.written_again.get(&(key, hash)),
+        };
         first.is_none_or(|first| time < *first) || is_blank(value)
     }
 
@@ -189,17 +199,19 @@ impl Survey {
         }
     }
 
-    /// If no read returned a written value: the last answer that `is_example` accepts, and the last written value.
+    /// If no read returned a written value, returns the last answer that `is_example` accepts, and the last
+    /// written value.
     fn unrelated_values(&self, is_example: impl Fn(&Value) -> bool) -> Option<[&Value; 2]> {
-        let reads =
-            || self.seen.iter().filter(|(_, seen)| seen.0 == ValueUse::Read).map(|((_, value), _)| value);
+        let reads = || {
+            self.seen.iter().filter(|(_, (usage, _))| *usage == ValueUse::Read).map(|((_, value), _)| value)
+        };
         if self.has_appends || self.reads_written_value || reads().any(|value| self.is_written(value)) {
             return None;
         }
         Some([reads().rfind(|value| is_example(value))?, self.last_written.as_ref()?])
     }
 
-    /// The warning that the recorder seems to put each answer into a map or a list, as in `{"seen": 7}`.
+    /// Warns that the recorder seems to wrap each answer in a map or a list, as in `{"seen": 7}`.
     pub(super) fn wrapped_answers(&self) -> Option<String> {
         let examples = self.unrelated_values(Value::is_list).filter(|[_, written]| !written.is_list())?;
         let [read, written] = examples.map(|value| shortened(&value.to_string(), SHOWN_MAX));
@@ -209,7 +221,7 @@ impl Survey {
         ))
     }
 
-    /// The warning that reads and writes seem to spell their values differently, as `b'a'` and `a`.
+    /// Warns that reads and writes seem to spell their values differently, such as `b'a'` and `a`.
     pub(super) fn other_spelling(&self, initial: &Value) -> Option<String> {
         let examples = self.unrelated_values(|value| value != initial)?;
         let is_alike = matches!(examples, [Value::Integer(_), Value::Integer(_)])
