@@ -12,23 +12,17 @@ use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::SystemDescription;
-use crate::scenarios::model::{Action, ReadModeName};
+use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
-/// The clients of an episode use the keys `a0` to `a2`. With more than one key, some values are old enough to be in a snapshot.
-pub(super) const KEYS: u64 = 3;
-
 // Any episode.
+const REQUESTS_IN_TRAFFIC: RangeInclusive<u64> = 2..=8;
 const OVERLAP_NEXT_EPISODE: Odds = OneIn(5);
 const DISTURBANCES: Weighted<Disturbance> =
     &[(Disturbance::Impairment, 1), (Disturbance::HeldKind, 1), (Disturbance::Nothing, 2)];
 const RELEASED_PERCENT: u64 = 80;
 const ACTIVITY_AFTER_EPISODE: Odds = OneIn(3);
-
-// Traffic.
-const REQUESTS_IN_TRAFFIC: RangeInclusive<u64> = 2..=8;
-const REPEAT_FAVOURITE_REQUEST: Odds = OneIn(2);
 
 // Changes of leader.
 const CHOOSE_VICTIM_AS_FOLLOWER: Odds = OneIn(2);
@@ -122,17 +116,6 @@ enum Disturbance {
     Nothing,
 }
 
-#[derive(Clone, Copy)]
-enum Request {
-    Write,
-    ReadAtLeader,
-    ReadAtVictim,
-}
-
-impl Request {
-    const ALL: [Self; 3] = [Self::Write, Self::ReadAtLeader, Self::ReadAtVictim];
-}
-
 impl Script<'_> {
     pub(crate) fn episode(&mut self, episode: Episode) {
         let start = self.schedule.now;
@@ -178,45 +161,6 @@ impl Script<'_> {
         if self.draw.happens(ACTIVITY_AFTER_EPISODE) {
             self.random_activities(1..=1);
         }
-    }
-
-    /// Clients write at the leader, and read there and at the victim. Some of their requests overlap.
-    pub(crate) fn traffic(&mut self, counts: RangeInclusive<u64>) {
-        // Systems number their requests. A late reply is only mistaken for another if there were many of its kind.
-        let favourite = self.draw.any_of(&Request::ALL);
-        for _ in 0..self.draw.count(counts) {
-            // More than half of the requests use the first key.
-            let key = self.draw.below(2 * KEYS).saturating_sub(KEYS);
-            let request = if self.draw.happens(REPEAT_FAVOURITE_REQUEST) {
-                favourite
-            } else {
-                self.draw.any_of(&Request::ALL)
-            };
-            match request {
-                Request::Write => self.write_key(key, self.leader),
-                Request::ReadAtLeader => self.read_key(key, self.leader),
-                Request::ReadAtVictim => self.read_key(key, self.victim),
-            }
-            self.wait_one_of(&[Span::millis(2), SETTLE_TIME / 2, SETTLE_TIME]);
-        }
-    }
-
-    pub(super) fn write_key(&mut self, key: u64, node: u64) {
-        let command = format!("SET a{key} v{}", self.schedule.next_client());
-        self.schedule.ask(command, Target::Node(node));
-    }
-
-    /// Reads a key at `node`. A follower may answer the read itself, if the system supports that.
-    pub(super) fn read_key(&mut self, key: u64, node: u64) {
-        let has_leases = self.scenario.cluster.lease_drift.is_some();
-        let mode = self.draw.of(&[
-            (ReadModeName::Leader, u32::from(node == self.leader)),
-            (ReadModeName::Follower, 1),
-            (ReadModeName::Lease, 4 * u32::from(has_leases)),
-        ]);
-        let is_supported = mode != ReadModeName::Follower || self.system.has(Feature::FollowerReads);
-        let mode = if is_supported { mode } else { ReadModeName::Leader };
-        self.schedule.read_key(&format!("a{key}"), Target::Node(node), mode);
     }
 
     /// Draws a voter that does not lead, which is often the victim.
@@ -460,15 +404,6 @@ impl Script<'_> {
             self.victim = node;
         }
         self.wait_for_change();
-    }
-
-    /// The leader commits writes one after the other.
-    pub(crate) fn writes(&mut self, counts: RangeInclusive<u64>) {
-        for _ in 0..self.draw.count(counts) {
-            let key = self.draw.below(KEYS);
-            self.write_key(key, self.leader);
-            self.schedule.wait(SETTLE_TIME);
-        }
     }
 
     fn compact(&mut self) {

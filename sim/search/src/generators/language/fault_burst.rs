@@ -6,9 +6,9 @@
 
 use super::draw::Odds::{self, AllButOneIn, OneIn};
 use super::draw::{Weighted, whole_micros};
-use super::episodes::KEYS;
 use super::schedule::{Impairment, Messages};
 use super::script::Script;
+use super::traffic::KEYS;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;

@@ -5,9 +5,10 @@
 
 use super::draw::Odds::{self, OneIn};
 use super::draw::Weighted;
-use super::episodes::{Episode, KEYS};
+use super::episodes::Episode;
 use super::schedule::{Messages, rule_for_all};
 use super::script::{LATENCY, SETTLE_TIME, Script};
+use super::traffic::KEYS;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;

@@ -1,5 +1,7 @@
 //! The moves by which an operator brings a new version into a cluster.
 
+mod tasks;
+
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
@@ -36,6 +38,7 @@ const PLANS: Weighted<Plan> = &[
 const COLD_KEYS: RangeInclusive<u64> = 3..=6;
 const STOP_CLIENTS_BEFORE_INTERRUPTED_STARTS: Odds = AllButOneIn(8);
 const STOP_CLIENTS_BEFORE_UPGRADE: Odds = OneIn(2);
+const LEAD_AFTER_CATCH_UP: Odds = AllButOneIn(4);
 const STAY_MIXED: Odds = OneIn(2);
 const DOWNGRADE: Odds = OneIn(3);
 const RESTART_ALL_AT_END: Odds = OneIn(4);
@@ -56,20 +59,6 @@ const INTERRUPT_AT_CRASH_POINT: Odds = OneIn(3);
 const CRASH_AT_POINT_INSTEAD_OF_KILL: Odds = OneIn(2);
 const KILL_INSTEAD_OF_CRASH: Odds = OneIn(3);
 
-// The time between the changes.
-const LEAD_AFTER_CATCH_UP: Odds = AllButOneIn(4);
-const TASKS: Weighted<Task> = &[
-    (Task::Snapshot, 2),
-    (Task::LargeWrite, 1),
-    (Task::MembershipChange, 1),
-    (Task::ReplacementOrChange, 1),
-    (Task::Transfer, 1),
-    (Task::Restart, 1),
-    (Task::Replacement, 1),
-    (Task::Nothing, 4),
-];
-const CARRY_OUT_RESTART: Odds = OneIn(2);
-
 /// The order in which nodes get the new version.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Plan {
@@ -85,20 +74,6 @@ enum Plan {
     NewNodeLags,
     /// A node with the new version and a blank disk joins old ones.
     NewMember,
-}
-
-/// Something that happens to a cluster while it works.
-#[derive(Clone, Copy)]
-enum Task {
-    Snapshot,
-    LargeWrite,
-    MembershipChange,
-    /// A member is replaced after it has lost its disk. Where that is not possible, the membership changes instead.
-    ReplacementOrChange,
-    Transfer,
-    Restart,
-    Replacement,
-    Nothing,
 }
 
 pub(super) struct Rollout<'s, 'a> {
@@ -456,58 +431,6 @@ impl<'s, 'a> Rollout<'s, 'a> {
             self.script.schedule.act(Action::Heal {});
         }
         self.work(1..=2);
-    }
-
-    /// Lets the cluster work for some units of time, in each of which a task may happen.
-    fn work(&mut self, units: RangeInclusive<u64>) {
-        for _ in 0..self.script.draw.in_range(units) {
-            self.wait_tenths(5, 8);
-            self.any_task();
-            self.wait_tenths(2, 5);
-        }
-    }
-
-    fn any_task(&mut self) {
-        let node = Target::Node(self.script.any_node());
-        let is_server = self.script.system.declaration.server.is_some();
-        match self.script.draw.of(TASKS) {
-            // A server has its own commands for such things.
-            Task::Snapshot | Task::LargeWrite | Task::MembershipChange if is_server => self.operate(),
-            Task::Replacement | Task::ReplacementOrChange if self.can_replace_a_member() => {
-                self.script.schedule.act(Action::Wipe(node))
-            }
-            Task::Snapshot => self.script.schedule.act(Action::TakeSnapshot(node)),
-            Task::LargeWrite if self.quiet_since.is_none() => {
-                let length = self.script.draw.any_magnitude(10);
-                self.script.schedule.write_bytes(node, length);
-            }
-            Task::MembershipChange | Task::ReplacementOrChange
-                if self.script.system.has(Feature::MembershipChanges) =>
-            {
-                self.script.change_membership(false)
-            }
-            Task::Transfer => self.script.schedule.act(Action::TransferLeadership(node)),
-            Task::Restart if self.absent.is_none() && self.script.draw.happens(CARRY_OUT_RESTART) => {
-                self.restart(node)
-            }
-            _ => {}
-        }
-    }
-
-    /// No member is replaced while a founding member has yet to start, because that node must find the original members.
-    fn can_replace_a_member(&self) -> bool {
-        let system = &self.script.system.declaration;
-        system.changes_members() && !system.survives_lost_disk() && self.script.scenario.late_nodes.is_empty()
-    }
-
-    /// Runs one of the system's operator commands, if it has any.
-    fn operate(&mut self) {
-        let commands = self.script.system.declaration.operator_commands();
-        if !commands.is_empty() {
-            let command = commands[self.script.draw.below(commands.len() as u64) as usize].clone();
-            let node = self.script.draw.any_of(&[Target::Any, Target::Leader]);
-            self.script.schedule.act(Action::Operate { command, node });
-        }
     }
 
     /// Waits for `least` to `most` tenths of a unit, in whole milliseconds.
