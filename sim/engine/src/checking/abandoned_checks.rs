@@ -1,7 +1,7 @@
-//! Goes on after a broken rule that is switched off, without the checkers that rely on it.
+//! Lets a run go on after it has broken a rule that is switched off, but without the checkers that rely on that rule.
 //!
-//! The record of terms, votes and logs is of no use after a log with a gap, for example. From then on the system is judged like
-//! one that shows less: by the entries that its nodes apply, or by its answers alone.
+//! For example, the record of terms, votes and logs is useless after a log with a gap. From then on, the system is judged like one
+//! that shows less: by the entries that its nodes apply, or by its answers alone.
 
 use super::general::without_raft_state::WithoutRaftState;
 use super::{Checkers, Visibility};
@@ -13,13 +13,13 @@ use crate::checking::Observation;
 use std::mem::take;
 
 impl Checkers {
-    /// Returns a violation, unless its rule is switched off. Then it stops the checkers that rely on that rule.
+    /// Returns the violation, unless its rule is switched off. In that case, it stops the checkers that rely on the rule.
     #[cold]
     pub(crate) fn go_on_after(&mut self, violation: Violation) -> Result<(), Violation> {
-        let excused = violation.rule.filter(|rule| self.observed.unchecked.excuses(rule));
-        let Some((rule, Some(evidence))) = excused.map(|rule| (rule, rule.leaves)) else {
+        let Some(rule) = violation.rule.filter(|rule| self.observed.unchecked.excuses(rule)) else {
             return Err(violation);
         };
+        let Some(still_trusted) = rule.leaves else { return Err(violation) };
         self.observed.unchecked.note_excused(&violation);
         self.abandoned_after.get_or_insert(rule);
         self.visibility = Visibility::Clients;
@@ -30,9 +30,9 @@ impl Checkers {
                 take(&mut self.exactly_once),
             )
         });
-        if evidence == Trusted::Answers {
+        if still_trusted == Trusted::Answers {
             remaining.ignore_applied_entries();
-            // A node that shows only answers may be catching up for any time.
+            // If a node shows only answers, nothing tells when it has caught up.
             if let Some(checkers) = &mut self.progress.while_faults_last {
                 checkers.node_availability = None;
             }
@@ -56,13 +56,16 @@ impl Checkers {
 
     /// The first switched-off rule whose violation has stopped checkers, and the properties that were not judged from then on.
     pub(crate) fn abandoned(&self) -> Option<(&'static PropertyRule, Vec<Property>)> {
-        let (rule, remaining) = self.abandoned_after.zip(self.without_raft_state.as_ref())?;
-        let [before, after] = [self.system.shows, remaining.shows()].map(|shows| Declaration {
+        let rule = self.abandoned_after?;
+        let remaining = self.without_raft_state.as_ref()?;
+        let system_that_shows = |shows| Declaration {
             unchecked: self.observed.unchecked.clone(),
             ..Declaration::new(Capabilities { shows, ..self.system })
-        });
+        };
+        let before = system_that_shows(self.system.shows);
+        let after = system_that_shows(remaining.shows());
         let has_stopped = |property: &Property| match *property {
-            // The engine checks it.
+            // The engine checks this one itself.
             Property::ProcessProtocol => false,
             Property::BoundedResources => self.system.shows == Shows::RaftState,
             _ => !after.checks(*property),

@@ -1,10 +1,10 @@
-//! What the checkers of replies know about a request.
+//! A client's request, as the checkers of replies see it.
 
 use crate::base::history::ClientId;
 use crate::base::time::Time;
 use seaworthy_core::types::{NodeId, SessionId, Token};
 
-/// A request at its arrival.
+/// A request at the moment when it arrives at a node.
 #[derive(Clone, Copy, Debug)]
 pub struct ClientRequest {
     pub(crate) at: Time,

@@ -1,4 +1,4 @@
-//! What the checkers know about the way of a message: when it was sent, and when it arrives.
+//! What the checkers know about a message's journey: when it was sent, and when it arrives.
 
 use crate::base::observation::Promise;
 use crate::base::time::Time;
@@ -13,10 +13,10 @@ pub struct Moment {
 }
 
 impl Moment {
-    /// Before anything has happened.
+    /// The moment before anything has happened.
     pub(crate) const START: Self = Self::first_at(Time::ZERO);
 
-    /// Before anything has happened at this time.
+    /// The moment before anything has happened at this time.
     pub(crate) const fn first_at(at: Time) -> Self {
         Self { at, step: 0 }
     }
@@ -29,7 +29,7 @@ pub struct Delivery {
     pub(crate) to: NodeId,
     /// When it left the sender. It may carry anything that the sender knew by then.
     pub(crate) sent: Moment,
-    /// The step that handles it.
+    /// The moment of the step that handles it.
     pub(crate) arrived: Moment,
     pub(crate) term: Term,
     pub(crate) promise: Promise,

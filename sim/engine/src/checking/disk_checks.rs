@@ -1,4 +1,4 @@
-//! What is checked when a write becomes durable, and when a node starts from its disk.
+//! Runs the checks when a write becomes durable, and when a node starts from its disk.
 
 use super::Checkers;
 use super::general::crash_consistency::{self, DiskState};
@@ -23,7 +23,7 @@ impl Checkers {
         let known = DiskState::of(self.observed.node(node));
         let held = durability::committed_on_disk(&self.observed, node);
         let base = snapshot_matches_log::committed_base(&self.observed, node, log.base)?;
-        self.snapshot_progress.on_boot(&self.limits, node, snapshot.as_ref(), log);
+        self.log_compaction.on_boot(&self.limits, node, snapshot.as_ref(), log);
         if let Some(snapshot) = &snapshot {
             let link = snapshot_matches_log::on_boot(&self.observed, node, snapshot)?;
             self.observed.snapshots.insert(node, snapshot, link);
@@ -57,12 +57,17 @@ impl Checkers {
 
     pub(super) fn on_durable_append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Violation> {
         let end = self.observed.node(node).disk_log.end().min(self.observed.committed_log.end());
-        let held = (log.first_index() <= end).then(|| durability::committed_on_disk(&self.observed, node));
+        let may_replace_committed = log.first_index() <= end;
+        let held =
+            if may_replace_committed { durability::committed_on_disk(&self.observed, node) } else { None };
         self.observed.persist_append(node, log).map_err(|gap| crash_consistency::gap(node, gap))?;
         let consistent = self.crash_consistency.on_durable(&self.observed, node);
         self.if_disks_are_visible(consistent)?;
         self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
-        held.map_or(Ok(()), |held| self.if_disks_are_visible(durability::on_loss(&self.observed, node, held)))
+        if may_replace_committed {
+            self.if_disks_are_visible(durability::on_loss(&self.observed, node, held))?;
+        }
+        Ok(())
     }
 
     pub(super) fn on_durable_snapshot(
@@ -81,16 +86,17 @@ impl Checkers {
             self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
             self.if_disks_are_visible(durability::on_loss(&self.observed, node, held))?;
         }
-        self.forget();
+        self.forget_compacted_entries();
         Ok(())
     }
 
-    /// Forgets the entries that no log contains any more, once they are more than the rest: so each entry is moved once
-    /// on average.
-    fn forget(&mut self) {
-        let (base, end, floor) =
-            (self.observed.committed_log.base(), self.observed.committed_log.end(), self.observed.floor());
-        if floor.0 < base.0 + FORGET_MIN.max(end.0.saturating_sub(floor.0)) {
+    /// Forgets the entries that no log contains any more. It waits until they outnumber the rest, so that each entry is moved only
+    /// once on average.
+    fn forget_compacted_entries(&mut self) {
+        let committed = &self.observed.committed_log;
+        let floor = self.observed.compacted_everywhere();
+        let remaining = committed.end().0.saturating_sub(floor.0);
+        if floor.0 < committed.base().0 + FORGET_MIN.max(remaining) {
             return;
         }
         self.observed.snapshots.forget_before(floor, |index| self.replicas_agree.at(index));

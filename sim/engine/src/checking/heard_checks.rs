@@ -1,4 +1,4 @@
-//! The checks that rest on what each node has heard. They need to be told of every delivery.
+//! The checks that depend on which messages each node has received. They must be told of every delivery.
 
 use super::delivery::{Delivery, Handover};
 use super::observed::observed_cluster::ObservedCluster;
@@ -38,9 +38,10 @@ impl Checkers {
 
     #[inline]
     pub(super) fn on_delivery(&mut self, delivery: &Delivery) {
-        let Some(heard) = self.heard.as_mut().filter(|_| self.visibility != Visibility::Clients) else {
+        if self.visibility == Visibility::Clients {
             return;
-        };
+        }
+        let Some(heard) = &mut self.heard else { return };
         self.observed.heard.record(delivery);
         heard.acknowledgements.on_delivery(&self.observed, delivery);
         heard.votes.on_delivery(&self.observed, delivery);
@@ -55,7 +56,10 @@ impl Checkers {
     /// The checker of reads, as long as it sees the steps of the nodes.
     #[inline]
     pub(super) fn confirmed_reads(&mut self) -> Option<&mut ConfirmedReads> {
-        self.heard.as_mut().filter(|_| self.visibility != Visibility::Clients)?.reads.as_mut()
+        if self.visibility == Visibility::Clients {
+            return None;
+        }
+        self.heard.as_mut()?.reads.as_mut()
     }
 }
 
@@ -64,7 +68,9 @@ impl HeardCheckers {
     #[inline]
     pub(super) fn before_step(&mut self, observed: &ObservedCluster, node: NodeId, at: Time) {
         let node = observed.node(node);
-        if let Some(leases) = self.leases.as_mut().filter(|_| node.is_starting) {
+        if node.is_starting
+            && let Some(leases) = &mut self.leases
+        {
             leases.on_start(node.id, node.last_view.term, at);
         }
     }
@@ -78,11 +84,8 @@ impl HeardCheckers {
     ) -> Result<(), Violation> {
         let node = observed.node(view.node);
         if observed.becomes_leader(view) {
-            observed.unchecked.filter(leader_quorum::on_arrived_votes(
-                observed,
-                view,
-                self.votes.voters_for(view),
-            ))?;
+            let voters = self.votes.voters_for(view);
+            observed.unchecked.filter(leader_quorum::on_arrived_votes(observed, view, voters))?;
         }
         observed.unchecked.filter(self.votes.on_step(observed, view))?;
         if node.appended_from.is_some() || node.log_was_replaced {

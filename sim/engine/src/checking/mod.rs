@@ -35,7 +35,7 @@ mod disk_checks;
 mod heard_checks;
 mod progress_checks;
 mod abandoned_checks;
-mod occasions;
+mod seen_events;
 
 #[cfg(test)]
 mod tests;
@@ -78,7 +78,6 @@ use heard_checks::HeardCheckers;
 use observed::inflight_messages::InflightMessages;
 use observed::observed_cluster::ObservedCluster;
 use observed::open_requests::OpenRequests;
-use occasions::Occasions;
 use progress::ProgressCheckers;
 use progress::liveness::Liveness;
 use raft::appends_in_term::AppendsInTerm;
@@ -91,6 +90,7 @@ use seaworthy_core::kv;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::types::{LogIndex, NodeId, Term, Token};
+use seen_events::SeenEvents;
 
 /// The path of this file, as the location of a panic gives it.
 pub(crate) const SOURCE_FILE: &str = file!();
@@ -99,18 +99,18 @@ pub(crate) const SOURCE_FILE: &str = file!();
 #[derive(Debug)]
 pub struct Checkers {
     visibility: Visibility,
-    /// Replaces the checkers of nodes if the system shows no Raft state, or that state cannot be trusted any more.
+    /// Takes the place of the Raft checkers if the system shows no Raft state, or if that state can no longer be trusted.
     without_raft_state: Option<WithoutRaftState>,
-    /// `None` if the system shows Raft's state, from which `election_safety` has its own record.
+    /// `None` if the system shows Raft's state, because `election_safety` then checks the leaders.
     leaders_of_terms: Option<LeadersOfTerms>,
-    /// The first broken rule that is switched off, and that other checkers rely on.
+    /// The first rule that was broken while it was switched off, and that other checkers rely on.
     abandoned_after: Option<&'static PropertyRule>,
     system: Capabilities,
     limits: Limits,
     observed: ObservedCluster,
     requests: OpenRequests,
     inflight_messages: InflightMessages,
-    snapshot_progress: LogCompaction,
+    log_compaction: LogCompaction,
     log_matching: LogMatching,
     only_voters_campaign: OnlyVotersCampaign,
     state_machine_safety: StateMachineSafety,
@@ -124,7 +124,7 @@ pub struct Checkers {
     /// `None` unless the checkers are told of deliveries.
     heard: Option<Box<HeardCheckers>>,
     storms: MessageStorms,
-    occasions: Occasions,
+    seen_events: SeenEvents,
 }
 
 impl Checkers {
@@ -141,7 +141,7 @@ impl Checkers {
             limits,
             requests: OpenRequests::new(count),
             inflight_messages: InflightMessages::new(count),
-            snapshot_progress: LogCompaction::default(),
+            log_compaction: LogCompaction::default(),
             log_matching: LogMatching::new(),
             only_voters_campaign: OnlyVotersCampaign::default(),
             state_machine_safety: StateMachineSafety::new(),
@@ -154,7 +154,7 @@ impl Checkers {
             appends_in_term: AppendsInTerm::new(count),
             heard: None,
             storms: MessageStorms::default(),
-            occasions: Occasions::default(),
+            seen_events: SeenEvents::default(),
             observed,
         }
     }
@@ -186,16 +186,17 @@ impl Checkers {
             self.observed.unchecked.by_user.push(property);
         }
         if visibility == Visibility::Clients && self.without_raft_state.is_none() {
-            (self.progress.requests_answered, self.progress.answer_rate) = (None, None);
+            self.progress.requests_answered = None;
+            self.progress.answer_rate = None;
         }
-        // A system without Raft's state shows less already.
+        // A system without Raft's state already shows less, and must not be made more visible.
         Self { visibility: self.visibility.max(visibility), ..self }
     }
 
     #[inline(always)]
     fn check_fact(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
-        self.occasions.note(fact);
-        // The caller knows the kind of its fact, so the two most frequent kinds cost no dispatch.
+        self.seen_events.note(fact);
+        // This is inlined where the kind of fact is known, so the two most frequent kinds need no dispatch.
         match *fact {
             _ if self.visibility == Visibility::Clients => self.observe_without_raft_state(fact),
             Observation::Stepped { at, view } => self.on_step(at, view),
@@ -213,7 +214,9 @@ impl Checkers {
         match *observation {
             Observation::Delivered(delivery) => self.on_delivery(delivery),
             Observation::Request(request) => {
-                if let Some(reads) = self.confirmed_reads().filter(|_| !request.is_write) {
+                if !request.is_write
+                    && let Some(reads) = self.confirmed_reads()
+                {
                     reads.on_read(request);
                 }
                 self.on_client_request(request);
@@ -225,17 +228,17 @@ impl Checkers {
                 if let Some(reads) = self.confirmed_reads() {
                     reads.on_session_refusal(request);
                 }
-                let is_followed = self.visibility != Visibility::Clients;
+                let sees_sessions = self.visibility != Visibility::Clients;
                 let verdict = self.session_lifetime.on_refusal(node, request, has_ended);
-                return if is_followed { self.if_checked(verdict) } else { Ok(()) };
+                return if sees_sessions { self.if_checked(verdict) } else { Ok(()) };
             }
             Observation::VoteRequest { voter, last } => self.on_vote_request(voter, last),
             Observation::SnapshotStored { bytes } => self.on_snapshot_size(bytes),
-            // Only the checker of storms needs it.
+            // Only `storms` needs this, and it has seen it above.
             Observation::LongHeldMessages { .. } => {}
             Observation::TransferRequest { node } => {
-                self.observed.environment.told_to_transfer =
-                    Some((self.observed.node(node).last_view.term, node));
+                let term = self.observed.node(node).last_view.term;
+                self.observed.environment.told_to_transfer = Some((term, node));
             }
             Observation::Graded { at, grades } => self.on_grades(at, grades),
             Observation::Mishap { mishap, at, until } => self.on_mishap(mishap, at, until),
@@ -254,13 +257,13 @@ impl Checkers {
         }
         if let Some(checkers) = &mut self.without_raft_state {
             checkers.observe(fact, &self.limits, &self.observed.unchecked)?;
-            self.observe_service(fact)?;
+            self.check_requests_are_served(fact)?;
         }
         self.observe_as_client(fact)
     }
 
     fn observe_other(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
-        self.observe_service(fact)?;
+        self.check_requests_are_served(fact)?;
         match *fact {
             Observation::Booted { node, hard_state, snapshot, log, initial } => {
                 self.on_boot(node, hard_state, snapshot, log, initial)
@@ -269,7 +272,9 @@ impl Checkers {
             Observation::Crashed { node } => {
                 self.observed.crash(node);
                 self.requests.forget(node);
-                self.heard.iter_mut().for_each(|heard| heard.on_crash(node));
+                if let Some(heard) = &mut self.heard {
+                    heard.on_crash(node);
+                }
                 Ok(())
             }
             Observation::HandedOver(handover) => self.on_handover(handover),
@@ -307,7 +312,7 @@ impl Checkers {
                 Ok(())
             }
             Observation::BackgroundWork { node, count } => {
-                self.snapshot_progress.on_background_work(node, count);
+                self.log_compaction.on_background_work(node, count);
                 Ok(())
             }
             Observation::Applied { node, id, request, executed, state_hash } => {
@@ -322,10 +327,9 @@ impl Checkers {
             Observation::OperationBegan | Observation::OperationEnded | Observation::Healed => {
                 self.observe_as_client(fact)
             }
-            Observation::Ended => self
-                .observed
-                .unchecked
-                .filter(self.liveness.on_end(Some(&self.observed), &self.observed.unchecked)),
+            Observation::Ended => {
+                self.if_checked(self.liveness.on_end(Some(&self.observed), &self.observed.unchecked))
+            }
             _ => unreachable!("`check` and `check_fact` handle the other observations"),
         }
     }
@@ -338,13 +342,8 @@ impl Checkers {
     ) -> Result<(), Violation> {
         let link = snapshot_matches_log::on_written(&self.observed, node, snapshot)?;
         let last = snapshot.last.index;
-        self.observed.unchecked.filter(self.snapshot_progress.on_snapshot(
-            &self.observed,
-            &self.limits,
-            node,
-            last,
-            compacted,
-        ))?;
+        let verdict = self.log_compaction.on_snapshot(&self.observed, &self.limits, node, last, compacted);
+        self.if_checked(verdict)?;
         self.observed.write_snapshot(node, snapshot, link);
         self.crash_consistency.on_snapshot_written(&self.observed, node, snapshot.last);
         Ok(())
@@ -356,7 +355,7 @@ impl Checkers {
         if let Some(reads) = self.confirmed_reads() {
             reads.on_reply(node, token, asks, granted);
         }
-        if let Some(availability) = self.progress.availability.as_mut().filter(|_| granted) {
+        if granted && let Some(availability) = &mut self.progress.availability {
             availability.on_answer(&self.observed, asks);
         }
     }
@@ -418,8 +417,10 @@ impl Checkers {
     }
 
     fn lagging_node_without_raft_state(&self) -> Option<Sentence> {
-        let is_checked = !self.observed.unchecked.names(rule::MEMBERS_CATCH_UP);
-        self.without_raft_state.as_ref().filter(|_| is_checked)?.missing_for_convergence()
+        if self.observed.unchecked.names(rule::MEMBERS_CATCH_UP) {
+            return None;
+        }
+        self.without_raft_state.as_ref()?.missing_for_convergence()
     }
 
     /// Whether there is a leader, every operation has ended and all running members are caught up.
@@ -431,7 +432,10 @@ impl Checkers {
     /// Whether the cluster has converged even by the rules that are switched off.
     pub(crate) fn has_converged_by_all_rules(&self) -> bool {
         self.liveness.missing(self.visible_cluster(), &Unchecked::default()).is_none()
-            && self.without_raft_state.as_ref().is_none_or(|it| it.missing_for_convergence().is_none())
+            && self
+                .without_raft_state
+                .as_ref()
+                .is_none_or(|checkers| checkers.missing_for_convergence().is_none())
     }
 
     /// The first term that has had two leaders, if the system has not declared that it has one per term.
@@ -439,7 +443,7 @@ impl Checkers {
         self.leaders_of_terms.as_ref()?.undeclared
     }
 
-    /// Whether so many voters of a Raft have lost their disks that the others are no quorum.
+    /// Whether so many voters of a Raft have lost their disks that the others don't form a quorum.
     pub(crate) fn has_lost_quorum(&self) -> bool {
         self.visible_cluster().is_some_and(|observed| {
             let (_, members) = observed.committed_log.configurations.latest();

@@ -1,4 +1,4 @@
-//! Everything that the checkers hear of, in the order in which it became true.
+//! The facts that the checkers receive, in the order in which they became true.
 
 use super::{ClientRequest, Delivery, Handover};
 use crate::base::health::{Grades, Mishap};
@@ -192,8 +192,8 @@ pub enum Observation<'a> {
     Request(ClientRequest),
     /// The details of a [`Observation::Replied`].
     Reply { at: Time, node: NodeId, token: Token, refusal: Option<&'a Refusal> },
-    /// A node has replied to `request`, a session and a number in it, that this session has ended; or else that a later
-    /// request of it has run.
+    /// A node has refused a `request`, given by its session and sequence number. Either the session `has_ended`, or a later request
+    /// of that session has already run.
     SessionRefusal { node: NodeId, request: (SessionId, u64), has_ended: bool },
     /// The next step of `voter` handles a request for its vote, from a candidate whose log ends with `last`.
     VoteRequest { voter: NodeId, last: EntryId },
@@ -205,6 +205,6 @@ pub enum Observation<'a> {
     TransferRequest { node: NodeId },
     /// The hosts and links have these grades from `at` on.
     Graded { at: Time, grades: &'a Grades },
-    /// A mishap that begins `at` one time, and lasts `until` another.
+    /// A short fault begins `at` this time, and lasts `until` the other.
     Mishap { mishap: Mishap, at: Time, until: Time },
 }

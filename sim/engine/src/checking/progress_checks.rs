@@ -40,7 +40,7 @@ impl Checkers {
         self.appends_in_term.allow_send_queues_of(settings.timeout);
         self.progress.fault_times = FaultTimes::new(settings.timeout);
         let nodes = self.observed.nodes().count();
-        // A node that shows only answers may be catching up for any time.
+        // If a node shows only answers, nothing tells when it has caught up.
         self.progress.while_faults_last =
             (declaration.capabilities.shows != Shows::Answers).then(|| WhileFaultsLast::new(nodes, settings));
         self.progress.answer_rate =
@@ -80,7 +80,9 @@ impl Checkers {
         if !self.progress.is_healed {
             self.progress.fault_times.on_mishap(mishap, at, until);
         }
-        if let Some(checker) = self.progress.answer_rate().filter(|_| mishap.hosts().is_some()) {
+        if mishap.hosts().is_some()
+            && let Some(checker) = self.progress.answer_rate()
+        {
             checker.on_change(until, mishap.excuse());
         }
         if let Some(checker) = &mut self.progress.requests_answered {
@@ -115,7 +117,9 @@ impl Checkers {
         token: Token,
         refusal: Option<&Refusal>,
     ) -> Result<(), Violation> {
-        if let Some(checker) = self.progress.answer_rate().filter(|_| refusal.is_none()) {
+        if refusal.is_none()
+            && let Some(checker) = self.progress.answer_rate()
+        {
             checker.on_answer(at, token, &self.observed.environment.health)?;
         }
         if let Some(checker) = &mut self.progress.availability
@@ -127,9 +131,9 @@ impl Checkers {
         self.observed.unchecked.filter(checker.on_reply(at, node, token, refusal))
     }
 
-    /// Checks that each node serves, which needs no state of Raft.
+    /// Passes a fact to the checkers that make sure that each node serves requests. They need no Raft state.
     #[inline(always)]
-    pub(super) fn observe_service(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
+    pub(super) fn check_requests_are_served(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
         if let Some(checker) = &mut self.progress.requests_answered {
             self.observed.unchecked.filter(checker.observe(fact))?;
         }

@@ -1,4 +1,4 @@
-//! What is checked when a message leaves its sender.
+//! Runs the checks when a message leaves its sender.
 
 use super::Checkers;
 use super::general::bounded_resources;
@@ -24,7 +24,7 @@ impl Checkers {
         self.on_entries(from, to, term, entries)
     }
 
-    /// A message leaves its sender, and so asserts something.
+    /// Checks what a message promises, such as a vote or an acknowledgement.
     fn on_release(
         &mut self,
         from: NodeId,
@@ -36,14 +36,9 @@ impl Checkers {
             Promise::Campaign { last } => {
                 let persisted = persist_before_send::on_campaign(&self.observed, from, term, last);
                 if self.observed.design.early_vote_requests {
-                    // The request is no vote. `leader_quorum` counts that of the candidate once it is durable.
+                    // The request is not a vote yet. `leader_quorum` counts the candidate's own vote once it is durable.
                     self.if_disks_are_visible(persisted)?;
-                    self.if_disks_are_visible(durability::on_vote_or_acknowledge(
-                        &self.observed,
-                        from,
-                        from,
-                        term,
-                    ))?;
+                    self.check_lost_disk(from, from, term)?;
                 } else {
                     self.on_vote(from, term, from, persisted)?;
                 }
@@ -53,19 +48,9 @@ impl Checkers {
                 self.on_vote(from, term, to, persisted)?;
             }
             Promise::Acknowledge { matched } => {
-                self.if_disks_are_visible(persist_before_send::on_acknowledge(
-                    &self.observed,
-                    from,
-                    to,
-                    term,
-                    matched,
-                ))?;
-                self.if_disks_are_visible(durability::on_vote_or_acknowledge(
-                    &self.observed,
-                    from,
-                    to,
-                    term,
-                ))?;
+                let persisted = persist_before_send::on_acknowledge(&self.observed, from, to, term, matched);
+                self.if_disks_are_visible(persisted)?;
+                self.check_lost_disk(from, to, term)?;
                 if let Some(heard) = &mut self.heard {
                     let checked = heard.acknowledgements.on_send(&self.observed, (from, term), to, matched);
                     self.if_disks_are_visible(checked)?;
@@ -77,7 +62,7 @@ impl Checkers {
         Ok(())
     }
 
-    /// A node votes for `candidate`, which may be itself. `persisted` says whether its disk holds what it must hold before.
+    /// A node votes for `candidate`, which may be itself. `persisted` is the verdict on whether the vote was durable first.
     fn on_vote(
         &mut self,
         voter: NodeId,
@@ -87,14 +72,15 @@ impl Checkers {
     ) -> Result<(), Violation> {
         self.if_checked(vote_once::on_grant(&self.observed, voter, term, candidate))?;
         self.if_disks_are_visible(persisted)?;
-        self.if_disks_are_visible(durability::on_vote_or_acknowledge(
-            &self.observed,
-            voter,
-            candidate,
-            term,
-        ))?;
+        self.check_lost_disk(voter, candidate, term)?;
         self.observed.record_vote(voter, term, candidate);
         Ok(())
+    }
+
+    /// A node that has lost its disk must neither vote nor acknowledge as a voter.
+    #[inline]
+    fn check_lost_disk(&self, from: NodeId, to: NodeId, term: Term) -> Result<(), Violation> {
+        self.if_disks_are_visible(durability::on_vote_or_acknowledge(&self.observed, from, to, term))
     }
 
     /// A message that only a leader may send leaves its sender.
@@ -112,7 +98,7 @@ impl Checkers {
         self.if_disks_are_visible(self.appends_in_term.on_send(&self.observed, (from, term), to, entries))
     }
 
-    /// A message leaves its sender, perhaps with entries.
+    /// Checks and records the entries that a message carries, if it has any.
     fn on_entries(
         &mut self,
         from: NodeId,

@@ -1,4 +1,5 @@
-//! What is checked when a node has applied an entry or taken a step, in the order of cause and effect.
+//! Runs the checks after a node has applied an entry or taken a step. Causes are checked before their effects, so that a violation
+//! names the first mistake.
 
 use super::Checkers;
 use super::general::bounded_resources;
@@ -29,7 +30,7 @@ impl Checkers {
             }
             self.observed.unchecked.filter(self.session_lifetime.on_applied(node, id, request, executed))?;
         }
-        if let Some(reads) = self.confirmed_reads().filter(|_| executed) {
+        if executed && let Some(reads) = self.confirmed_reads() {
             reads.on_executed(node, id.index);
         }
         self.observed.apply(node, id.index);
@@ -43,7 +44,7 @@ impl Checkers {
 
     /// A node has taken a step.
     pub(super) fn on_step(&mut self, at: Time, view: &View) -> Result<(), Violation> {
-        self.observe_service(&Observation::Stepped { at, view })?;
+        self.check_requests_are_served(&Observation::Stepped { at, view })?;
         if let Some(heard) = &mut self.heard {
             heard.before_step(&self.observed, view.node, at);
         }
@@ -96,15 +97,15 @@ impl Checkers {
         let outside = bounded_resources::Outside {
             requests: &self.requests,
             inflight: &self.inflight_messages,
-            works: self.snapshot_progress.may_be_under_way(view.node),
-            long_log_base: self.snapshot_progress.long_log_base(view),
+            has_background_work: self.log_compaction.may_be_under_way(view.node),
+            long_log_base: self.log_compaction.long_log_base(view),
         };
         self.if_checked(bounded_resources::on_step(observed, &self.limits, &outside, view))?;
         if let Some(heard) = &mut self.heard {
             heard.on_step(observed, view, at)?;
         }
         self.requests.step(view.node);
-        self.snapshot_progress.on_step(view);
+        self.log_compaction.on_step(view);
         self.appends_in_term.on_step(observed, view, at);
         if let Some(progress) = self.progress.while_faults_last() {
             progress.on_step(observed, view, at, self.system.activation)?;

@@ -1,5 +1,5 @@
-//! How much of a run the checkers may see. Less than everything is for studies: which bugs are found, and how soon,
-//! with less information.
+//! How much of a run the checkers may see. Restricting that is useful for studying which bugs are found, and how soon, with less
+//! information.
 
 use crate::base::property::Property;
 use serde::Serialize;

@@ -84,7 +84,7 @@ impl<A: Application> ConvergentHistory<A> {
         Err(Violation { node, ..Violation::new(missing.property(), detail) })
     }
 
-    /// All that is missing and not switched off, the cheapest to find first.
+    /// Everything that is missing, except for properties that are switched off. What is cheapest to find comes first.
     fn missing<'a>(
         &'a self,
         replicas: &'a dyn Replicas<A>,
@@ -121,11 +121,9 @@ pub(crate) fn unequal<A: Application>(replicas: &dyn Replicas<A>, nodes: &[NodeI
     nodes.windows(2).map(|pair| [pair[0], pair[1]]).find(|pair| !replicas.are_equal(*pair))
 }
 
-/// How their values differ, in words.
-pub(crate) fn difference<A: Application>(
-    replicas: &dyn Replicas<A>,
-    nodes @ [one, other]: [NodeId; 2],
-) -> Sentence {
+/// Describes how the values of two nodes differ.
+pub(crate) fn difference<A: Application>(replicas: &dyn Replicas<A>, nodes: [NodeId; 2]) -> Sentence {
+    let [one, other] = nodes;
     let [first, second] = around_difference(nodes.map(|node| replicas.value_text(node)));
     format!("{one} has the value {first}, but {other} has {second}").about(&[
         &one,

@@ -25,9 +25,9 @@ const QUOTED_MAX: usize = 100;
 /// The operations of a run, as far as these checkers need them.
 pub(crate) struct ConvergentHistory<A: Application> {
     text: Text<A>,
-    /// At most one per client.
+    /// The open operations, of which each client has at most one.
     open: Vec<(OperationId, A::Command, ReadMode)>,
-    /// In the order of their answers.
+    /// The acknowledged updates, in the order of their answers.
     updates: Vec<Update<A>>,
     /// The position in `updates` of each id.
     ids: BTreeMap<String, usize>,
@@ -51,7 +51,7 @@ struct Answered<A: Application> {
 /// An acknowledged update.
 struct Update<A: Application> {
     answered: Answered<A>,
-    /// A node that had it when its client got the answer.
+    /// A node that had the update when its client got the answer.
     first_holder: Option<NodeId>,
     /// The clients that have read it, each with the first such read.
     read_by: Vec<(ClientId, OperationId)>,
@@ -124,9 +124,11 @@ impl<A: Application> ConvergentHistory<A> {
         {
             let mut both = [&self.updates[earlier].answered, &answered];
             both.sort_shared_by_key(|update| update.operation);
-            let (earlier, later) = (both[0], both[1].describe(&self.text));
+            let [earlier, later] = both;
             let crash = convergence::crash_text(replicas.last_crashed_with(earlier.pair()));
-            let (earlier, id) = (earlier.describe(&self.text), printable(&id, QUOTED_MAX));
+            let earlier = earlier.describe(&self.text);
+            let later = later.describe(&self.text);
+            let id = printable(&id, QUOTED_MAX);
             let detail = format!(
                 "{earlier} was acknowledged, but is lost: {later} was given the same id, {id}{crash}"
             )
@@ -148,7 +150,7 @@ impl<A: Application> Answered<A> {
         (&self.command, &self.answer)
     }
 
-    /// `operation 5 (c2: {"Add":3} → true)`. Explanations find the operation by its number.
+    /// Describes the operation as in `operation 5 (c2: {"Add":3} → true)`. Explanations find the operation by its number.
     fn describe(&self, text: &Text<A>) -> Sentence {
         let [command, answer] = [(text.command)(&self.command), (text.answer)(&self.answer)]
             .map(|text| printable(&text, QUOTED_MAX));

@@ -22,8 +22,9 @@ pub(crate) struct SessionGuarantees<A: Application> {
     monotonic_reads: Option<Reflects<A>>,
     /// The latest reads, in the order of their answers.
     reads: VecDeque<Answered<A>>,
-    /// Whether a read has had to reflect an update of its client, and one that its client had read.
+    /// Whether a read has had to reflect an update of its own client.
     pub(super) has_read_own: bool,
+    /// Whether a read has had to reflect an update that its client had read before.
     pub(super) has_read_again: bool,
 }
 
@@ -46,17 +47,16 @@ impl<A: Application> SessionGuarantees<A> {
     ) -> Result<(), Violation> {
         if let Some(reflects) = self.read_your_writes {
             let latest = updates.iter().rev().take(WINDOW).map(|update| &update.answered);
-            let mut own = latest.filter(|update| update.client == read.client);
-            let is_lacked = |update: &&Answered<A>| {
+            for update in latest.filter(|update| update.client == read.client) {
                 let is_reflected = reflects(read.pair(), update.pair());
                 self.has_read_own |= is_reflected.is_some();
-                is_reflected == Some(false)
-            };
-            if let Some(update) = own.find(is_lacked) {
-                let [read, update] = [&read, update].map(|answered| answered.describe(text));
-                let detail = format!("{read} lacks {update}, an earlier update of the same client")
-                    .about(&[&read, &update]);
-                return Err(Violation::new(Property::READ_YOUR_WRITES, detail));
+                if is_reflected == Some(false) {
+                    let read = read.describe(text);
+                    let update = update.describe(text);
+                    let detail = format!("{read} lacks {update}, an earlier update of the same client")
+                        .about(&[&read, &update]);
+                    return Err(Violation::new(Property::READ_YOUR_WRITES, detail));
+                }
             }
         }
         let Some(reflects) = self.monotonic_reads else { return Ok(()) };
@@ -89,7 +89,9 @@ fn check_monotonic<A: Application>(
 ) -> Result<bool, Violation> {
     let Some(is_reflected) = reflects(read.pair(), update.answered.pair()) else { return Ok(false) };
     let Some((_, earlier)) = update.read_by.iter().find(|(client, _)| *client == read.client) else {
-        update.read_by.extend(is_reflected.then_some((read.client, read.operation)));
+        if is_reflected {
+            update.read_by.push((read.client, read.operation));
+        }
         return Ok(false);
     };
     if is_reflected {

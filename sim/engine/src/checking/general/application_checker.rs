@@ -17,7 +17,7 @@ pub trait ApplicationChecker<A: Application> {
     /// Whether the checker has seen anything that could have violated this property.
     fn was_fed(&self, property: Property) -> bool;
 
-    /// The first node has run the command of a write.
+    /// The command of a write has run for the first time on any node.
     fn on_executed(&mut self, _: LogIndex, _: OperationId, _: &A::Command) -> Result<(), Violation> {
         Ok(())
     }
@@ -33,16 +33,17 @@ pub trait ApplicationChecker<A: Application> {
     /// An operation without an answer can no longer take effect.
     fn on_expired(&mut self, _: OperationId) {}
 
-    /// A rule of a workload need not hold for the rest of the run.
+    /// Switches off a rule of a workload for the rest of the run.
     fn waive(&mut self, _: Rule) {}
 
     /// A node of a server has lost power.
     fn on_power_loss(&mut self, _: Time) {}
 
-    /// A clock of a node is so many nanoseconds ahead.
+    /// The clock of a node is this many nanoseconds ahead.
     fn on_clock(&mut self, _: i64) {}
 
-    /// The run is over, regularly or with a violation of this property. An error is the cause of that violation, and replaces it.
+    /// The run is over, either regularly or with a violation of this property. A returned error explains that violation, and
+    /// replaces it.
     fn on_end(&mut self, _: Option<Property>) -> Result<(), Violation> {
         Ok(())
     }
@@ -61,20 +62,22 @@ pub trait ApplicationChecker<A: Application> {
 /// The kinds of answers that a checker of linearizability has seen.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct SeenAnswers {
-    /// One that is wrong in some state. That of a plain write is right in all.
-    pub(super) telling: bool,
+    /// Whether an answer depended on the state. The answer to a plain write is right in every state, so it checks nothing.
+    pub(super) depends_on_state: bool,
+    /// Whether a stale read was answered.
     pub(super) stale: bool,
 }
 
 impl SeenAnswers {
     /// Notes an answer that is not stale.
     pub(super) fn note<M: Model>(&mut self, model: &M, command: &M::Command, answer: &M::Answer) {
-        self.telling =
-            self.telling || !matches!(model.effect(command, Some(answer)), Effect::Write(_) | Effect::Update);
+        self.depends_on_state = self.depends_on_state
+            || !matches!(model.effect(command, Some(answer)), Effect::Write(_) | Effect::Update);
     }
 
-    pub(super) fn feed(self, property: Property) -> bool {
-        property == Property::Linearizability && self.telling
-            || property == Property::StaleReads && self.stale
+    /// Whether these answers could have violated the property.
+    pub(super) fn have_exercised(self, property: Property) -> bool {
+        (property == Property::Linearizability && self.depends_on_state)
+            || (property == Property::StaleReads && self.stale)
     }
 }

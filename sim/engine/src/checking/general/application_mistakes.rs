@@ -15,13 +15,14 @@ use seaworthy_core::types::LogIndex;
 use std::fmt::Debug;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// A snapshot is tried after each of this many first commands, and then once per this many.
+/// A snapshot is tried after each of the first commands up to this number, and then once in this many commands.
 const SNAPSHOT_INTERVAL: usize = 64;
 
 /// How often the commands are run again to explain a violation. Two entries of a hash map keep their order half of the
 /// time.
 const REPETITIONS: usize = 16;
 
+// The likely causes that a violation names.
 const HASH_MAP: &str =
     "only the order differs, as it does when iterating over a HashMap or HashSet: use a BTreeMap or BTreeSet";
 const CLOCK: &str =
@@ -38,11 +39,11 @@ pub(crate) struct ApplicationMistakes<A: Application> {
 struct Execution<A: Application> {
     command: A::Command,
     answer: A::Answer,
-    /// The state after it; `None` after a read.
+    /// The checksums of the state after a write. This is `None` for a read.
     state: Option<Checksums>,
 }
 
-/// Tells whether two byte strings differ in their order only.
+/// Two checksums of some bytes, which tell whether two byte strings differ only in their order.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Checksums {
     in_order: u64,
@@ -61,7 +62,13 @@ impl Checksums {
 
     /// The likely cause of a difference; `None` if there is none.
     fn cause(self, other: Self) -> Option<&'static str> {
-        (self != other).then_some(if self.in_any_order == other.in_any_order { HASH_MAP } else { CLOCK })
+        if self == other {
+            None
+        } else if self.in_any_order == other.in_any_order {
+            Some(HASH_MAP)
+        } else {
+            Some(CLOCK)
+        }
     }
 }
 
@@ -120,10 +127,14 @@ impl<A: Application + PartialEq> ApplicationMistakes<A> {
 
     fn run_again(&self, with_snapshots: bool) -> Result<(), Violation> {
         let mut state = A::default();
-        self.executions.iter().try_for_each(|first| {
-            first.compare(&Execution::run(&mut state, &first.command)?)?;
-            if with_snapshots { check_snapshot(&state, &first.command) } else { Ok(()) }
-        })
+        for first in &self.executions {
+            let again = Execution::run(&mut state, &first.command)?;
+            first.compare(&again)?;
+            if with_snapshots {
+                check_snapshot(&state, &first.command)?;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -169,8 +180,8 @@ fn check_snapshot<A: Application + PartialEq>(state: &A, command: &A::Command) -
         }
         Err(error) => format!("cannot be restored ({error}); {ATTRIBUTES}"),
     };
-    let detail = format!("a snapshot after {} {finding}", short_debug(command))
-        .about(&[&Quoted(&short_debug(command))]);
+    let command = short_debug(command);
+    let detail = format!("a snapshot after {command} {finding}").about(&[&Quoted(&command)]);
     Err(Violation::new(Property::CompleteEncoding, detail))
 }
 
@@ -178,7 +189,8 @@ fn check_decodes<T: Encoding + Debug>(value: &T) -> Result<(), Violation> {
     if T::decode(&value.to_bytes()).is_ok_and(|(_, rest)| rest.is_empty()) {
         return Ok(());
     }
-    let detail = format!("{} cannot be decoded from its own bytes; {ATTRIBUTES}", short_debug(value))
-        .about(&[&Quoted(&short_debug(value))]);
+    let value = short_debug(value);
+    let detail =
+        format!("{value} cannot be decoded from its own bytes; {ATTRIBUTES}").about(&[&Quoted(&value)]);
     Err(Violation::new(Property::CompleteEncoding, detail))
 }

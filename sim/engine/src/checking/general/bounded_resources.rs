@@ -5,7 +5,7 @@
 //!   be larger, configurations are always accepted, and so are the entries that were in its log when it was elected.
 //! - The messages in flight to a follower and the pending reads are at most as many as configured.
 //! - A snapshot is taken when one is due, or with the next applied entry. That may wait while the one before is being written, or
-//!   the node does work beside its steps: it encodes the state there. A node that is no member need not take any.
+//!   the node has background work, in which it may be encoding its state. A node that is no member need not take any.
 //! - The log keeps no more trailing entries before the snapshot than configured, by number and by bytes. More stay only
 //!   while a follower receives an earlier snapshot, within another limit, or until a second write trims the log.
 //! - A message carries no more bytes of entries than configured, unless it carries a single entry.
@@ -83,7 +83,8 @@ pub(crate) fn on_send(
     if bytes <= limits.batch_bytes {
         return Ok(());
     }
-    let (me, limit) = (NodeAtTerm(from, term), limits.batch_bytes);
+    let me = NodeAtTerm(from, term);
+    let limit = limits.batch_bytes;
     let count = last.0 - previous.0;
     let detail = format!(
         "{me} sent {count} entries after index {previous} in one message: {bytes} bytes, but the limit is {limit}"
@@ -95,8 +96,8 @@ pub(crate) fn on_send(
 pub(crate) struct Outside<'a> {
     pub(crate) requests: &'a OpenRequests,
     pub(crate) inflight: &'a InflightMessages,
-    /// Whether the node does work beside its steps.
-    pub(crate) works: bool,
+    /// Whether the node has background work.
+    pub(crate) has_background_work: bool,
     /// The last entry that its snapshot has removed from its log, if it left more than usual for a follower.
     pub(crate) long_log_base: Option<LogIndex>,
 }
@@ -111,8 +112,8 @@ pub(crate) fn on_step(
     let node = observed.node(view.node);
     let usage = &view.usage;
     let failure = |rule: &'static PropertyRule, detail: Sentence| {
-        let detail = format!("{} {detail}", NodeAtTerm(view.node, view.term))
-            .about(&[&NodeAtTerm(view.node, view.term), &detail]);
+        let me = NodeAtTerm(view.node, view.term);
+        let detail = format!("{me} {detail}").about(&[&me, &detail]);
         observed.unchecked.report(rule, view.node, detail)
     };
     check_waiting(limits, view, failure)?;
@@ -126,13 +127,15 @@ pub(crate) fn on_step(
         };
         failure(rule::TRUE_USAGE, detail.into())?;
     }
-    let (before, now) = (node.last_view.uncommitted_bytes, usage.uncommitted_bytes.unwrap_or(0));
+    let before = node.last_view.uncommitted_bytes;
+    let now = usage.uncommitted_bytes.unwrap_or(0);
     let limit = match before {
         0 => limits.uncommitted_bytes.max(limits.entry_bytes),
         _ => limits.uncommitted_bytes,
     };
-    let changes = node.appended_from.is_some_and(|first| first <= node.configurations.latest().0);
-    if before < now && limit < now && !changes && !observed.becomes_leader(view) {
+    let appends_configuration =
+        node.appended_from.is_some_and(|first| first <= node.configurations.latest().0);
+    if before < now && limit < now && !appends_configuration && !observed.becomes_leader(view) {
         failure(
             rule::UNCOMMITTED_BYTES,
             format!("went from {before} to {now} uncommitted bytes, but the limit is {limit}").into(),
@@ -147,9 +150,8 @@ pub(crate) fn check_reported(limits: &Limits, view: &View, unchecked: &Unchecked
     // The next snapshot may be due before the last one is durable.
     let entries = limits.snapshot_interval.map_or(u64::MAX, |interval| {
         let unapplied = view.last.index.0.saturating_sub(view.applied.0);
-        [interval.get(), interval.get(), limits.trailing_entries]
-            .into_iter()
-            .fold(unapplied, u64::saturating_add)
+        let two_intervals = interval.get().saturating_mul(2);
+        unapplied.saturating_add(two_intervals).saturating_add(limits.trailing_entries)
     });
     let failure = |rule: &'static PropertyRule, detail| {
         unchecked.report(rule, view.node, format!("{} {detail}", view.node))
@@ -175,8 +177,10 @@ fn check_waiting(
 
 #[inline]
 fn within(held: Option<usize>, limit: usize, what: &str) -> Result<(), Sentence> {
-    held.filter(|held| limit < *held)
-        .map_or(Ok(()), |held| Err(format!("has {held} {what}, but the limit is {limit}").into()))
+    match held {
+        Some(held) if limit < held => Err(format!("has {held} {what}, but the limit is {limit}").into()),
+        _ => Ok(()),
+    }
 }
 
 /// The first figure in a node's reported usage that is less than what the facts show: the reported number, the least
@@ -184,10 +188,12 @@ fn within(held: Option<usize>, limit: usize, what: &str) -> Result<(), Sentence>
 fn underreported_usage(
     observed: &ObservedCluster,
     limits: &Limits,
-    Outside { requests, inflight, .. }: &Outside<'_>,
+    outside: &Outside<'_>,
     view: &View,
 ) -> Option<(u64, u64, &'static str)> {
-    let (node, usage) = (observed.node(view.node), &view.usage);
+    let Outside { requests, inflight, .. } = outside;
+    let node = observed.node(view.node);
+    let usage = &view.usage;
     let less = |reported: Option<usize>, held: u64, what| {
         let reported = reported? as u64;
         (reported < held).then_some((reported, held, what))
@@ -225,8 +231,9 @@ fn check_log(
     snapshot: EntryId,
     failure: impl Fn(&'static PropertyRule, Sentence) -> Result<(), Violation>,
 ) -> Result<(), Violation> {
-    let (covered, applied) = (snapshot.index, view.applied);
-    let may_wait = outside.works
+    let covered = snapshot.index;
+    let applied = view.applied;
+    let may_wait = outside.has_background_work
         || view.is_intermediate
         || node.snapshot != Some(snapshot)
         || node.snapshot != node.disk_snapshot;

@@ -18,7 +18,7 @@ use std::fmt;
 /// The write queues of all nodes.
 #[derive(Clone, Debug)]
 pub(crate) struct CrashConsistency {
-    /// For each node the states to which its writes in flight lead. Node n is at position n - 1.
+    /// For each node, the states to which its writes in flight lead. Node n is at position n - 1.
     queues: Vec<VecDeque<DiskState>>,
     /// The nodes whose disk was replaced by an old backup since they last ran.
     restored_backups: SortedSet<NodeId>,

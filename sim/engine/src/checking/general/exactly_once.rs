@@ -14,7 +14,7 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
 /// The log index at which each request ran.
 #[derive(Clone, Debug)]
 pub(crate) struct ExactlyOnce {
-    /// The request that ran at each index. Makes the check one comparison when the other nodes apply the same entry.
+    /// The request that ran at each index. With this, checking the other nodes that apply the same entry takes one comparison.
     ran: PerIndex<Option<(SessionId, u64)>>,
     /// The requests of each session as sequence number and index, ascending in both. Contains at least the latest
     /// request, and all that are in `ran`.
@@ -32,7 +32,7 @@ pub(crate) enum Execution {
     Never,
 }
 
-/// The number of sessions kept whose requests are all older than the logs.
+/// How many sessions are kept whose requests are all older than the logs.
 const IDLE_SESSIONS: usize = 10_000;
 
 impl Default for ExactlyOnce {
@@ -57,7 +57,7 @@ impl ExactlyOnce {
         if session == SessionId::ZERO || self.ran.get(id.index) == Some(&Some(request)) {
             return Ok(());
         }
-        let Some(ran) = self.ran.reach(id.index) else { return Ok(()) };
+        let Some(ran) = self.ran.get_or_extend(id.index) else { return Ok(()) };
         let requests = self.sessions.get_or_default(session);
         let position = requests.partition_point(|(other, _)| *other < sequence);
         let before = position.checked_sub(1).map(|before| requests[before]);
@@ -95,7 +95,7 @@ impl ExactlyOnce {
     /// Whether and where a request ran.
     pub(crate) fn find(&self, session: SessionId, sequence: u64) -> Execution {
         let Some(requests) = self.sessions.get(&session) else { return Execution::Never };
-        match requests.binary_search_by_key(&sequence, |request| request.0) {
+        match requests.binary_search_by_key(&sequence, |(sequence, _)| *sequence) {
             Ok(position) => Execution::AtIndex(requests[position].1),
             Err(0) if LogIndex(1) < self.ran.base() => Execution::Forgotten,
             Err(_) => Execution::Never,

@@ -18,7 +18,7 @@ const CONTEXT: usize = 40;
 #[derive(Clone, Debug)]
 pub struct Statement {
     pub node: NodeId,
-    /// The client of a server that has stated it, about that node.
+    /// If a server's client has stated it about that node, the number of the client.
     pub(crate) client: Option<u32>,
     pub(crate) at: Time,
     pub step: u64,
@@ -41,12 +41,13 @@ impl FactsAgree {
         self.0.is_empty()
     }
 
-    /// Whether the same statement of the same node has counted already.
-    pub(crate) fn is_repeated(&self, key: &str, Statement { node, value, .. }: &Statement) -> bool {
+    /// Whether the same node has already made the same statement.
+    pub(crate) fn is_repeated(&self, key: &str, statement: &Statement) -> bool {
+        let Statement { node, value, .. } = statement;
         self.0.get(key).is_some_and(|(first, nodes)| first.value == *value && nodes.contains(node))
     }
 
-    /// Takes a statement whose writes are durable.
+    /// Compares a statement with the earlier ones, and records it. Call this once the writes before the statement are durable.
     pub(crate) fn count(&mut self, key: String, statement: Statement) -> Result<(), Box<Disagreement>> {
         let node = statement.node;
         let Some((first, nodes)) = self.0.get_mut(&key) else {
@@ -69,12 +70,12 @@ impl Statement {
         self.client.map_or_else(|| node.clone(), |client| format!("c{client}, asking {node},"))
     }
 
-    /// The key and the value as a line has them.
+    /// The key and the value, shortened and escaped so that they fit into a line.
     pub(crate) fn shown(&self, key: &str) -> [String; 2] {
         [key, &self.value].map(|text| printable(text, LENGTH_MAX))
     }
 
-    /// `the leader of term 3 is n1`
+    /// The statement in words, as in `the leader of term 3 is n1`.
     fn text(&self, key: &str) -> String {
         self.shown(key).join(" is ")
     }
@@ -108,10 +109,13 @@ impl Disagreement {
         )
         .about(&[&Quoted(&later.text(&self.key)), &earlier.node, &Quoted(&earlier.text(&self.key))]);
         let violation = violation(Property::FACTS_AGREE, later.node, detail);
-        let [current, released] = [Masks::Current, Masks::Released].map(|masks| {
+        let with_masks = |masks| {
             let kind_of_fact = Some(kind_of_fact(&self.key, masks));
             violation.clone().with_evidence(Evidence { kind_of_fact, ..Evidence::default() })
-        });
+        };
+        let current = with_masks(Masks::Current);
+        // An id from an earlier release must still match.
+        let released = with_masks(Masks::Released);
         if current == released { current } else { current.formerly(released) }
     }
 }

@@ -39,7 +39,8 @@ impl LeadersOfTerms {
             }
             return Ok(());
         }
-        let (me, term) = (NodeAtTerm(view.node, view.term), view.term);
+        let me = NodeAtTerm(view.node, view.term);
+        let term = view.term;
         let hint = if term == Term::ZERO { "; a node that shows no term is in term 0" } else { "" };
         let detail = format!(
             "{me} became leader, but {first} was elected leader of term {term} at an earlier step{hint}"

@@ -22,7 +22,7 @@ pub(crate) struct LinearizableStore {
 }
 
 impl LinearizableStore {
-    /// Stale reads cost memory: the past states of all keys are kept.
+    /// Checking stale reads costs memory, because the past states of all keys must be kept.
     pub(crate) fn new(has_stale_reads: bool) -> Self {
         let checker =
             if has_stale_reads { Checker::default().with_past_states() } else { Checker::default() };
@@ -40,13 +40,13 @@ impl ApplicationChecker<Store> for LinearizableStore {
         if let HistoryEvent::Completed { operation, completion: Completion::Ok(answer), .. } = event {
             let is_stale = self.stale_reads.has(*operation);
             self.answers.stale |= is_stale;
-            self.answers.telling |= !is_stale && *answer != Answer::Ok;
+            self.answers.depends_on_state |= !is_stale && *answer != Answer::Ok;
         }
         self.stale_reads.on_client(&mut self.checker, event)
     }
 
     fn was_fed(&self, property: Property) -> bool {
-        self.answers.feed(property)
+        self.answers.have_exercised(property)
     }
 
     fn on_retired(&mut self, key: &Bytes) {

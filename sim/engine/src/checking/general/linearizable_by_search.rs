@@ -11,7 +11,7 @@ use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_history::{Budget, Model, OnlineChecker, OpenOperation, Outcome};
 
-/// Less than for the key-value store, because a step of an unknown model may be slow.
+/// This is less than for the key-value store, because a step of an unknown model may be slow.
 const BUDGET: Budget = Budget { steps: 20_000_000 };
 
 /// The search, and the operations that have not ended.
@@ -20,7 +20,7 @@ pub struct LinearizableBySearch<M: Model> {
     checker: OnlineChecker<M>,
     /// The number of events so far. It serves as their time, since several can happen at the same virtual time.
     events: u64,
-    /// Each with its command, while no answer has been telling.
+    /// The open operations. Their commands are kept only until some answer has depended on the state.
     open: SortedMap<OperationId, (OpenOperation, Option<M::Command>)>,
     stale_reads: SortedMap<OperationId, M::Command>,
     answers: SeenAnswers,
@@ -89,7 +89,8 @@ where
                     command.clone().into(),
                     self.events,
                 );
-                self.open.insert(*operation, (open, (!self.answers.telling).then(|| command.clone().into())));
+                let kept_command = (!self.answers.depends_on_state).then(|| command.clone().into());
+                self.open.insert(*operation, (open, kept_command));
             }
             HistoryEvent::Completed { operation, completion, .. } => {
                 let answered: Completion<M::Answer> = completion.map(|answer| answer.clone().into());
@@ -100,7 +101,7 @@ where
     }
 
     fn was_fed(&self, property: Property) -> bool {
-        self.answers.feed(property)
+        self.answers.have_exercised(property)
     }
 
     fn is_undecided(&self) -> bool {

@@ -35,7 +35,7 @@ pub(crate) struct LinearizableInAppliedOrder<M: Model> {
     model: M,
     /// Each [part](Model::key), by the hash of its key.
     parts: BTreeMap<u64, Part<M>>,
-    /// The number of states that a part keeps although no linearizable read needs them.
+    /// How many states a part keeps even if no linearizable read needs them.
     kept: usize,
     open: SortedMap<OperationId, OpenOperation<M>>,
     /// The writes that ended as having no effect.
@@ -124,7 +124,7 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
     }
 
     /// The index of the state that an answer shows, or why the answer is wrong.
-    fn place(&mut self, open: &OpenOperation<M>, answer: &M::Answer) -> Result<LogIndex, Sentence> {
+    fn index_shown_by(&mut self, open: &OpenOperation<M>, answer: &M::Answer) -> Result<LogIndex, Sentence> {
         let (model, part) = self.part(&open.command);
         let Some(mode) = open.mode else {
             return match &open.executed {
@@ -142,9 +142,11 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
         let step = replay(model, &part.writes);
         if mode == ReadMode::Stale {
             let is_possible = LogIndex::ZERO < part.first_index || part.states.any(step, fits);
-            return is_possible
-                .then_some(LogIndex::ZERO)
-                .ok_or_else(|| "no state so far gives this answer".into());
+            return if is_possible {
+                Ok(LogIndex::ZERO)
+            } else {
+                Err("no state so far gives this answer".into())
+            };
         }
         let Seen { index, by } = open.seen;
         let oldest = part.place_of(index);
@@ -172,7 +174,8 @@ where
     fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation> {
         let (operation, client, completion) = match event {
             HistoryEvent::Invoked { operation, command, mode, .. } => {
-                let (mode, command) = (A::is_read(command).then_some(*mode), command.clone().into());
+                let mode = A::is_read(command).then_some(*mode);
+                let command = command.clone().into();
                 self.open
                     .insert(*operation, OpenOperation { command, mode, seen: self.seen, executed: None });
                 return Ok(());
@@ -183,12 +186,12 @@ where
         };
         let open = self.open.remove(&operation).expect("an operation ends once, after it has begun");
         let finding = match (completion, &open.executed) {
-            (Completion::Ok(answer), _) => match self.place(&open, &answer.clone().into()) {
+            (Completion::Ok(answer), _) => match self.index_shown_by(&open, &answer.clone().into()) {
                 Ok(index) => {
-                    // Here even a plain write is telling: a node must have applied it.
+                    // Even the answer to a plain write checks something here, because a node must have applied the write.
                     let is_stale = open.mode == Some(ReadMode::Stale);
                     self.answers.stale |= is_stale;
-                    self.answers.telling |= !is_stale;
+                    self.answers.depends_on_state |= !is_stale;
                     if self.seen.index < index {
                         self.seen = Seen { index, by: operation };
                     }
@@ -207,7 +210,8 @@ where
         };
         let property =
             if open.mode == Some(ReadMode::Stale) { Property::StaleReads } else { Property::Linearizability };
-        let (number, command) = (operation.0, short_debug(&open.command));
+        let number = operation.0;
+        let command = short_debug(&open.command);
         Err(Violation::new(
             property,
             format!("operation {number} of client {client}: {command} {finding}")
@@ -234,7 +238,8 @@ where
         if let Some(open) = self.open.get_mut(&operation) {
             open.executed = Some((index, answer));
         } else if self.refused.contains(&operation) {
-            let (number, command) = (operation.0, short_debug(&M::Command::from(command.clone())));
+            let number = operation.0;
+            let command = short_debug(&M::Command::from(command.clone()));
             let detail =
                 format!("operation {number}: {command} was refused, but ran as {}", nth_applied(index))
                     .about(&[&operation]);
@@ -244,7 +249,7 @@ where
     }
 
     fn was_fed(&self, property: Property) -> bool {
-        self.answers.feed(property)
+        self.answers.have_exercised(property)
     }
 
     fn needs_executions(&self) -> bool {

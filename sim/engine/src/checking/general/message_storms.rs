@@ -1,8 +1,8 @@
-//! Storms: messages that keep causing more messages, without any other reason.
+//! Storms: messages that keep causing more messages, without any other cause.
 //!
-//! A busy cluster sends many messages too, but each has a reason nearby: a timeout, a request, a sync, or an entry that is appended or
-//! applied. So a storm is a second with a great many messages, and few such reasons. A message that has waited for a
-//! second, for example behind a disk that hangs, is a reason too, because its own reason lies in an earlier period.
+//! A busy cluster sends many messages too, but each has a cause nearby: a timeout, a request, a sync, or an entry that is appended
+//! or applied. So a storm is a second with a great many messages and few such causes. A message that has waited for a second, for
+//! example behind a disk that hangs, counts as a cause too, because its own cause lies in an earlier period.
 
 use crate::base::property::{About, Violation, rule};
 use crate::base::short_text::grouped;
@@ -13,10 +13,10 @@ use seaworthy_core::types::NodeId;
 
 pub(crate) const PERIOD: Span = Span::seconds(1);
 
-/// The messages that a period may have without any reason.
+/// How many messages a period may have without any cause.
 const MESSAGES_MAX: u64 = 100_000;
 
-const MESSAGES_PER_REASON: u64 = 100;
+const MESSAGES_PER_CAUSE: u64 = 100;
 
 /// A snapshot may be sent byte by byte, to several followers and more than once.
 const MESSAGES_PER_BYTE: u64 = 20;
@@ -28,7 +28,8 @@ pub(crate) struct MessageStorms {
     now: Time,
     sent: u64,
     delivered: u64,
-    /// The steps, the entries that were appended or applied, and the messages that waited long for a disk. All but the `delivered` are reasons.
+    /// The steps, the entries that were appended or applied, and the messages that waited long for a disk. All of these are causes,
+    /// except for the steps that handled the `delivered` messages.
     events: u64,
     /// The messages between each pair of nodes, once the period is halfway to a storm.
     links: SortedMap<(NodeId, NodeId), u64>,
@@ -52,9 +53,9 @@ impl MessageStorms {
             }
             Observation::LongHeldMessages { at, count } => {
                 // The replies to these messages must fall into the same period.
-                let reasons = self.events.saturating_sub(self.delivered);
+                let causes = self.events.saturating_sub(self.delivered);
                 self.begin_period(at);
-                self.events = reasons + count;
+                self.events = causes + count;
             }
             Observation::SnapshotStored { bytes } => self.largest_snapshot = self.largest_snapshot.max(bytes),
             Observation::Released { from, to, .. } => {
@@ -76,9 +77,9 @@ impl MessageStorms {
     #[cold]
     fn on_heavy_traffic(&mut self, from: NodeId, to: NodeId) -> Result<(), Violation> {
         *self.links.get_or_default((from.min(to), from.max(to))) += 1;
-        let reasons = self.events.saturating_sub(self.delivered);
+        let causes = self.events.saturating_sub(self.delivered);
         let for_snapshots = MESSAGES_PER_BYTE.saturating_mul(self.largest_snapshot).min(10 * MESSAGES_MAX);
-        if self.sent <= MESSAGES_MAX + MESSAGES_PER_REASON * reasons + for_snapshots {
+        if self.sent <= MESSAGES_MAX + MESSAGES_PER_CAUSE * causes + for_snapshots {
             return Ok(());
         }
         let (&(one, other), count) =
@@ -90,7 +91,7 @@ impl MessageStorms {
              to explain them; {} % of the later ones went {ends}",
             grouped(self.sent),
             self.now - self.began,
-            grouped(reasons),
+            grouped(causes),
             100 * count / (self.sent - MESSAGES_MAX / 2)
         );
         self.begin_period(self.now);

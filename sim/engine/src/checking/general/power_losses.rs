@@ -1,4 +1,4 @@
-//! Judges a server that may lose its last updates with its power, if a prefix of them remains.
+//! Checks a server that may lose its latest updates in a power loss, as long as a prefix of all updates remains.
 //!
 //! Such a server returns to the state of some moment before the power loss: the *cut*. The checkers of the workloads judge the history
 //! as a cut leaves it. Operations that have ended before the cut stay, those that have begun after it have failed, and the others have
@@ -12,25 +12,26 @@ use seaworthy_history::{Outcome, Value};
 use std::cell::Cell;
 use std::time::Duration;
 
-/// The most steps that the searches of one run may give to checkers.
+/// The most steps of history that the searches of one run may replay.
 const BUDGET: usize = 4_000_000;
 
 /// Makes a checker without operations.
 pub(super) type NewChecker<'a> = &'a dyn Fn() -> Checker;
 
-/// The history. A *place* in it is the number of steps before a moment.
+/// The history of a run with its power losses. A *place* in the history is the number of steps before a moment.
 pub(super) struct PowerLosses {
     steps: Vec<(Time, Step)>,
     operations: Vec<Operation>,
     /// The place and the time of each power loss. Of several without an answer between them, the last one stands for all.
     losses: Vec<(usize, Time)>,
     has_new_answer: bool,
-    /// By client, the call of its subscription, and the message and the call of each of its takes.
+    /// For each client, the place at which it called its subscription.
     subscriptions: SortedMap<u64, usize>,
+    /// For each client, the message that each of its takes returned, and the place of the take's call.
     takes: SortedMap<u64, Vec<(Value, usize)>>,
     /// What a single node has after a power loss is on its disk. In a cluster, it may be in the memory of another node.
     is_single: bool,
-    /// The workloads whose reads may show what was taken, because another node still has it.
+    /// The workloads whose reads may still show a lost update, because another node has it.
     lingering: Vec<Workload>,
 }
 
@@ -46,13 +47,14 @@ struct Operation {
     command: Command,
     outcome: Outcome<Answer>,
     is_read: bool,
-    /// The places of its steps. `origin` is the call of the subscription or the take that it continues, or else its own.
+    /// The place of the call of the subscription or the take that this operation continues, or else of its own call.
     origin: usize,
+    /// The places of its call and of its end.
     call: usize,
     end: usize,
 }
 
-/// A range of places for the cut of one power loss. That of any other may be anywhere.
+/// A range of places for the cut of one power loss. The cuts of all other power losses may be anywhere.
 #[derive(Clone, Copy)]
 struct Cuts {
     loss: usize,
@@ -62,10 +64,11 @@ struct Cuts {
 
 /// What the power losses of a run have done.
 pub(super) enum Finding {
-    NothingTaken,
+    NothingLost,
     PrefixRemains,
     Undecided,
-    /// An update is `missing`. But if the power loss `at` this time had taken it with all later ones, `witness` would be wrong.
+    /// An update is `missing`. But if the power loss `at` this time had discarded it with all later ones, the answer to the
+    /// operation `witness` would be wrong.
     Gap {
         at: Time,
         missing: Box<Anomaly>,
@@ -87,7 +90,8 @@ impl PowerLosses {
         }
     }
 
-    /// Returns the command for the checker. A confirm names its message, since a cut may remove the answer to its take.
+    /// Records a call, and returns the command for the checker. A confirm is made to name its message, because a cut may remove the
+    /// answer to its take.
     pub(super) fn call(&mut self, at: Time, client: u64, mut command: Command, is_read: bool) -> Command {
         let call = self.steps.len();
         let mut origin = call;
@@ -96,24 +100,24 @@ impl PowerLosses {
             Command::Receive => origin = self.subscriptions.get(&client).copied().unwrap_or(call),
             Command::Confirm { value } => {
                 let mut takes = self.takes.get_or_default(client).iter();
-                if let Some((message, take)) =
-                    takes.rfind(|it| value.as_ref().is_none_or(|value| *value == it.0))
-                {
-                    (*value, origin) = (Some(message.clone()), *take);
+                let is_confirmed =
+                    |(message, _): &&(Value, usize)| value.as_ref().is_none_or(|value| value == message);
+                if let Some((message, take)) = takes.rfind(is_confirmed) {
+                    *value = Some(message.clone());
+                    origin = *take;
                 }
             }
             _ => {}
         }
         self.steps.push((at, Step::Call(self.operations.len())));
-        let (outcome, end) = (Outcome::Unknown, usize::MAX);
         self.operations.push(Operation {
             client,
             command: command.clone(),
-            outcome,
+            outcome: Outcome::Unknown,
             is_read,
             origin,
             call,
-            end,
+            end: usize::MAX,
         });
         command
     }
@@ -131,7 +135,8 @@ impl PowerLosses {
             _ => {}
         }
         self.has_new_answer |= matches!(outcome, Outcome::Ok(_));
-        (operation.outcome, operation.end) = (outcome, self.steps.len());
+        operation.outcome = outcome;
+        operation.end = self.steps.len();
         self.steps.push((at, Step::End(number)));
         self.pass_end(checker, number, self.losses.len(), None);
     }
@@ -141,7 +146,7 @@ impl PowerLosses {
         self.steps.push((at, Step::Expiry(take)));
     }
 
-    /// Returns the checker for what follows. It allows each update so far to be missing.
+    /// Records a power loss, and returns the checker for what follows. That checker allows each update so far to be missing.
     pub(super) fn lose_power(&mut self, at: Time, new: NewChecker<'_>) -> Checker {
         if !std::mem::take(&mut self.has_new_answer) {
             self.losses.pop();
@@ -157,14 +162,17 @@ impl PowerLosses {
     /// Looks for the cut of each power loss. The checkers of [`Self::lose_power`] must have found no anomaly.
     pub(super) fn judge(&self, new: NewChecker<'_>) -> Finding {
         let search = Search { history: self, new, spent: Cell::new(0), is_undecided: Cell::new(false) };
-        if self.losses.is_empty()
-            || search.check(self.steps.len(), 0, None).is_ok() && !search.is_undecided.take()
-        {
-            return Finding::NothingTaken;
+        let passes_without_losses =
+            || search.check(self.steps.len(), 0, None).is_ok() && !search.is_undecided.take();
+        if self.losses.is_empty() || passes_without_losses() {
+            return Finding::NothingLost;
         }
-        let (mut first, mut is_undecided) = (0, false);
+        let mut first = 0;
+        let mut is_undecided = false;
         for (loss, &(last, at)) in self.losses.iter().enumerate() {
-            let cuts = Cuts { loss, first: std::mem::replace(&mut first, last), last };
+            // The cut lies between the previous power loss and this one.
+            let cuts = Cuts { loss, first, last };
+            first = last;
             if search.has_cut(cuts) {
                 is_undecided |= search.is_undecided.get();
             } else {
@@ -175,7 +183,7 @@ impl PowerLosses {
         if is_undecided { Finding::Undecided } else { Finding::PrefixRemains }
     }
 
-    /// Gives a checker the history up to a place, as so many power losses have left it.
+    /// Gives a checker the history up to the place `end`, as the first `losses` power losses have left it.
     fn replay(&self, mut checker: Checker, end: usize, losses: usize, cuts: Option<Cuts>) -> Checker {
         for &(at, step) in &self.steps[..end] {
             checker.set_time(Duration::from_nanos(at.0));
@@ -190,11 +198,12 @@ impl PowerLosses {
         checker
     }
 
+    /// Tells a checker how an operation has ended. A power loss that may have discarded the operation weakens its outcome.
     fn pass_end(&self, checker: &mut Checker, number: usize, losses: usize, cuts: Option<Cuts>) {
-        let operation @ Operation { outcome, origin, call, end, .. } = &self.operations[number];
+        let Operation { command, outcome, is_read, origin, call, end, .. } = &self.operations[number];
         let next_loss = self.losses[..losses].partition_point(|(place, _)| place <= origin);
         let cuts = cuts.filter(|cuts| cuts.loss == next_loss && *end < self.losses[next_loss].0);
-        let workload = operation.command.workload();
+        let workload = command.workload();
         // A lock that is forgotten gets two holders, whatever the reason.
         if next_loss == losses
             || !matches!(outcome, Outcome::Ok(_))
@@ -203,9 +212,9 @@ impl PowerLosses {
         {
             return checker.end(number, outcome.clone());
         }
-        let is_taken = cuts.is_some_and(|cuts| cuts.last <= *call)
-            && !workload.is_some_and(|it| self.lingering.contains(&it));
-        checker.end(number, if is_taken || operation.is_read { Outcome::Failed } else { Outcome::Unknown });
+        let is_discarded = cuts.is_some_and(|cuts| cuts.last <= *call)
+            && !workload.is_some_and(|workload| self.lingering.contains(&workload));
+        checker.end(number, if is_discarded || *is_read { Outcome::Failed } else { Outcome::Unknown });
         // A take has had its answer, so it gets no later message.
         checker.expire(number);
     }
@@ -256,7 +265,8 @@ impl Search<'_> {
         }
         let mut checker = self.history.replay((self.new)(), end, losses, cuts);
         checker.finish()?;
-        self.is_undecided.update(|was| was || Workload::ALL.iter().any(|it| checker.is_undecided(*it)));
+        self.is_undecided
+            .update(|was| was || Workload::ALL.iter().any(|workload| checker.is_undecided(*workload)));
         Ok(())
     }
 }

@@ -15,7 +15,7 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 /// The states of the replicated state machine.
 #[derive(Clone, Debug)]
 pub(crate) struct ReplicasAgree {
-    /// For each applied index the hash of the state, and the first node that reached it.
+    /// For each applied index, the hash of the state and the first node that reached it.
     states: PerIndex<Option<(u64, NodeId)>>,
 }
 
@@ -47,16 +47,12 @@ impl ReplicasAgree {
 
     /// A node has applied an entry, the next in its order.
     pub(crate) fn on_applied(&mut self, node: NodeId, id: EntryId, hash: u64) -> Result<(), Violation> {
-        match self.record_or_compare(node, id.index, hash) {
-            None => Ok(()),
-            Some((other, first)) => {
-                let detail = format!(
-                    "{node} is in state {hash:016x} after it applied {}, but {first} was in state {other:016x}",
-                    entry_text(id)
-                ).about(&[&id, &first]);
-                Err(violation(Property::ReplicasAgree, node, detail))
-            }
-        }
+        let Some((other, first)) = self.record_or_compare(node, id.index, hash) else { return Ok(()) };
+        let entry = entry_text(id);
+        let detail = format!(
+            "{node} is in state {hash:016x} after it applied {entry}, but {first} was in state {other:016x}"
+        );
+        Err(violation(Property::ReplicasAgree, node, detail.about(&[&id, &first])))
     }
 
     /// A node has taken a step: its state must be that of its applied index, so only applied entries change it. A node
@@ -78,7 +74,8 @@ impl ReplicasAgree {
                 } else {
                     NodeAtTerm(view.node, view.term).to_string().about(&[&(view.node, view.term)])
                 };
-                let (hash, applied) = (view.state_hash, view.applied);
+                let hash = view.state_hash;
+                let applied = view.applied;
                 let place = match view.last.term {
                     Term::ZERO => format!("after applying {}", entry_count(applied.0)),
                     _ => format!("at applied index {applied}"),
@@ -94,7 +91,7 @@ impl ReplicasAgree {
 
     /// Records the state if the node is the first at this index. Otherwise returns the recorded state if it differs.
     fn record_or_compare(&mut self, node: NodeId, index: LogIndex, hash: u64) -> Option<(u64, NodeId)> {
-        let (first, first_node) = *self.states.reach(index)?.get_or_insert((hash, node));
+        let (first, first_node) = *self.states.get_or_extend(index)?.get_or_insert((hash, node));
         (first != hash).then_some((first, first_node))
     }
 }

@@ -72,12 +72,12 @@ impl SessionLifetime {
         executed: bool,
     ) -> Result<(), Violation> {
         let Some(limits) = self.limits else { return Ok(()) };
-        let Some(known) = self.decisions.reach(id.index) else { return Ok(()) };
+        let Some(known) = self.decisions.get_or_extend(id.index) else { return Ok(()) };
         let decision = match *known {
             Some(decision) => decision,
             None => {
                 let decision = self.decide(limits, id.index, request);
-                *self.decisions.reach(id.index).expect("it was reached before") = Some(decision);
+                *self.decisions.get_or_extend(id.index).expect("it was reached before") = Some(decision);
                 decision
             }
         };
@@ -102,9 +102,10 @@ impl SessionLifetime {
     pub(crate) fn on_refusal(
         &self,
         node: NodeId,
-        (id, sequence): (SessionId, u64),
+        request: (SessionId, u64),
         has_ended: bool,
     ) -> Result<(), Violation> {
+        let (id, sequence) = request;
         let Some(Session { last_use, latest }) = self.open.get(&id) else { return Ok(()) };
         let detail = if has_ended {
             format!(
@@ -128,7 +129,7 @@ impl SessionLifetime {
         {
             self.close_least_recently_used();
         }
-        // Without a session, clients send nothing through the log but the request for one.
+        // The only request that a client without a session sends through the log is the one to open a session.
         if id == SessionId::ZERO {
             if limits.max_sessions.get() as usize <= self.open.len() {
                 self.close_least_recently_used();

@@ -28,7 +28,7 @@ pub(crate) struct WithoutRaftState {
     roles: NodeRoles,
     /// The request of each entry, and the first node that applied it.
     entries: PerIndex<(Option<RequestId>, NodeId)>,
-    /// Whether these checks have taken over from those of a Raft. Its figures have other limits, and it need not bring back a
+    /// Whether these checks have taken over from the Raft checkers. A Raft's usage has other limits, and a Raft need not bring back a
     /// node that has lost its disk.
     is_raft: bool,
     lost_disks: NodeSet,
@@ -87,7 +87,8 @@ impl WithoutRaftState {
     }
 
     pub(crate) fn ignore_applied_entries(&mut self) {
-        (self.shows, self.running) = (Shows::Answers, SortedMap::new());
+        self.shows = Shows::Answers;
+        self.running = SortedMap::new();
     }
 
     pub(crate) fn observe(
@@ -106,8 +107,10 @@ impl WithoutRaftState {
             Observation::Applied { node, id, request, executed, state_hash } => {
                 self.on_applied(node, id.index, request)?;
                 unchecked.filter(self.replicas_agree.on_applied(node, id, state_hash))?;
-                let Some(request) = request.filter(|_| executed) else { return Ok(()) };
-                unchecked.filter(self.exactly_once.on_executed(node, id, request))
+                if executed && let Some(request) = request {
+                    unchecked.filter(self.exactly_once.on_executed(node, id, request))?;
+                }
+                Ok(())
             }
             Observation::Stepped { view, .. } if self.roles.of(view.node).has_state => {
                 unchecked.filter(self.on_step(view))

@@ -22,17 +22,18 @@ pub(crate) struct WorkloadChecker<A: Application> {
     checker: Checker,
     /// How long the final reads wait before they settle.
     time_limit: Span,
-    /// By operation. The checker numbers operations as the run does.
+    /// The client of each operation. The checker numbers operations as the run does.
     clients: Vec<ClientId>,
     open: SortedMap<OperationId, Command>,
     settings: Settings,
-    /// `None` unless a power loss may take updates.
+    /// `None` unless a power loss may discard updates.
     power_losses: Option<PowerLosses>,
-    /// The workloads that were tested before a power loss, and whether that was left undecided.
+    /// The workloads that were tested before the last power loss, when `checker` was replaced.
     tested: Vec<Kind>,
+    /// Whether an earlier checker, or the search for a prefix, ran out of its budget.
     is_undecided: bool,
     has_lost_last_updates: bool,
-    /// The operation since whose end the checker has known of a wrong answer, but not yet which rule it breaks.
+    /// The operation whose end showed the checker that an answer is wrong, while it can't tell yet which rule that breaks.
     doubtful_since: Option<OperationId>,
 }
 
@@ -74,10 +75,11 @@ fn row_of(rule: Rule) -> &'static PropertyRule {
 impl<A: Application> WorkloadChecker<A> {
     pub(crate) fn new(carrier: Carrier<A>, declaration: &Declaration, within: Span, nodes: u64) -> Self {
         let settings = Settings::new(declaration, |rule| declaration.unchecked.excuses(rule));
-        let lingering = declaration.workloads().iter().filter(|it| 1 < nodes && it.has_stale_reads());
+        let lingering =
+            declaration.workloads().iter().filter(|workload| 1 < nodes && workload.has_stale_reads());
         let power_losses = declaration
             .loses_last_updates()
-            .then(|| PowerLosses::new(nodes == 1, lingering.map(|it| it.kind).collect()));
+            .then(|| PowerLosses::new(nodes == 1, lingering.map(|workload| workload.kind).collect()));
         Self {
             carrier,
             checker: settings.checker(),
@@ -100,7 +102,7 @@ impl<A: Application> WorkloadChecker<A> {
     fn judge_prefixes(&mut self) -> Result<(), Violation> {
         let Some(losses) = &self.power_losses else { return Ok(()) };
         match losses.judge(&|| self.settings.checker().with_budget(BUDGET_OF_CUT)) {
-            Finding::NothingTaken => {}
+            Finding::NothingLost => {}
             Finding::PrefixRemains => self.has_lost_last_updates = true,
             Finding::Undecided => self.is_undecided = true,
             Finding::Gap { at, mut missing, witness } => {
@@ -132,7 +134,7 @@ impl<A: Application> WorkloadChecker<A> {
         }
     }
 
-    /// `more` is appended to its text.
+    /// The violation for an anomaly, with `more` appended to its text.
     fn violation(&self, anomaly: &Anomaly, more: &str) -> Violation {
         let name = |operation| self.name(operation);
         let evidence = Evidence {
@@ -181,14 +183,18 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
                     self.open.remove(operation).expect("an operation ends once, after it has begun");
                 let completion = (self.carrier.unpack_completion(&command, completion))
                     .map_err(|mistake| Violation::new(Property::ProcessProtocol, mistake))?;
-                let (number, outcome) = (operation.0 as usize, completion.checked());
+                let number = operation.0 as usize;
+                let outcome = completion.checked();
                 match &mut self.power_losses {
                     Some(losses) => losses.end(*at, number, outcome, &mut self.checker),
                     None => self.checker.end(number, outcome),
                 }
                 self.checker.check().map_err(|anomaly| self.violation(&anomaly, ""))?;
-                self.doubtful_since =
-                    self.doubtful_since.or(Some(*operation)).filter(|_| self.checker.has_doubt());
+                if self.checker.has_doubt() {
+                    self.doubtful_since.get_or_insert(*operation);
+                } else {
+                    self.doubtful_since = None;
+                }
                 Ok(())
             }
         }
@@ -198,7 +204,7 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
         Kind::of(property).is_some_and(|kind| self.tested.contains(&kind) || self.checker.was_tested(kind))
     }
 
-    /// A wrong answer that waits for its name came before any other violation.
+    /// A wrong answer whose rule was still open came before any other violation, so it replaces that violation.
     fn on_end(&mut self, violated: Option<Property>) -> Result<(), Violation> {
         if violated
             .is_some_and(|property| Kind::of(property).is_some() || property == Property::ProcessProtocol)
@@ -223,7 +229,9 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
 
     fn on_expired(&mut self, operation: OperationId) {
         self.checker.expire(operation.0 as usize);
-        self.power_losses.iter_mut().for_each(|losses| losses.expire(operation.0 as usize));
+        if let Some(losses) = &mut self.power_losses {
+            losses.expire(operation.0 as usize);
+        }
     }
 
     fn waive(&mut self, rule: Rule) {
@@ -233,19 +241,22 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
 
     fn on_clock(&mut self, ahead: i64) {
         let (least, most) = self.settings.clocks.get_or_insert((ahead, ahead));
-        (*least, *most) = (ahead.min(*least), ahead.max(*most));
+        *least = ahead.min(*least);
+        *most = ahead.max(*most);
         self.checker.allow_clock_error(self.settings.clock_error());
     }
 
     fn excused(&self) -> Vec<(Rule, Excuse)> {
-        let swallowed = self.checker.may_have_swallowed().then_some((Rule::QueueLost, Excuse::UnknownTake));
-        let by_clocks = self.checker.excused_by_clocks().iter().map(|rule| (*rule, Excuse::WrongClock));
-        let taken = Kind::ALL.into_iter().filter(|kind| self.has_lost_last_updates && *kind != Kind::Lock);
-        taken
-            .map(|kind| (kind.rule_of_final_reads(), Excuse::LastUpdatesLost))
-            .chain(by_clocks)
-            .chain(swallowed)
-            .collect()
+        let mut excused = Vec::new();
+        if self.has_lost_last_updates {
+            let kinds = Kind::ALL.into_iter().filter(|kind| *kind != Kind::Lock);
+            excused.extend(kinds.map(|kind| (kind.rule_of_final_reads(), Excuse::LastUpdatesLost)));
+        }
+        excused.extend(self.checker.excused_by_clocks().iter().map(|rule| (*rule, Excuse::WrongClock)));
+        if self.checker.may_have_swallowed() {
+            excused.push((Rule::QueueLost, Excuse::UnknownTake));
+        }
+        excused
     }
 
     fn is_undecided(&self) -> bool {

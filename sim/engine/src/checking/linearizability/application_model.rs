@@ -26,7 +26,9 @@ impl<A: Application> Model for ApplicationModel<A> {
     }
 
     fn step(&self, state: &Self::State, command: &Self::Command) -> (Self::Answer, Option<Self::State>) {
-        if let Some(answer) = state.0.read(&command.0).filter(|_| A::is_read(&command.0)) {
+        if let Some(answer) = state.0.read(&command.0)
+            && A::is_read(&command.0)
+        {
             return (Compared(answer), None);
         }
         let mut next = state.clone();

@@ -1,13 +1,12 @@
-//! The operations of a run that have no order, by their numbers in the run.
+//! Translates a violation that the checker of histories has found into evidence that names the operations of the run.
 
 use crate::base::history::{ClientId, OperationId};
 use crate::base::property::Evidence;
 use seaworthy_history::OnlineViolation;
 
 /// The operations must have been given to the checker with a [`process_number`].
-pub(crate) fn evidence_of<C, A>(
-    OnlineViolation { history, explanation }: &OnlineViolation<C, A>,
-) -> Evidence {
+pub(crate) fn evidence_of<C, A>(violation: &OnlineViolation<C, A>) -> Evidence {
+    let OnlineViolation { history, explanation } = violation;
     let id = |index: usize| OperationId(history[index].process >> u32::BITS);
     let others = explanation.operations.iter().copied().filter(|index| *index != explanation.last);
     Evidence {
@@ -22,8 +21,8 @@ pub(crate) fn evidence_of<C, A>(
     }
 }
 
-/// The checker of histories returns the process of an operation without using it. So this number can name the operation
-/// as well as its client, and no table has to grow with the run.
+/// Packs the numbers of an operation and its client into one. The checker of histories only hands this number back, so it can carry
+/// both, and no table has to grow with the run.
 pub(crate) fn process_number(operation: OperationId, client: ClientId) -> u64 {
     operation.0 << u32::BITS | u64::from(client.0)
 }

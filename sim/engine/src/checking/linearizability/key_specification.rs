@@ -141,7 +141,9 @@ impl State {
             return Step::unchanged(Answer::Integer(0));
         }
         let mut fields = before.clone();
-        pairs.iter().for_each(|(field, value)| fields.insert_mut(field.clone(), value.clone()));
+        for (field, value) in pairs {
+            fields.insert_mut(field.clone(), value.clone());
+        }
         let answer = Answer::Integer((fields.size() - before.size()) as u64);
         // A field given twice can leave everything as it was.
         let has_changed = pairs.iter().any(|(field, _)| fields.get(field) != before.get(field));
@@ -175,7 +177,9 @@ impl State {
             return Step::unchanged(Answer::Integer(0));
         }
         let mut members = before.clone();
-        new.iter().for_each(|member| members.insert_mut(member.clone()));
+        for member in new {
+            members.insert_mut(member.clone());
+        }
         let answer = Answer::Integer((members.size() - before.size()) as u64);
         Step { answer, next: Some(Self::Set(members)) }
     }

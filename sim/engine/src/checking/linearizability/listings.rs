@@ -63,7 +63,7 @@ impl Range {
 
 /// Whether a listing that answered `keys` says that `key`, which is in its range, exists. `None` if it says nothing,
 /// because the key is behind the end of a full answer.
-fn says(keys: &[Bytes], key: &Bytes) -> Option<bool> {
+fn says_key_exists(keys: &[Bytes], key: &Bytes) -> Option<bool> {
     let is_behind = keys.len() == KEYS_MAX && keys.last().is_some_and(|last| last < key);
     (!is_behind).then(|| keys.binary_search(key).is_ok())
 }
@@ -71,13 +71,17 @@ fn says(keys: &[Bytes], key: &Bytes) -> Option<bool> {
 impl Checker {
     pub(super) fn begin_listing(&mut self, operation: OperationId, client: ClientId, range: Range) {
         let mut listing = Listing { operation, client, range, exists: SortedMap::new() };
-        self.keys.iter().for_each(|key| listing.add(key, &mut self.checker, self.events));
+        for key in &self.keys {
+            listing.add(key, &mut self.checker, self.events);
+        }
         self.listings.insert(operation, listing);
     }
 
     /// A key is used for the first time. Until now it was missing.
     pub(super) fn add_to_listings(&mut self, key: &Bytes) {
-        self.listings.values_mut().for_each(|listing| listing.add(key, &mut self.checker, self.events));
+        for listing in self.listings.values_mut() {
+            listing.add(key, &mut self.checker, self.events);
+        }
     }
 
     /// A key is no longer checked.
@@ -106,7 +110,7 @@ impl Checker {
             return Err(NotLinearizable { operation, explanation });
         }
         for (key, open) in listing.exists {
-            let exists = keys.and_then(|keys| says(keys, &key)).map(Answer::Boolean);
+            let exists = keys.and_then(|keys| says_key_exists(keys, &key)).map(Answer::Boolean);
             self.end_on_key(operation, open, exists.map_or(Outcome::Failed, Outcome::Ok)).map_err(
                 |violation| NotLinearizable {
                     explanation: format!("a KEYS counts as one EXISTS for each key: {violation}"),
@@ -130,7 +134,7 @@ impl Checker {
         }
         let known: Vec<Bytes> = self.keys.iter().filter(|key| range.contains(key)).cloned().collect();
         known.into_iter().all(|key| {
-            says(keys, &key).is_none_or(|exists| {
+            says_key_exists(keys, &key).is_none_or(|exists| {
                 self.could_have_answered(&Command::Exists { key }, &Answer::Boolean(exists))
             })
         })

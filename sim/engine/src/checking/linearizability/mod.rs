@@ -256,7 +256,8 @@ impl NotLinearizable {
                 client_number(other.process)
             )
         });
-        let (client, command) = (client_number(ended.process), short(ended.command.to_string()));
+        let client = client_number(ended.process);
+        let command = short(ended.command.to_string());
         Self {
             operation,
             explanation: format!("operation {number} of client {client}: {command} {finding}\n{reason}"),

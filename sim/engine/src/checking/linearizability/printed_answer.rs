@@ -1,9 +1,9 @@
-//! Reads the answers of the store in the history file of a run, where they stand as they are printed.
+//! Parses the answers of the store in a run's history file, which has them in their printed form.
 
 use seaworthy_core::kv::{Answer, Command, ValueType};
 use seaworthy_core::types::Bytes;
 
-/// The answer that is printed as this text.
+/// Returns the answer that is printed as this text.
 pub fn parse_answer(text: &str) -> Option<Answer> {
     let values = quoted_values(text)?;
     let candidates = match text.as_bytes() {

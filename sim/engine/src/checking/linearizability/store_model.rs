@@ -31,10 +31,9 @@ impl Model for Store {
     fn effect(&self, command: &Command, answer: Option<&Answer>) -> Effect<State> {
         use Command::{Cas, Del, Exists, Get, HDel, HGetAll, SDel, SMembers, SSet, Set, Type};
         let string = |value: &Bytes| State::String(value.clone());
-        // The only state that can give the answer. A malformed answer, such as a list that is not sorted, fits none.
-        let read = |state: State| match Some(&state.apply(command).answer) == answer {
-            true => Effect::Read(state),
-            false => Effect::ReadAny,
+        // `state` is the only one that could give the answer. A malformed answer, such as an unsorted list, fits no state.
+        let read = |state: State| {
+            if Some(&state.apply(command).answer) == answer { Effect::Read(state) } else { Effect::ReadAny }
         };
         match (command, answer) {
             (Set { value, .. }, Some(Answer::Ok) | None) => Effect::Write(string(value)),
@@ -50,7 +49,7 @@ impl Model for Store {
             (SMembers { .. }, Some(Answer::Members(members))) if !members.is_empty() => {
                 read(State::Set(members.iter().cloned().collect()))
             }
-            // Each of them has an answer that it gives for a missing key only.
+            // Each of these commands has an answer that it gives only for a missing key.
             (
                 Get { .. }
                 | Cas { .. }

@@ -13,9 +13,10 @@ impl ObservedCluster {
         self.design.blocking_sync && self.design.quorums.commits_alone(view.node, &view.membership.voters)
     }
 
-    /// Whether the step to `view` first appends a configuration, and then commits older entries by its quorum alone. The leader
-    /// must have been free to make that change without this quorum: before the step, or once the old quorum has committed the
-    /// configuration before it. Only a change without joint consensus has to wait for a commit in the leader's own term.
+    /// Whether the step to `view` first appends a configuration, and then commits older entries by the new quorum alone.
+    ///
+    /// The leader must have been free to make that change without the new quorum: either before the step, or because the old quorum
+    /// has committed the previous configuration. Only a change without joint consensus has to wait for a commit in the leader's term.
     pub(crate) fn commits_by_new_configuration(&self, view: &View) -> bool {
         let node = self.node(view.node);
         let (index, latest) = node.configurations.latest();
@@ -36,9 +37,10 @@ impl ObservedCluster {
         was_free && has_quorum(latest, view.commit) && !has_quorum(&node.membership, view.commit)
     }
 
-    /// Whether the step to `view` commits by the quorum of the configuration before the latest one alone. That may decide on the entries
-    /// before the change, as it could have done before the change was appended. A node that committed alone may also commit the
-    /// change, because each new quorum contains that node.
+    /// Whether the step to `view` commits by the quorum of the previous configuration alone.
+    ///
+    /// That quorum may decide on the entries before the change, as it could have done before the change was appended. A node that
+    /// was a quorum by itself may also commit the change, because each new quorum contains that node.
     pub(crate) fn commits_by_old_configuration(&self, view: &View) -> bool {
         let node = self.node(view.node);
         let (index, latest) = node.configurations.latest();
@@ -47,19 +49,19 @@ impl ObservedCluster {
         };
         let quorums = &self.design.quorums;
         let may_decide = (before..index).contains(&view.commit)
-            || index == view.commit && quorums.commits_alone(view.node, &previous.voters);
+            || (index == view.commit && quorums.commits_alone(view.node, &previous.voters));
         let hash = node.log.get(view.commit).expect("a commit index lies within the log").hash;
         let has_quorum = |membership| self.has_commit_quorum(membership, view.commit, Some(hash));
         may_decide && *node.membership == *latest && has_quorum(previous) && !has_quorum(latest)
     }
 
-    /// Whether a commit quorum of `membership` has held the log up to `index` with this hash. Nobody holds a log without one.
+    /// Whether a commit quorum of `membership` has held the log up to `index` with this hash. Without a hash, the answer is no.
     fn has_commit_quorum(&self, membership: &Membership, index: LogIndex, hash: Option<u64>) -> bool {
         let holds = |voter| hash.is_some_and(|hash| self.node(voter).has_held(index, hash));
         self.design.quorums.is_reached(Quorum::Commit, &membership.voters, holds)
     }
 
-    /// Whether a commit quorum could be declared that these holders reach, and that overlaps the elections so far.
+    /// Whether the user could declare a commit quorum that these holders reach, and that overlaps all elections so far.
     pub(crate) fn could_declare_commit_quorum(
         &self,
         voters: &JointMajority,

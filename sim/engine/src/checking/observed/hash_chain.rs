@@ -44,7 +44,7 @@ fn fold(a: u64, b: u64) -> u64 {
 /// The entries before its base are forgotten. They were committed, so every log that starts there had the same ones.
 #[derive(Clone, Debug)]
 pub(crate) struct HashChain {
-    /// Never empty: the first link is that of the entry before the log's first.
+    /// This is never empty, because the first link stands for the entry before the log's first.
     links: PerIndex<Link>,
 }
 
@@ -156,8 +156,10 @@ impl HashChain {
     /// # Errors
     /// The first entry that does not continue the log.
     pub(crate) fn append(&mut self, log: &LogFacts, snapshot: Option<EntryId>) -> Result<(), Gap> {
-        let next =
-            log.entries.first().map_or(EntryId { index: log.first_index(), ..log.base }, |entry| entry.id);
+        let next = match log.entries.first() {
+            Some(entry) => entry.id,
+            None => EntryId { index: log.first_index(), ..log.base },
+        };
         let is_truncation = log.entries.is_empty();
         match snapshot.filter(|base| next.index <= base.index) {
             Some(base) => Err(Gap { base, after: self.last(), next, is_truncation }),
@@ -226,7 +228,8 @@ mod tests {
 
     #[test]
     fn a_hash_covers_the_whole_prefix() {
-        let (mut one, mut other) = (HashChain::new(), HashChain::new());
+        let mut one = HashChain::new();
+        let mut other = HashChain::new();
         one.replace(&[entry(1, 1, 7), entry(1, 2, 8)]).unwrap();
         other.replace(&[entry(1, 1, 9), entry(1, 2, 8)]).unwrap();
         assert_ne!(one.tip(), other.tip(), "equal entries after unequal ones");

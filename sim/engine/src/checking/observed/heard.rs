@@ -61,13 +61,14 @@ impl Heard {
         self.forgotten.is_none_or(|last| last < moment)
     }
 
-    /// The nodes that `node` has heard from after the news had reached them, and `node` itself. If the news is older than the
-    /// record, any node may have answered.
+    /// The nodes that have answered `node`, and `node` itself. A node has answered if the news reached it, and a chain of messages
+    /// then led from it to `node`. If the news is older than the recorded deliveries, any node may have answered.
     pub(crate) fn answers(&self, node: NodeId, news: News) -> NodeSet {
         if !self.reaches_back_to(news.since) {
             return NodeSet::MAX;
         }
         let hops = self.hops_since(news.since);
+        // The step in which the news first reached each node.
         let mut informed_in: PerNode<u64> = [u64::MAX; _];
         let mut answers = only(node);
         let latest = latest_moments(hops, node);
@@ -77,7 +78,8 @@ impl Heard {
             let is_source = news.nodes >> from & 1 == 1 && news.since <= hop.sent;
             if is_source || informed_in[from] <= hop.sent.step {
                 informed_in[to] = informed_in[to].min(hop.arrived.step);
-                answers |= NodeSet::from(hop.arrived.step <= latest[to].step) << from;
+                let leads_back = hop.arrived.step <= latest[to].step;
+                answers |= NodeSet::from(leads_back) << from;
             }
         }
         answers
@@ -117,13 +119,14 @@ impl Heard {
     }
 
     fn hops_since(&self, moment: Moment) -> &[Hop] {
-        // The moment is usually recent.
+        // The moment is usually recent, so a search from the end is fastest.
         let count = self.hops.iter().rev().take_while(|hop| moment <= hop.arrived).count();
         &self.hops[self.hops.len() - count..]
     }
 }
 
-/// The latest moment of each node that `node` has heard of through these deliveries, or [`Moment::START`] if there is none.
+/// For each node, the latest of its moments from which a chain of these deliveries leads to `node`. It is [`Moment::START`] if there
+/// is no such chain.
 fn latest_moments(hops: &[Hop], node: NodeId) -> PerNode<Moment> {
     let mut latest: PerNode<Moment> = [Moment::START; _];
     latest[position(node)].step = u64::MAX;

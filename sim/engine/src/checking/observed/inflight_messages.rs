@@ -59,8 +59,11 @@ impl InflightMessages {
     pub(crate) fn step(&mut self, view: &View, is_blank: impl Fn(NodeId) -> bool) {
         let sender = &mut self.senders[position(view.node)];
         if (sender.term, sender.membership_index) != (view.term, view.membership_index) {
-            (sender.term, sender.membership_index) = (view.term, view.membership_index);
-            sender.sequences.iter_mut().for_each(|sequence| sequence.lasts.clear());
+            sender.term = view.term;
+            sender.membership_index = view.membership_index;
+            for sequence in &mut sender.sequences {
+                sequence.lasts.clear();
+            }
         }
         for follower in &view.followers {
             let sequence = &mut sender.sequences[position(follower.node)];
@@ -72,9 +75,11 @@ impl InflightMessages {
         }
     }
 
-    /// The number of messages that are certainly in flight to one of the followers that `counts`, if it is more than
-    /// `reported`. A sequence is certain if the leader will continue right after it, and if it starts behind the
-    /// leader's snapshot, which the leader could send instead.
+    /// Looks for a follower to which more than `reported` messages are certainly in flight, and returns their number. Only the
+    /// followers for which `counts` returns true are considered.
+    ///
+    /// A sequence is certainly in flight if the leader will continue right after it, and if it starts after the leader's snapshot,
+    /// which the leader could send instead.
     pub(crate) fn count_if_more_than(
         &self,
         reported: usize,

@@ -17,12 +17,13 @@ pub(crate) struct Voters<'a>(pub(crate) &'a JointMajority);
 /// A configuration: `voters n1, n2, learners n3`.
 pub struct MembershipText<'a>(pub &'a Membership);
 
-/// `the 7th applied entry`. A system without Raft's state only counts what it applies, and its own log may number that differently.
+/// Names an entry by its position, as in `the 7th applied entry`. A system without Raft's state only counts what it applies, and
+/// its own log may number the entries differently.
 pub(crate) fn nth_applied(number: LogIndex) -> String {
     format!("the {} applied entry", ordinal(number.0))
 }
 
-/// `7@2`, or [`nth_applied`] in a system without terms.
+/// Names an entry as `7@2`, or with [`nth_applied`] in a system without terms.
 pub(crate) fn entry_text(id: EntryId) -> String {
     if id.term == Term::ZERO { nth_applied(id.index) } else { id.to_string() }
 }
@@ -78,13 +79,13 @@ pub(crate) fn list_voters(
     name_nodes(observed.nodes().map(|node| node.id).filter(|node| voters.contains(*node) && pick(*node)))
 }
 
-/// [`list_nodes`] as a part of a violation.
+/// Like [`list_nodes`], but also notes the nodes as subjects of a violation.
 pub(crate) fn name_nodes(nodes: impl Iterator<Item = NodeId>) -> Sentence {
     let nodes = Vec::from_iter(nodes);
     list_nodes(nodes.iter().copied()).about(&[&nodes.as_slice()])
 }
 
-/// `n1, n3`, or `none`.
+/// Lists nodes as `n1, n3`, or as `none`.
 pub fn list_nodes(nodes: impl Iterator<Item = NodeId>) -> String {
     let names: Vec<_> = nodes.map(|node| node.to_string()).collect();
     if names.is_empty() { "none".into() } else { names.join(", ") }

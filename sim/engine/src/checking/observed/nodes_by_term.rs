@@ -7,21 +7,21 @@ use seaworthy_core::types::{NodeId, Term};
 pub(crate) struct NodesByTerm {
     /// Ascending by term.
     nodes: Vec<(Term, NodeId)>,
-    /// The length after [`NodesByTerm::keep`] last ran.
-    left: usize,
+    /// The length after [`NodesByTerm::retain`] last ran.
+    pruned_length: usize,
 }
 
 /// Nothing is forgotten before there are this many terms.
-const LEAST: usize = 64;
+const TERMS_BEFORE_PRUNING: usize = 64;
 
 impl NodesByTerm {
     /// The node of `term`.
     pub(crate) fn of(&self, term: Term) -> Option<NodeId> {
-        // Nearly always the latest.
+        // Callers nearly always ask for the latest term.
         match self.nodes.last() {
             Some((last, node)) if *last == term => Some(*node),
             Some((last, _)) if *last > term => {
-                let position = self.nodes.binary_search_by_key(&term, |node| node.0).ok()?;
+                let position = self.nodes.binary_search_by_key(&term, |(term, _)| *term).ok()?;
                 Some(self.nodes[position].1)
             }
             _ => None,
@@ -36,7 +36,7 @@ impl NodesByTerm {
 
     /// Records the node of `term`, unless there is one already.
     pub(crate) fn insert(&mut self, term: Term, node: NodeId) {
-        if let Err(position) = self.nodes.binary_search_by_key(&term, |node| node.0) {
+        if let Err(position) = self.nodes.binary_search_by_key(&term, |(term, _)| *term) {
             self.nodes.insert(position, (term, node));
         }
     }
@@ -46,15 +46,15 @@ impl NodesByTerm {
         self.nodes.len()
     }
 
-    /// Whether [`NodesByTerm::keep`] is due: the length has more than doubled since it last ran.
-    pub(crate) fn is_long(&self) -> bool {
-        LEAST.max(2 * self.left) < self.nodes.len()
+    /// Whether the length has more than doubled since [`NodesByTerm::retain`] last ran.
+    pub(crate) fn is_due_for_pruning(&self) -> bool {
+        TERMS_BEFORE_PRUNING.max(2 * self.pruned_length) < self.nodes.len()
     }
 
     /// Forgets all terms except those that `matter`.
-    pub(crate) fn keep(&mut self, matter: impl Fn(Term, NodeId) -> bool) {
+    pub(crate) fn retain(&mut self, matter: impl Fn(Term, NodeId) -> bool) {
         self.nodes.retain(|(term, node)| matter(*term, *node));
-        self.left = self.nodes.len();
+        self.pruned_length = self.nodes.len();
     }
 }
 
@@ -70,8 +70,8 @@ mod tests {
         for term in (1..=10_000).map(Term) {
             leaders.insert(term, node);
             most = most.max(leaders.len());
-            if leaders.is_long() {
-                leaders.keep(|other, _| term.0 < other.0 + 100);
+            if leaders.is_due_for_pruning() {
+                leaders.retain(|other, _| term.0 < other.0 + 100);
             }
         }
         assert!(most <= 201, "{most}");

@@ -35,7 +35,7 @@ pub(crate) struct ObservedCluster {
     pub(crate) snapshots: ObservedSnapshots,
     /// The leader of each term since the start of the run, except terms that no node can enter any more.
     pub(crate) leaders: NodesByTerm,
-    /// Whether leaders show their followers; `None` until one with peers has committed an entry.
+    /// Whether leaders report their followers' progress. This is `None` until a leader with peers has committed an entry.
     pub(crate) shows_followers: Option<bool>,
     /// For each number of voters, the fewest votes with which a leader was elected.
     pub(super) fewest_votes: [u8; MAX_NODES as usize + 1],
@@ -115,12 +115,12 @@ impl ObservedCluster {
         }
     }
 
-    /// Whether `term` has a leader, and the vote is for that one or for none. Such a vote cannot elect a second leader.
+    /// Whether `term` already has a leader, and the vote is for that node or for none. Such a vote cannot elect a second leader.
     pub(crate) fn yields_to_leader(&self, term: Term, vote: Option<NodeId>) -> bool {
         self.leaders.of(term).is_some_and(|leader| vote.is_none_or(|vote| vote == leader))
     }
 
-    /// A node has sent a message as leader.
+    /// Notes that a node has sent a message as leader, so that its election has had an effect.
     pub(crate) fn use_leadership(&mut self, node: NodeId) {
         self.node_mut(node).unused_leadership = None;
     }
@@ -190,13 +190,13 @@ impl ObservedCluster {
     pub(crate) fn undo_provisional_elections(&mut self, node: NodeId) -> Vec<Term> {
         let terms = std::mem::take(&mut self.node_mut(node).provisional_terms);
         if !terms.is_empty() {
-            self.leaders.keep(|term, leader| leader != node || !terms.contains(&term));
+            self.leaders.retain(|term, leader| leader != node || !terms.contains(&term));
         }
         terms
     }
 
-    /// In its first step, a node has the configuration of its disk, and not that from before the crash. `membership_safety`
-    /// compares the one that it shows with that disk.
+    /// Prepares the record for the checks of a step. In its first step, a node uses the configuration from its disk, and not the one
+    /// from before the crash. `membership_safety` checks that the node's view agrees with that disk.
     pub(crate) fn begin_step(&mut self, view: &View) {
         self.expect_applied(view.node, view.applied);
         let observed = self.node_mut(view.node);
@@ -205,7 +205,7 @@ impl ObservedCluster {
         }
     }
 
-    /// A node shows that its state is at `index`. If it may have skipped to there, that is recorded.
+    /// A node reports that its state machine is at `index`. Records a skip to that index, if a snapshot or a restart explains one.
     #[inline]
     pub(crate) fn expect_applied(&mut self, node: NodeId, index: LogIndex) {
         if self.node(node).state.applied != index {
@@ -227,7 +227,7 @@ impl ObservedCluster {
         node.is_blank() || node.log.id(last.index) != Some(last)
     }
 
-    /// A node replaces the beginning of its log by a snapshot, or all of it: then the log starts after `link`.
+    /// A node replaces the beginning of its log with a snapshot. If it replaces the whole log, the new log starts after `link`.
     pub(crate) fn write_snapshot(&mut self, node: NodeId, snapshot: &SnapshotFact<'_>, link: Link) {
         let index = snapshot.last.index;
         let replaces_log = self.replaces_log(node, snapshot.last);
@@ -245,7 +245,8 @@ impl ObservedCluster {
             observed.appended_from = None;
         }
         observed.state.on_snapshot(index, replaces_log);
-        (observed.snapshot, observed.snapshot_is_copy) = (Some(snapshot.last), is_copy);
+        observed.snapshot = Some(snapshot.last);
+        observed.snapshot_is_copy = is_copy;
         self.snapshots.insert(node, snapshot, link);
     }
 
@@ -277,7 +278,7 @@ impl ObservedCluster {
         observed.log_was_replaced = false;
     }
 
-    /// A node that does not run has lost its disk. Its earlier votes and acknowledgements stay valid.
+    /// A stopped node has lost its disk. Its earlier votes and acknowledgements stay valid.
     pub(crate) fn wipe(&mut self, node: NodeId) {
         let observed = self.node_mut(node);
         assert!(!observed.up, "{node} lost its disk while it ran");
@@ -332,15 +333,15 @@ impl ObservedCluster {
     pub(crate) fn record_vote(&mut self, voter: NodeId, term: Term, candidate: NodeId) {
         let mut votes = std::mem::take(&mut self.node_mut(voter).votes);
         votes.insert(term, candidate);
-        if votes.is_long() {
+        if votes.is_due_for_pruning() {
             let durable = |node| self.node(node).disk_hard_state.term;
-            votes.keep(|term, candidate| durable(voter).min(durable(candidate)) <= term);
+            votes.retain(|term, candidate| durable(voter).min(durable(candidate)) <= term);
         }
         self.node_mut(voter).votes = votes;
     }
 
-    /// No log on a disk contains entries up to this index. Blank disks do not count.
-    pub(crate) fn floor(&self) -> LogIndex {
+    /// The index up to which all disks have compacted their logs. Blank disks do not count.
+    pub(crate) fn compacted_everywhere(&self) -> LogIndex {
         let disks = self.nodes.iter().filter(|node| node.disk_snapshot.is_some());
         disks.map(|node| node.disk_base).min().unwrap_or(LogIndex::ZERO)
     }
@@ -363,7 +364,10 @@ impl ObservedCluster {
         for half in [voters.incoming.voters(), voters.outgoing.voters()] {
             let has_voted = |voter: &&NodeId| {
                 **voter == leader
-                    || self.nodes.get(position(**voter)).is_some_and(|it| it.vote_in(term) == Some(leader))
+                    || self
+                        .nodes
+                        .get(position(**voter))
+                        .is_some_and(|node| node.vote_in(term) == Some(leader))
             };
             let votes = half.iter().filter(has_voted).count() as u8;
             if let Some(fewest) = self.fewest_votes.get_mut(half.len()) {
@@ -371,14 +375,14 @@ impl ObservedCluster {
             }
         }
         self.leaders.insert(term, leader);
-        if self.leaders.is_long() {
+        if self.leaders.is_due_for_pruning() {
             let disks = self.nodes.iter().filter(|node| node.disk_snapshot.is_some());
             let lowest = disks.map(|node| node.disk_hard_state.term).min().unwrap_or(Term::ZERO);
-            self.leaders.keep(|term, _| lowest <= term);
+            self.leaders.retain(|term, _| lowest <= term);
         }
     }
 
-    /// Whether the committed configuration lacks `node`, or that of the latest leader, which need not wait for the commit.
+    /// Whether `node` is missing from the committed configuration, or from the latest leader's, which may not be committed yet.
     fn is_left_out(&self, node: NodeId) -> bool {
         !self.committed_log.configurations.latest().1.contains(node)
             || self.leaders.latest().is_some_and(|(_, leader)| !self.node(leader).membership.contains(node))
@@ -414,28 +418,29 @@ impl ObservedCluster {
         if new_leader || observed.leads() {
             observed.unused_leadership = new_leader.then_some(view.term);
         }
-        let moves = observed.membership != view.membership;
+        let has_new_membership = observed.membership != view.membership;
         // A follower that was removed and added again starts at match index 0.
-        if new_leader || moves || observed.followers != view.followers.len() {
+        if new_leader || has_new_membership || observed.followers != view.followers.len() {
             observed.matched.fill(LogIndex::ZERO);
             observed.followers = view.followers.len();
         }
         for follower in &view.followers {
             observed.matched[position(follower.node)] = follower.matched;
         }
-        // Equal values are shared too: then the next comparison is one of pointers.
+        // Even an equal configuration is taken over, so that the next comparison only has to compare pointers.
         if !Arc::ptr_eq(&observed.membership, &view.membership) {
             observed.membership = Arc::clone(&view.membership);
         }
-        // The configuration in a blank node's view has no meaning, and that of a snapshot may come with its state.
+        // The comparison is still due if the node is blank, or if it shows a snapshot's configuration only once it has loaded it.
         observed.reconfigured =
             observed.reconfigured && (observed.is_blank() || observed.is_loading_snapshot());
-        let known = if observed.last_view.term == view.term { observed.last_view.leader } else { None };
+        let earlier_leader =
+            if observed.last_view.term == view.term { observed.last_view.leader } else { None };
         observed.last_view = ViewSummary {
             role: view.role,
             term: view.term,
             vote: view.vote,
-            leader: view.leader.or(known),
+            leader: view.leader.or(earlier_leader),
             commit: view.commit,
             applied: view.applied,
             last: view.last,
@@ -449,7 +454,7 @@ impl ObservedCluster {
         observed.state.restored_from = None;
     }
 
-    /// The step to `view` committed new entries, as a rule by the configuration from before the step.
+    /// Records the entries that the step to `view` has committed. Usually, the configuration from before the step decided on them.
     fn commit(&mut self, view: &View) {
         let term = self.leading_term(view).expect("only a leader commits new entries");
         let has_peers = || view.role == Role::Leader && view.membership.nodes().any(|node| node != view.node);
@@ -458,9 +463,9 @@ impl ObservedCluster {
         }
         let node = &self.nodes[position(view.node)];
         let first = self.committed_log.end().next();
-        let is_new = self.decides_alone(view) || self.commits_by_new_configuration(view);
+        let by_new_configuration = self.decides_alone(view) || self.commits_by_new_configuration(view);
         let membership = match node.configurations.previous() {
-            _ if is_new => &*view.membership,
+            _ if by_new_configuration => &*view.membership,
             Some((_, previous)) if self.commits_by_old_configuration(view) => previous,
             _ => &*node.membership,
         };

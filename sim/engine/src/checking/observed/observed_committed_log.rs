@@ -10,7 +10,7 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 #[derive(Clone, Debug)]
 pub(crate) struct CommittedLog {
     chain: HashChain,
-    /// Ascending by term and by end.
+    /// Which leader committed which entries. The ranges ascend both by term and by index.
     ranges: Vec<CommittedRange>,
     /// The committed configurations.
     pub(crate) configurations: MembershipHistory,
@@ -60,7 +60,7 @@ impl CommittedLog {
         self.chain.len() + self.ranges.len() + self.configurations.len()
     }
 
-    /// The last range.
+    /// The entries that the latest committing leader has committed.
     pub(crate) fn last_range(&self) -> Option<CommittedRange> {
         self.ranges.last().copied()
     }

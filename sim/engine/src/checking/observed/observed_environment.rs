@@ -1,4 +1,4 @@
-//! The health of the hosts and links, and when the nodes last did what gives a cluster time again.
+//! The health of the hosts and links, and the times of the latest events after which a cluster needs time to settle.
 
 use crate::base::health::{Health, HostGrade};
 use crate::base::node_sets::{NodeSet, only, position};
@@ -11,19 +11,19 @@ pub(crate) struct ObservedEnvironment {
     /// The time of the latest step of any node.
     pub(crate) now: Time,
     pub(crate) health: Health,
-    /// When a node appended a configuration for the last time.
+    /// When a node last appended a configuration.
     pub(crate) reconfigured_at: Time,
     /// The time of the latest step of a leader.
     pub(crate) led_at: Time,
     /// For each node, when it last appended entries.
     pub(crate) appended_at: Vec<Time>,
-    /// When a server last campaigned that cannot know of its removal, because no leader sends it anything.
+    /// When a removed node last campaigned without knowing of its removal. No leader sends such a node anything.
     pub(crate) removed_campaigned_at: Time,
     /// The last node that was told to transfer its leadership, with its term at that time.
     pub(crate) told_to_transfer: Option<(Term, NodeId)>,
     /// The nodes that have written to a disk that does not work, since the last change of the health.
     stalled: NodeSet,
-    /// When the last of them did so for the first time. The fault of a disk has no effect before that.
+    /// When the latest of those nodes first wrote to its disk. A disk's fault has no effect before a write.
     pub(crate) stalled_at: Time,
 }
 
@@ -51,7 +51,8 @@ impl ObservedEnvironment {
     pub(super) fn on_append(&mut self, node: NodeId) {
         self.appended_at[position(node)] = self.now;
         if !self.has_working_disk(node) && self.stalled & only(node) == 0 {
-            (self.stalled, self.stalled_at) = (self.stalled | only(node), self.now);
+            self.stalled |= only(node);
+            self.stalled_at = self.now;
         }
     }
 

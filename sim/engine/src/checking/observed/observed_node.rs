@@ -30,7 +30,7 @@ pub(crate) struct ObservedNode {
     pub(crate) log: HashChain,
     /// The configurations in that log.
     pub(crate) configurations: MembershipHistory,
-    /// Whether those may have changed since they were compared with the configuration in its view.
+    /// Whether `configurations` may have changed since it was last compared with the configuration in the node's view.
     pub(crate) reconfigured: bool,
     /// The lowest index that was appended since its latest step.
     pub(crate) appended_from: Option<LogIndex>,
@@ -39,9 +39,9 @@ pub(crate) struct ObservedNode {
     /// The last entries of the logs that received snapshots have replaced since it last appended or started. A node may go on using
     /// such a log until it loads the snapshot.
     pub(crate) replaced_ends: Vec<EntryId>,
-    /// The node has taken no step since its start.
+    /// Whether the node has taken no step since it started.
     pub(crate) is_starting: bool,
-    /// How far its state machine is.
+    /// The progress of its state machine.
     pub(crate) state: ObservedState,
     /// The last entry of its latest snapshot, durable or not.
     pub(crate) snapshot: Option<EntryId>,
@@ -68,7 +68,7 @@ pub(crate) struct ObservedNode {
     /// Whether the node lost its disk as a voter, and hasn't rejoined as a non-voter since.
     pub(crate) lost_disk_as_voter: bool,
     pub(crate) has_ever_lost_disk: bool,
-    /// The term that it has won, until it takes a further step as its leader, or sends a message as that.
+    /// The term that it has just won, until it takes a further step or sends a message as leader.
     pub(crate) unused_leadership: Option<Term>,
     /// The terms that it has won with nothing but its own vote, as long as that vote is not durable.
     pub(crate) provisional_terms: Vec<Term>,
@@ -117,7 +117,7 @@ impl ObservedNode {
         self.disk_vote_is_left_over =
             new.vote == old.vote && (old.term < new.term || self.disk_vote_is_left_over);
         let is_own_vote = new.vote == Some(self.id);
-        self.provisional_terms.retain(|term| new.term < *term || new.term == *term && !is_own_vote);
+        self.provisional_terms.retain(|term| new.term < *term || (new.term == *term && !is_own_vote));
     }
 
     /// Whether the node has neither a snapshot nor a log, because it hasn't joined a cluster yet or has lost its disk.
@@ -153,9 +153,9 @@ impl ObservedNode {
         Some(written)
     }
 
-    /// Whether a leader whose snapshot ends with this entry may have to send it a snapshot.
-    pub(crate) fn may_need_snapshot(&self, of_leader: Option<EntryId>) -> bool {
-        self.is_blank() || of_leader.is_some_and(|last| self.last_view.commit < last.index)
+    /// Whether a leader whose snapshot ends with this entry may have to send that snapshot to the node.
+    pub(crate) fn may_need_snapshot(&self, leader_snapshot: Option<EntryId>) -> bool {
+        self.is_blank() || leader_snapshot.is_some_and(|last| self.last_view.commit < last.index)
     }
 
     /// Whether the node lost its disk after it had taken part in the cluster. Leaders may have reset their progress for
@@ -174,7 +174,7 @@ impl ObservedNode {
         self.disk_log.holds(index, hash) || self.lost_log.holds(index, hash)
     }
 
-    /// The number of items kept that grows with its log and its terms.
+    /// The number of items in the parts of this record that grow with the log and the terms.
     pub(crate) fn len(&self) -> usize {
         let chains = [&self.log, &self.disk_log, &self.lost_log];
         chains.map(HashChain::len).iter().sum::<usize>() + self.configurations.len() + self.votes.len()

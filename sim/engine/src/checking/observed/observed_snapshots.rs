@@ -7,8 +7,8 @@ use crate::base::sorted_map::SortedMap;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId};
 
-/// The snapshots of the run by last index. Of those that are older than all disks only the newest are kept: a new node
-/// may still be receiving one of them while the others continue.
+/// The snapshots of the run, by their last index. Even some that are older than all disks are kept, because a new node may still be
+/// receiving one while the others continue.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ObservedSnapshots(SortedMap<LogIndex, KnownSnapshot>);
 
@@ -27,8 +27,8 @@ pub(crate) struct KnownSnapshot {
     pub(crate) holder: NodeId,
 }
 
-/// The number of snapshots kept that are older than all disks.
-const OLD: usize = 256;
+/// How many snapshots are kept that are older than all disks.
+const OLD_SNAPSHOTS_KEPT: usize = 256;
 
 impl ObservedSnapshots {
     /// The snapshot whose last index is `index`.
@@ -60,9 +60,9 @@ impl ObservedSnapshots {
         state: impl Fn(LogIndex) -> Option<(u64, NodeId)>,
     ) {
         let old = self.0.keys().take_while(|index| **index < floor).count();
-        let first_kept = self.0.keys().nth(old.saturating_sub(OLD)).copied();
+        let first_kept = self.0.keys().nth(old.saturating_sub(OLD_SNAPSHOTS_KEPT)).copied();
         self.0.retain(|index, _| first_kept <= Some(*index));
-        for (index, known) in self.0.iter_mut().take(old.min(OLD)) {
+        for (index, known) in self.0.iter_mut().take(old.min(OLD_SNAPSHOTS_KEPT)) {
             known.state = known.state.or_else(|| state(*index));
         }
     }

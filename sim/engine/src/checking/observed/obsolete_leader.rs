@@ -1,4 +1,4 @@
-//! Names a leader that should have stepped down, for the reports of a cluster that stands still.
+//! Names a leader that should have stepped down, for the report of a stalled cluster.
 
 use super::node_and_membership_text::NodeAtTerm;
 use super::observed_cluster::{ObservedCluster, ObservedNode};
@@ -36,19 +36,13 @@ fn reason(observed: &ObservedCluster, leader: &ObservedNode) -> Option<Sentence>
     };
     let heard: Vec<&ObservedNode> =
         observed.nodes().filter(|node| node.id == leader.id || answers(node.id)).collect();
-    if !is_quorum(
-        &observed.design.quorums,
-        Quorum::Either,
-        &leader.membership,
-        heard.iter().map(|node| only(node.id)).sum(),
-    ) {
+    let heard_set = heard.iter().map(|node| only(node.id)).sum();
+    if !is_quorum(&observed.design.quorums, Quorum::Either, &leader.membership, heard_set) {
         return Some("no quorum can answer it (thesis §6.2)".into());
     }
     let later = heard
         .iter()
         .find(|node| leader.membership.contains(node.id) && leader.last_view.term < node.last_view.term)?;
-    Some(
-        format!("it reaches {}, which is in a later term", NodeAtTerm(later.id, later.last_view.term))
-            .about(&[&NodeAtTerm(later.id, later.last_view.term)]),
-    )
+    let later = NodeAtTerm(later.id, later.last_view.term);
+    Some(format!("it reaches {later}, which is in a later term").about(&[&later]))
 }

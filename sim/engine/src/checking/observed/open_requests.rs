@@ -14,12 +14,12 @@ pub(crate) struct OpenRequests {
     nodes: Vec<RequestsOfNode>,
 }
 
-/// The open requests of one node. Those that it never answers pile up, so no step may go through all of them. Tokens
-/// rise with time, so the maps by token change near their ends.
+/// The open requests of one node. Those that it never answers pile up, so a step must not iterate over all of them. Tokens rise
+/// with time, so the maps by token mostly change near their ends.
 #[derive(Clone, Debug, Default)]
 struct RequestsOfNode {
     reads: SortedMap<Token, ReadMode>,
-    /// With session and sequence number, which stay the same when a request is sent again.
+    /// The session and sequence number of each write. They stay the same when a request is sent again.
     writes: SortedMap<Token, (SessionId, u64)>,
     /// How often each session and sequence number occurs in `writes`.
     attempts: BTreeMap<(SessionId, u64), u32>,
@@ -47,21 +47,26 @@ impl OpenRequests {
         }
     }
 
-    /// A node answered a request in the current step. Returns the request, or `None` if it is one of an operator, which
+    /// A node answered a request in the current step. Returns the request, or `None` if it came from an operator, because those
     /// are not recorded here.
     pub(crate) fn reply(&mut self, node: NodeId, token: Token, granted: bool) -> Option<RequestKind> {
         let open = &mut self.nodes[position(node)];
         let answered = open.reads.remove(&token).map(RequestKind::Read).or_else(|| open.remove_write(token));
-        let new = open.new.filter(|(new, _)| granted && *new == token);
-        open.granted_at_once = open.granted_at_once.or(new.map(|(_, asks)| asks));
+        if granted
+            && let Some((new, asks)) = open.new
+            && new == token
+        {
+            open.granted_at_once.get_or_insert(asks);
+        }
         answered
     }
 
-    /// The step is over.
+    /// Ends the current step of a node.
     #[inline]
     pub(crate) fn step(&mut self, node: NodeId) {
         let open = &mut self.nodes[position(node)];
-        (open.new, open.granted_at_once) = (None, None);
+        open.new = None;
+        open.granted_at_once = None;
     }
 
     /// Drops the requests of a node that has crashed.
@@ -79,10 +84,9 @@ impl OpenRequests {
         self.nodes[position(node)].reads.len()
     }
 
-    /// The number of different writes that a node has not answered, minus `some`. A write that was sent again counts
-    /// once.
-    pub(crate) fn writes_beyond(&self, node: NodeId, some: u64) -> u64 {
-        (self.nodes[position(node)].attempts.len() as u64).saturating_sub(some)
+    /// By how many the different writes that a node has not answered exceed `count`. A write that was sent again counts once.
+    pub(crate) fn writes_beyond(&self, node: NodeId, count: u64) -> u64 {
+        (self.nodes[position(node)].attempts.len() as u64).saturating_sub(count)
     }
 
     /// The number of requests kept.

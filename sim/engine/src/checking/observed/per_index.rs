@@ -93,8 +93,8 @@ impl<T: Copy> PerIndex<T> {
 }
 
 impl<T: Clone + Default> PerIndex<T> {
-    /// The item at `index`, after the list was extended with defaults up to there; `None` if it was forgotten.
-    pub(crate) fn reach(&mut self, index: LogIndex) -> Option<&mut T> {
+    /// Extends the list with defaults up to `index`, and returns the item there. Returns `None` if that item was forgotten.
+    pub(crate) fn get_or_extend(&mut self, index: LogIndex) -> Option<&mut T> {
         let slot = self.slot(index)?;
         if self.items.len() <= slot {
             self.items.resize(slot + 1, T::default());
@@ -117,8 +117,8 @@ mod tests {
             (window.get(LogIndex(3)), window.get(LogIndex(4)), window.get(LogIndex(10))),
             (None, Some(&4), None)
         );
-        assert_eq!(window.reach(LogIndex(3)), None);
-        assert_eq!(window.reach(LogIndex(12)), Some(&mut 0));
+        assert_eq!(window.get_or_extend(LogIndex(3)), None);
+        assert_eq!(window.get_or_extend(LogIndex(12)), Some(&mut 0));
         window.truncate(LogIndex(6));
         assert_eq!((window.last(), window.next()), (Some(&5), LogIndex(6)));
         window.forget_before(LogIndex(2));

@@ -8,8 +8,8 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 
 impl ObservedCluster {
-    /// Whether the `answers` that `node` has had `since` that time rule out a newer leader. Its `current` configuration counts, and so
-    /// does any other that it has used meanwhile. A follower relies on the configurations of the leader that has answered it.
+    /// Whether the `answers` that `node` has received `since` that time rule out a newer leader. Its `current` configuration counts,
+    /// and so does any other that it has used meanwhile. A follower relies on the configurations of the leader that answered it.
     pub(crate) fn rules_out_newer_leader(
         &self,
         node: NodeId,
@@ -18,7 +18,7 @@ impl ObservedCluster {
         since: Time,
     ) -> bool {
         let blocks = |membership: &Membership| blocks_elections(self, membership, answers);
-        let counts = |user, is_leader| user == node || is_leader && answers & only(user) != 0;
+        let counts = |user, is_leader| user == node || (is_leader && answers & only(user) != 0);
         let mut former = self.recent_configurations.since(since);
         let mut users = self.nodes().filter(|user| counts(user.id, user.leads()));
         blocks(current)
@@ -31,8 +31,8 @@ impl ObservedCluster {
     }
 }
 
-/// Whether the other voters are too few for an election, in each half of a joint configuration. Of an even number of voters, half
-/// is enough for that.
+/// Whether the voters that have not answered are too few to win an election, in each half of a joint configuration. With an even
+/// number of voters, answers from half of them are enough for that.
 fn blocks_elections(observed: &ObservedCluster, membership: &Membership, answers: NodeSet) -> bool {
     [&membership.voters.incoming, &membership.voters.outgoing].iter().all(|half| {
         let others = half.voters().iter().filter(|voter| answers & only(**voter) == 0).count();

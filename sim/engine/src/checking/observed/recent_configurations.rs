@@ -11,7 +11,7 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use std::sync::Arc;
 
-/// The configurations that nodes no longer use, or no longer lead, in the order in which that ended.
+/// Each use of a configuration that has ended, in the order of their ends. A use also ends when its node stops leading.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecentConfigurations(Vec<FormerUse>);
 

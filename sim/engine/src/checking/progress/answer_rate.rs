@@ -2,7 +2,7 @@
 //! for all other checkers.
 //!
 //! The checker compares two **periods** in which no fault or mishap touches any host or link. The first is the earliest with
-//! enough writes. The second begins a while after a fault has ended. The cluster is accused if it answers less than half as
+//! enough writes. The second begins a while after a fault has ended. It is a violation if the cluster answers less than half as
 //! many writes per second in the second. Clients may just ask less often, and another leader may have slower links. So the mean
 //! write, and at least a quarter of all, must also wait much longer than before, and longer than latencies and syncs explain.
 
@@ -23,7 +23,6 @@ const WRITES: u64 = 10;
 /// How many times as long a slow write waits as the mean one before.
 const SLOWDOWN: u64 = 4;
 
-/// The two periods.
 #[derive(Clone, Debug)]
 pub(crate) struct AnswerRate {
     settings: ProgressSettings,
@@ -34,7 +33,7 @@ pub(crate) struct AnswerRate {
     current: Option<Period>,
     /// When a fault or mishap last began or ended anywhere.
     changed_at: Time,
-    /// Until when no period can begin.
+    /// No period can begin before this time.
     next_attempt: Time,
     pub(super) attempts: Attempts,
 }
@@ -72,7 +71,8 @@ impl AnswerRate {
             self.attempts.count(at, Err(excuse));
         }
         self.before = self.before.or(self.current.filter(|period| WRITES <= period.writes));
-        (self.current, self.changed_at) = (None, self.changed_at.max(at));
+        self.current = None;
+        self.changed_at = self.changed_at.max(at);
     }
 
     pub(crate) fn on_request(&mut self, request: ClientRequest) {
@@ -92,16 +92,23 @@ impl AnswerRate {
             }
             return Ok(());
         };
-        (period.ended, period.writes, period.waits) = (at, period.writes + 1, period.waits + wait.0);
+        period.ended = at;
+        period.writes += 1;
+        period.waits += wait.0;
         period.slow_writes += u64::from(period.limit < wait);
         let is_complete = WRITES <= period.writes && period.began + self.settings.timeouts(TIMEOUTS) <= at;
-        let (Some(before), true) = (self.before, is_complete) else { return Ok(()) };
+        let Some(before) = self.before else { return Ok(()) };
+        if !is_complete {
+            return Ok(());
+        }
         let after = self.current.take().expect("it is complete");
         self.attempts.count(at, Ok(()));
         let length = |period: Period| u128::from((period.ended - period.began).0);
-        let is_rare =
+        let rate_has_halved =
             2 * u128::from(after.writes) * length(before) < u128::from(before.writes) * length(after);
-        if !is_rare || after.waits / after.writes <= after.limit.0 || after.slow_writes < after.writes / 4 {
+        let mean_is_slow = after.limit.0 < after.waits / after.writes;
+        let many_are_slow = after.writes / 4 <= after.slow_writes;
+        if !(rate_has_halved && mean_is_slow && many_are_slow) {
             return Ok(());
         }
         let [before, after] = [before, after].map(|period| {
@@ -152,7 +159,8 @@ mod tests {
     /// Before a fault, a write comes every 10 ns and waits for 4. Afterwards it comes and waits as given. The result is whether
     /// the cluster is accused, or why it is not judged.
     fn is_accused(interval: u64, wait: u64, after: &Grades, end: u64) -> Result<bool, Excuse> {
-        let (mut checker, mut health) = (AnswerRate::new(SETTINGS), Health::new(3));
+        let mut checker = AnswerRate::new(SETTINGS);
+        let mut health = Health::new(3);
         let down = Grades::healthy().with_host(2, HostGrade::Stopped);
         let mut is_accused = false;
         for (grades, times, interval, wait) in
@@ -161,7 +169,9 @@ mod tests {
             health.regrade(Time(times.start), grades);
             checker.on_change(Time(times.start), Excuse::FrequentFaults);
             for at in times.step_by(interval as usize) {
-                let (node, token, client) = (NodeId::new(1), Token(at), ClientId(1));
+                let node = NodeId::new(1);
+                let token = Token(at);
+                let client = ClientId(1);
                 checker.on_request(ClientRequest {
                     step: 0,
                     at: Time(at),

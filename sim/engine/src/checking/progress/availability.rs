@@ -1,14 +1,14 @@
 //! Availability (Raft §2): requests are answered as long as a majority of the voters works and its members reach each
 //! other, whatever is wrong with all other nodes and links, and however long it lasts. The liveness checker judges the
-//! cluster only after all faults have ended, so it misses a cluster that stands still exactly as long as a fault lasts.
+//! cluster only after all faults have ended, so it misses a cluster that stalls for exactly as long as a fault lasts.
 //!
-//! A cluster is accused only if all of this is true:
+//! A violation is reported only if all of this is true:
 //!
 //! - For a while no fault has begun or ended, no operator has sent an instruction, no node has appended a configuration,
 //!   and no request of this kind has been answered. There are two kinds: writes, and reads that need a leader.
 //! - After that, each voter that responds has got a request, and has had time to answer it. A request to a follower says
 //!   nothing about that node as leader, so a new leader needs a request of its own. Only the first few leaders do: a
-//!   cluster that elects one after the other stands still too.
+//!   cluster that elects one after the other has stalled too.
 //! - If a disk hangs and its node no longer leads, the time for an election has passed since the first write to it.
 //! - A quorum of the committed configuration, and of every one in use, **works**: its nodes run, their disks are fast
 //!   enough, each lacks at most a few committed entries, and every message between two of them arrives in time. So the
@@ -56,27 +56,27 @@ pub(crate) struct Availability {
 /// How long a cluster may take if nothing disturbs it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Patience {
-    /// To elect a leader, also after several split votes.
+    /// The time to elect a leader, even after several split votes.
     pub election: Span,
-    /// To answer a request once there is a leader.
+    /// The time to answer a request once there is a leader.
     pub answer: Span,
 }
 
 /// The progress with one kind of request.
 #[derive(Clone, Debug)]
 struct Progress {
-    /// When a node answered one for the last time.
+    /// When any node last answered such a request.
     answered_at: Time,
-    /// For each node, when it got the first one after the time that an election may take.
+    /// For each node, when it got its first request after the time that an election may take.
     asked_at: Vec<Time>,
     /// The number of leaders that were elected since the first request after `counted_from`.
     elections: u32,
     counted_from: Time,
-    /// When the first one for a node arrived for the last time while no quorum worked.
+    /// When a node last got such a first request while no quorum worked.
     asked_without_quorum_at: Option<Time>,
 }
 
-/// The number of new leaders in a row that each get a request of their own before the cluster is accused.
+/// The number of new leaders in a row that each get a request of their own before a violation is reported.
 const NEW_LEADERS: u32 = 2;
 
 impl Availability {
@@ -100,7 +100,7 @@ impl Availability {
 
     fn progress(&mut self, asks: RequestKind) -> Option<&mut Progress> {
         match asks {
-            // Every node answers these, also without a leader.
+            // Every node answers stale reads, even without a leader.
             RequestKind::Read(ReadMode::Stale) => None,
             RequestKind::Read(_) => Some(&mut self.reads),
             RequestKind::Write { .. } => Some(&mut self.writes),
@@ -143,7 +143,8 @@ impl Availability {
         node: NodeId,
         asks: RequestKind,
     ) -> Result<(), Violation> {
-        let (now, patience) = (observed.environment.now, self.patience);
+        let now = observed.environment.now;
+        let patience = self.patience;
         let pre_vote = self.pre_vote;
         let working_quorum = || working_quorum(observed, patience, pre_vote);
         let unchanged_since =
@@ -156,12 +157,14 @@ impl Availability {
                 .count(now, had_time.and_then(|()| working_quorum().map(drop).ok_or(Excuse::NoQuorum)));
         }
         let Some(progress) = self.progress(asks) else { return Ok(()) };
+        // By this time, the cluster must have had a leader.
         let led_from = unchanged_since.max(progress.answered_at) + patience.election;
         if now < led_from {
             return Ok(());
         }
         if progress.counted_from != led_from {
-            (progress.counted_from, progress.elections) = (led_from, 0);
+            progress.counted_from = led_from;
+            progress.elections = 0;
         }
         let asked_at = &mut progress.asked_at[position(node)];
         if *asked_at < led_from {
@@ -179,11 +182,12 @@ impl Availability {
         }
         let has_worked_since_asked = progress.asked_without_quorum_at.is_none_or(|at| at < led_from);
         let Some(working) = working_quorum().filter(|_| has_worked_since_asked) else {
-            // To ask again at each request would cost time, and the answer changes only with the logs.
+            // Start over, because looking for a quorum at each request is slow, and the result changes only with the logs.
             progress.answered_at = now;
             return Ok(());
         };
-        let (working, remark) = (name_nodes(working.iter().copied()), obsolete_leader::remark(observed));
+        let working = name_nodes(working.iter().copied());
+        let remark = obsolete_leader::remark(observed);
         let kind = if matches!(asks, RequestKind::Read(_)) { "read" } else { "write" };
         let detail = format!(
             "the healthy nodes ({working}) can reach each other, and no fault has begun or ended for {}, but no node has answered a {kind} \
@@ -196,7 +200,7 @@ impl Availability {
     }
 }
 
-/// Whether a disk has begun to hang so lately that the election which it has caused may still be under way.
+/// Whether a leader's disk began to hang so recently that the resulting election may still be under way.
 fn replaces_stalled_leader(observed: &ObservedCluster, patience: Patience) -> bool {
     let environment = &observed.environment;
     environment.now < environment.stalled_at + patience.election
@@ -246,13 +250,15 @@ fn working_quorum(observed: &ObservedCluster, patience: Patience, pre_vote: bool
     let configurations: Vec<&Membership> =
         in_use.chain([observed.committed_log.configurations.latest().1]).collect();
     let ready = those_of(persists, |node| !takes_backlog(observed, observed.node(node), patience));
-    let quorum = (1..=ready).filter(|set| set & !ready == 0).find(|set| {
-        members(*set).all(|member| set & !connected[position(member)] == 0 && catches_up_soon(member, *set))
-            && configurations.iter().all(|membership| suffices(membership, *set))
-            // A leader that has appended its own removal is no voter by it, but its log may be the newest.
-            && members(*set).all(|member| suffices(&observed.node(member).membership, *set))
-            && (pre_vote || !has_unknown_candidate(observed, *set))
-    })?;
+    let works = |set: NodeSet| {
+        members(set).all(|member| set & !connected[position(member)] == 0 && catches_up_soon(member, set))
+    && configurations.iter().all(|membership| suffices(membership, set))
+    // A leader that has appended its own removal is no voter by it, but its log may be the newest.
+    && members(set).all(|member| suffices(&observed.node(member).membership, set))
+    && (pre_vote || !has_unknown_candidate(observed, set))
+    };
+    let mut subsets_of_ready = (1..=ready).filter(|set| set & !ready == 0);
+    let quorum = subsets_of_ready.find(|set| works(*set))?;
     Some(members(quorum).collect())
 }
 

@@ -2,10 +2,10 @@
 //! the writes end never counts for a quorum, and never becomes a voter.
 //!
 //! A member is **watched** while one leader commits entries, no fault or mishap touches their two hosts and links, and the
-//! member has never lost its disk. It may lag for any time, because its window may be too narrow for the load. It is
-//! accused in three cases:
+//! member has never lost its disk. It may lag for any time, because its window may be too narrow for the load. A violation is
+//! reported in three cases:
 //!
-//! - **It stands still**: it lacks a committed entry, and its log does not change. That is no evidence while the leader
+//! - **It stalls**: it lacks a committed entry, and its log does not change. That is no evidence while the leader
 //!   may be sending a snapshot in many chunks. After a fault the leader may wait for twice as long as the fault has lasted,
 //!   as with an exponential backoff.
 //! - **The search for the place where the logs agree** gives the leader time again with each step back. It begins where
@@ -26,14 +26,14 @@ use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode,
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 
-/// For how many election timeouts a member may stand still.
+/// For how many election timeouts a member may stall.
 const TIMEOUTS: u64 = 10;
 
 /// The number of slow snapshots in a row that is a violation. A leader may compact once before it knows of the member's
 /// need, and once more for a snapshot that it had begun by then.
 const SNAPSHOTS: u32 = 4;
 
-/// The number of steps back through later entries from which on they give no time.
+/// After this many steps back through later entries, further ones give the leader no more time.
 const SEARCH_STEPS: u64 = 8;
 
 /// The progress of all members.
@@ -61,19 +61,19 @@ struct Watch {
     since: Time,
     leader: NodeId,
     term: Term,
-    standstill: Option<Standstill>,
+    stall: Option<Stall>,
     /// The snapshots that the member has installed since it last appended entries.
     snapshots: Option<Snapshots>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Standstill {
+struct Stall {
     since: Time,
     /// The committed index that the member lacked then.
     lacks: LogIndex,
-    /// `None` after the leader has gone further back, until its next commit.
+    /// This is `None` from when the leader goes further back until its next commit.
     deadline: Option<Time>,
-    /// The lowest index after which the leader has offered entries since.
+    /// The lowest index after which the leader has offered entries during the stall. It is `u64::MAX` before the first offer.
     offered_after: LogIndex,
     /// How often the leader has gone back through entries that its search didn't need to visit.
     needless_steps: u64,
@@ -99,21 +99,26 @@ impl CatchUp {
             return;
         }
         let Member { watch, search_start, .. } = &mut self.nodes[position(to)];
-        let (term, last) = (leader.last_view.term, leader.last_view.last);
+        let term = leader.last_view.term;
+        let last = leader.last_view.last;
         search_start.take_if(|(known, _)| *known < term);
         let (_, start) = *search_start.get_or_insert((term, last.index));
-        if let Some(Watch { leader: watched, standstill: Some(standstill), .. }) = watch
+        if let Some(Watch { leader: watched, stall: Some(stall), .. }) = watch
             && *watched == leader.id
             && LogIndex::ZERO < previous
-            && previous < standstill.offered_after
+            && previous < stall.offered_after
         {
-            let is_first = std::mem::replace(&mut standstill.offered_after, previous) == LogIndex(u64::MAX);
+            let is_first = stall.offered_after == LogIndex(u64::MAX);
+            stall.offered_after = previous;
             if is_first || previous <= start {
-                (standstill.deadline, standstill.needless_steps) = (None, 0);
+                stall.deadline = None;
+                stall.needless_steps = 0;
             } else {
-                standstill.needless_steps += 1;
-                // A few steps back are a leader that gives up the entries that it had sent ahead.
-                standstill.deadline.take_if(|_| standstill.needless_steps < SEARCH_STEPS);
+                stall.needless_steps += 1;
+                // A few steps back are normal when a leader gives up the entries that it had sent ahead.
+                if stall.needless_steps < SEARCH_STEPS {
+                    stall.deadline = None;
+                }
             }
         }
     }
@@ -127,26 +132,30 @@ impl CatchUp {
     ) -> Result<(), Violation> {
         let node = observed.node(view.node);
         if view.role != Role::Leader {
-            let moves = view.last != node.last_view.last || node.last_view.commit < view.commit;
-            return if moves { self.on_progress(observed, view, at) } else { Ok(()) };
+            let has_advanced = view.last != node.last_view.last || node.last_view.commit < view.commit;
+            return if has_advanced { self.on_progress(observed, view, at) } else { Ok(()) };
         }
         if view.commit <= observed.committed_log.end() {
             return Ok(());
         }
-        if self.led_since.0 < view.term {
-            self.led_since = (view.term, if self.led_since.0 == Term::ZERO { Time::ZERO } else { at });
+        let (latest_term, _) = self.led_since;
+        if latest_term < view.term {
+            // The first leader replaces none.
+            self.led_since = (view.term, if latest_term == Term::ZERO { Time::ZERO } else { at });
         }
         for member in observed.nodes().filter(|member| member.id != view.node) {
             let Member { watch, search_start, .. } = &mut self.nodes[position(member.id)];
             if member.has_ever_lost_disk || !view.membership.contains(member.id) {
-                (*watch, *search_start) = (None, None);
+                *watch = None;
+                *search_start = None;
                 continue;
             }
             let fault = observed.environment.health.last_fault_of_pair(view.node, member.id);
             watch.take_if(|watch| watch.since < fault.until || watch.term != view.term);
             if fault.until <= at {
-                let (leader, term) = (view.node, view.term);
-                watch.get_or_insert(Watch { since: at, leader, term, standstill: None, snapshots: None });
+                let leader = view.node;
+                let term = view.term;
+                watch.get_or_insert(Watch { since: at, leader, term, stall: None, snapshots: None });
             }
             if self.attempts.are_needed() {
                 let time_limit = self.settings.timeouts(TIMEOUTS);
@@ -162,11 +171,13 @@ impl CatchUp {
 
     /// The log or the commit index of a member has changed in the step that led to `view`.
     fn on_progress(&mut self, observed: &ObservedCluster, view: &View, at: Time) -> Result<(), Violation> {
-        let (node, member) = (observed.node(view.node), &mut self.nodes[position(view.node)]);
+        let node = observed.node(view.node);
+        let member = &mut self.nodes[position(view.node)];
         let fault = |watch: &Watch| observed.environment.health.last_fault_of_pair(watch.leader, view.node);
         member.watch.take_if(|watch| watch.term != view.term || watch.since < fault(watch).until);
         let Some(watch) = &mut member.watch else { return Ok(()) };
-        (member.moved_at, watch.standstill) = (at, None);
+        member.moved_at = at;
+        watch.stall = None;
         if node.appended_from.is_some() {
             watch.snapshots = None;
         } else if node.log_was_replaced {
@@ -174,14 +185,14 @@ impl CatchUp {
             let (count, first_at) = earlier.map_or((1, at), |earlier| (earlier.count + 1, earlier.first_at));
             watch.snapshots = Some(Snapshots { count, first_at, latest_at: at });
             if SNAPSHOTS <= count {
+                let leader = NodeAtTerm(watch.leader, watch.term);
                 let detail = format!(
                     "{} does not catch up: it installed {count} snapshots in {} with no entries in between, the last \
-                     up to {}; {} compacts the entries behind each one before it has arrived",
+                     up to {}; {leader} compacts the entries behind each one before it has arrived",
                     node.id,
                     at - first_at,
                     view.last,
-                    NodeAtTerm(watch.leader, watch.term),
-                ).about(&[&view.last, &NodeAtTerm(watch.leader, watch.term)]);
+                ).about(&[&view.last, &leader]);
                 return Err(rule::NO_SNAPSHOT_LOOP.violation(node.id, detail));
             }
         }
@@ -199,43 +210,43 @@ impl CatchUp {
         let Member { moved_at, watch: Some(watch), .. } = &mut self.nodes[position(node.id)] else {
             return Ok(());
         };
-        if watch.standstill.is_none() && node.log.id(view.commit) == leader.log.id(view.commit) {
+        if watch.stall.is_none() && node.log.id(view.commit) == leader.log.id(view.commit) {
             return Ok(());
         }
-        let new = Standstill {
+        let new = Stall {
             since: at,
             lacks: view.commit,
             deadline: None,
             offered_after: LogIndex(u64::MAX),
             needless_steps: 0,
         };
-        let Standstill { since, lacks, deadline, offered_after, needless_steps } =
-            watch.standstill.get_or_insert(new);
+        let Stall { since, lacks, deadline, offered_after, needless_steps } = watch.stall.get_or_insert(new);
         let backoff = *since - *moved_at;
         let deadline = *deadline.get_or_insert(at + self.settings.timeouts(TIMEOUTS) + backoff + backoff);
-        if at <= deadline || !self.settings.snapshots_are_quick() && node.may_need_snapshot(leader.snapshot) {
+        let may_get_slow_snapshot =
+            || !self.settings.snapshots_are_quick() && node.may_need_snapshot(leader.snapshot);
+        if at <= deadline || may_get_slow_snapshot() {
             return Ok(());
         }
+        let me = NodeAtTerm(view.node, view.term);
         if SEARCH_STEPS <= *needless_steps {
             let detail = format!(
-                "{} does not catch up: its log has been stuck at {} for {}; {} has gone back {needless_steps} times through \
+                "{} does not catch up: its log has been stuck at {} for {}; {me} has gone back {needless_steps} times through \
                  entries that it appended after it first addressed the member, and is only at index {offered_after}",
                 node.id,
                 node.last_view.last,
                 at - *since,
-                NodeAtTerm(view.node, view.term),
-            ).about(&[&node.last_view.last, &NodeAtTerm(view.node, view.term), offered_after]);
+            ).about(&[&node.last_view.last, &me, offered_after]);
             return Err(rule::SEARCH_ENDS.violation(node.id, detail));
         }
         let detail = format!(
             "{} does not catch up: it has lacked the committed index {lacks} for {}, and its log still ends at {}; but \
-             {} has committed up to index {} since, and no message between them is lost or late",
+             {me} has committed up to index {} since, and no message between them is lost or late",
             node.id,
             at - *since,
             node.last_view.last,
-            NodeAtTerm(view.node, view.term),
             view.commit,
-        ).about(&[lacks, &node.last_view.last, &NodeAtTerm(view.node, view.term), &view.commit]);
+        ).about(&[lacks, &node.last_view.last, &me, &view.commit]);
         Err(rule::NO_STANDSTILL.violation(node.id, detail))
     }
 }

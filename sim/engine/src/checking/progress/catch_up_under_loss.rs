@@ -2,7 +2,7 @@
 //! each loss never ends if it has many parts.
 //!
 //! A member is watched while it lacks a committed entry, one leader with one snapshot stays, both hosts are reliable, and their
-//! links are fast and lose some messages, but at most one in five. It is accused if its log does not change for a time in which
+//! links are fast and lose some messages, but at most one in five. It is a violation if its log does not change for a time in which
 //! each message that it needs could be lost and sent again.
 
 use super::ProgressSettings;
@@ -16,7 +16,7 @@ use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode,
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 
-/// The election timeouts for one round trip that succeeds. With one attempt in each, all fail once in 10^13 times.
+/// How many election timeouts one successful round trip may take. With one attempt in each, all fail only once in 10^13 times.
 const TIMEOUTS: u64 = 30;
 
 /// The progress of all members.
@@ -38,11 +38,11 @@ struct Member {
     position: (EntryId, LogIndex),
     /// When the member was last seen to advance, or to be fully caught up.
     moved_at: Time,
-    standstill: Option<Standstill>,
+    stall: Option<Stall>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Standstill {
+struct Stall {
     since: Time,
     /// The term and the snapshot of the leader.
     leader: (Term, Option<EntryId>),
@@ -80,25 +80,25 @@ impl CatchUpUnderLoss {
         if self.led_since.0 < view.term {
             self.led_since = (view.term, at);
         }
-        let (leader, health) = (observed.node(view.node), &observed.environment.health);
+        let leader = observed.node(view.node);
+        let health = &observed.environment.health;
         for node in observed.nodes().filter(|node| node.id != view.node) {
             let member = &mut self.nodes[position(node.id)];
             let position = (node.last_view.last, node.last_view.commit);
-            let lacks = position.1 < view.commit && node.log.id(view.commit) != leader.log.id(view.commit);
+            let lacks =
+                node.last_view.commit < view.commit && node.log.id(view.commit) != leader.log.id(view.commit);
             if position != member.position || !lacks {
-                *member = Member { position, moved_at: at, standstill: None };
+                *member = Member { position, moved_at: at, stall: None };
             }
             let is_eligible = health.between(view.node, node.id) == LinkGrade::Lossy
                 && health.host(view.node).min(health.host(node.id)) == HostGrade::Reliable
                 && view.membership.contains(node.id)
                 && node.last_view.term == view.term
                 && !node.has_ever_lost_disk;
-            let (is_watched, changed_at) =
-                (is_eligible && lacks, health.last_change_of_pair(view.node, node.id));
-            member.standstill.take_if(|standstill| {
-                !is_watched
-                    || standstill.leader != (view.term, leader.snapshot)
-                    || standstill.since <= changed_at
+            let is_watched = is_eligible && lacks;
+            let changed_at = health.last_change_of_pair(view.node, node.id);
+            member.stall.take_if(|stall| {
+                !is_watched || stall.leader != (view.term, leader.snapshot) || stall.since <= changed_at
             });
             if is_eligible && changed_at.max(self.led_since.1) + self.settings.timeouts(TIMEOUTS) <= at {
                 attempts.count(at, Ok(()));
@@ -117,10 +117,10 @@ impl CatchUpUnderLoss {
         node: &ObservedNode,
         at: Time,
     ) -> Result<(), Violation> {
-        let (member, commit) = (&mut self.nodes[position(node.id)], node.last_view.commit);
-        let new =
-            Standstill { since: at, leader: (view.term, snapshot), entries: view.last.index.0 - commit.0 };
-        let Standstill { since, entries, .. } = *member.standstill.get_or_insert(new);
+        let member = &mut self.nodes[position(node.id)];
+        let commit = node.last_view.commit;
+        let new = Stall { since: at, leader: (view.term, snapshot), entries: view.last.index.0 - commit.0 };
+        let Stall { since, entries, .. } = *member.stall.get_or_insert(new);
         let may_get_snapshot = node.may_need_snapshot(snapshot);
         let chunks =
             if may_get_snapshot { self.snapshot_bytes.div_ceil(self.settings.chunk_bytes) } else { 0 };
@@ -131,15 +131,15 @@ impl CatchUpUnderLoss {
         {
             return Ok(());
         }
+        let leader = NodeAtTerm(view.node, view.term);
         let detail = format!(
-            "{} does not catch up: its log has been stuck at {} for {}; but {} has committed up to index {}, and at most one in \
+            "{} does not catch up: its log has been stuck at {} for {}; but {leader} has committed up to index {}, and at most one in \
              five messages between them is lost",
             node.id,
             node.last_view.last,
             at - since,
-            NodeAtTerm(view.node, view.term),
             view.commit,
-        ).about(&[&node.last_view.last, &NodeAtTerm(view.node, view.term), &view.commit]);
+        ).about(&[&node.last_view.last, &leader, &view.commit]);
         Err(rule::CATCHES_UP_UNDER_LOSS.violation(node.id, detail))
     }
 }

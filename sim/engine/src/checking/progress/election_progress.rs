@@ -1,7 +1,7 @@
 //! Election progress (Raft §5.2, thesis §4.1): a majority of the committed configuration elects a leader. This needs
 //! neither requests nor CheckQuorum, and a member that still uses an older configuration is no excuse: it must vote.
 //!
-//! A **group** is a set of nodes that respond, and exchange no message with any other. It is accused if all of this is
+//! A **group** is a set of nodes that respond, and exchange no message with any other. A violation needs all of this to be
 //! true:
 //!
 //! - For many election timeouts no fault or mishap has touched the group, none of its nodes has led, and none of their
@@ -33,7 +33,7 @@ const TIMEOUTS: u64 = 20;
 /// the disk latency that it measured.
 const TIMEOUTS_AFTER_SLOW_HOST: u64 = 30;
 
-/// Since when nodes have been without a leader.
+/// Tracks how long each node has been without a leader.
 #[derive(Clone, Debug)]
 pub(super) struct ElectionProgress {
     settings: ProgressSettings,
@@ -93,7 +93,8 @@ impl ElectionProgress {
         if at < self.active_at[position(candidate)] + least && !self.attempts.are_needed() {
             return Ok(());
         }
-        let (health, node) = (&observed.environment.health, observed.node(candidate));
+        let health = &observed.environment.health;
+        let node = observed.node(candidate);
         let group = group_of(health, candidate);
         let time_limit = if health.were_slow & group == 0 {
             least
@@ -110,13 +111,16 @@ impl ElectionProgress {
         }
         let since = members(group).map(|node| self.active_at[position(node)]).fold(fault.until, Time::max);
         let is_led = at < since + time_limit || members(group).any(|node| observed.node(node).leads());
-        let Some(voters) = voters.ok().filter(|_| !is_led) else { return Ok(()) };
+        let Ok(voters) = voters else { return Ok(()) };
+        if is_led {
+            return Ok(());
+        }
         let removal =
             if node.membership.voters.contains(candidate) { "" } else { ", whose removal is not committed," };
         let committed = &observed.committed_log.configurations.latest().1.voters;
         let majority = name_nodes(members(voters).filter(|voter| committed.contains(*voter)));
         let detail = format!(
-"{majority} are a majority of the committed configuration ({}) and reach each other, and {candidate}{removal} could \
+            "{majority} are a majority of the committed configuration ({}) and reach each other, and {candidate}{removal} could \
              win with its log up to {}; but they have had no leader for {}",
             Voters(committed),
             node.last_view.last,
@@ -166,7 +170,7 @@ fn voters_for(
 ) -> Option<NodeSet> {
     let (committed_at, committed) = observed.committed_log.configurations.latest();
     let own = &*candidate.membership;
-    // It may have the only log that can win (thesis §4.2.2).
+    // A node whose removal is not committed may have the only log that can win (thesis §4.2.2).
     let is_being_removed =
         activation == Activation::WhenAppended && committed_at < candidate.configurations.latest().0;
     let may_campaign =

@@ -1,11 +1,10 @@
 //! Leader stability: in a cluster that nothing disturbs, a leader keeps its leadership. Every change of leader interrupts
 //! all clients, and a cluster that changes leaders again and again under load is as good as down.
 //!
-//! Slow disks and many requests are no reason for a change: neither a leader nor its followers need a disk to hear each
-//! other. A fault, an operator, and a lost or late message are. A
-//! change of the membership is one too: the leader may remove itself, and a server that does not know of its removal may
-//! campaign endlessly (thesis §4.2.3). A leader that was told to transfer its leadership may first let the target catch up,
-//! for any time.
+//! Slow disks and many requests are no reason for a change, because neither a leader nor its followers need a disk to hear each
+//! other. A fault, an operator, and a lost or late message are reasons. So is a change of the membership: the leader may remove
+//! itself, and a server that does not know of its removal may campaign endlessly (thesis §4.2.3). A leader that was told to
+//! transfer its leadership may first take any time to let the target catch up.
 
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::LastFault;
@@ -16,7 +15,6 @@ use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::role::Role;
 
-/// The checker.
 #[derive(Clone, Debug)]
 pub(crate) struct LeaderStability {
     /// How long a cluster may still change its leader after a disturbance.
@@ -53,8 +51,12 @@ fn last_disturbance(observed: &ObservedCluster) -> LastFault {
     if environment.told_to_transfer.is_some_and(|told| observed.leaders.latest() == Some(told)) {
         return LastFault::change(environment.now);
     }
-    let of_removed = LastFault::at(environment.removed_campaigned_at, Excuse::MembershipChange);
-    environment.health.last_disturbance().max(LastFault::change(environment.reconfigured_at)).max(of_removed)
+    let removed_campaign = LastFault::at(environment.removed_campaigned_at, Excuse::MembershipChange);
+    environment
+        .health
+        .last_disturbance()
+        .max(LastFault::change(environment.reconfigured_at))
+        .max(removed_campaign)
 }
 
 #[inline]
@@ -67,16 +69,17 @@ fn check(observed: &ObservedCluster, view: &View, at: Time, settling: Span) -> R
     let Some((term, leader)) = observed.leaders.latest() else { return Ok(()) };
     let former = observed.node(leader);
     // A leader that has been replaced before has nothing to lose.
-    if !former.leads() || former.last_view.term != term || stepped_down && leader != view.node {
+    if !former.leads() || former.last_view.term != term || (stepped_down && leader != view.node) {
         return Ok(());
     }
     let calm_for = at - last_disturbance(observed).until.min(at);
-    // It steps down when its removal is committed, which slow disks can delay for any time.
+    // A removed leader steps down when its removal is committed, which slow disks can delay for any time.
     let leader_is_removed = !former.membership.voters.contains(leader);
     if calm_for <= settling || leader_is_removed {
         return Ok(());
     }
-    let (me, former) = (NodeAtTerm(view.node, view.term), NodeAtTerm(leader, term));
+    let me = NodeAtTerm(view.node, view.term);
+    let former = NodeAtTerm(leader, term);
     let what = if stepped_down {
         format!("{former} lost its leadership").about(&[&former])
     } else {

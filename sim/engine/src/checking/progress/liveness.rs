@@ -12,7 +12,7 @@ use crate::base::property::{About, PropertyRule, Sentence, Unchecked, Violation,
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
 use crate::checking::observed::obsolete_leader;
-use seaworthy_core::types::{EntryId, LogIndex, Term};
+use seaworthy_core::types::{EntryId, NodeId, Term};
 
 /// The state of the run that decides whether the cluster has converged.
 #[derive(Clone, Debug, Default)]
@@ -77,7 +77,7 @@ impl Liveness {
             observed.nodes().filter(|node| node.up && !node.lost_disk_as_voter && members.contains(node.id))
         };
         let highest = running().map(|node| node.last_view.term).max().unwrap_or(Term::ZERO);
-        // A removed leader that stays is no standstill, if the system is not meant to have the rule against it.
+        // A removed leader that stays still counts as a leader, if the user has switched off the rule against that.
         let steps_down = rule::REMOVED_STEPS_DOWN;
         let may_stay = !unchecked.passed.contains(&steps_down.property) && unchecked.excuses(steps_down);
         let mut leaders = running().chain(observed.nodes().filter(|_| may_stay));
@@ -108,7 +108,7 @@ impl Missing<'_> {
         }
     }
 
-    fn node(&self) -> Option<seaworthy_core::types::NodeId> {
+    fn node(&self) -> Option<NodeId> {
         match self {
             Self::CaughtUpReplica { node, .. } => Some(node.id),
             Self::Leader { .. } | Self::Answers { .. } => None,
@@ -126,7 +126,8 @@ impl Missing<'_> {
             Self::Answers { open } => format!("{open} operations have no answer").into(),
             Self::CaughtUpReplica { node, last } => {
                 let seen = &node.last_view;
-                let (commit, applied): (LogIndex, LogIndex) = (seen.commit, seen.applied);
+                let commit = seen.commit;
+                let applied = seen.applied;
                 let me = NodeAtTerm(node.id, seen.term);
                 format!(
                     "the log of {me} ends at {}, is committed up to {commit} and applied up to {applied}, \

@@ -1,9 +1,9 @@
-//! The checkers of progress. `liveness` judges a cluster whose faults and writes have ended, and `availability` is content if
-//! any node answers. The others see what both miss.
+//! The checkers of progress. `liveness` checks a cluster whose faults and writes have ended, and `availability` is satisfied if any
+//! node answers. The others catch what these two miss.
 //!
-//! Each asks [`Health`](crate::base::health::Health) about the hosts and links that it relies on. Most accuse only after a time
-//! in which nothing was lost or late there. So chance is no excuse, and a few attempts that fail are evidence. Each also counts
-//! its [`Attempts`], so that a run can say what was not judged, and why.
+//! Each asks [`Health`](crate::base::health::Health) about the hosts and links that it relies on. Most report a violation only after a
+//! period in which no message was lost or late there, so bad luck cannot explain a few failed attempts. Each also counts its
+//! [`Attempts`], so that a run can say what was not checked, and why.
 
 mod settings;
 pub(super) mod liveness;
@@ -36,7 +36,7 @@ use catch_up_under_loss::CatchUpUnderLoss;
 use election_progress::ElectionProgress;
 use node_availability::NodeAvailability;
 
-/// The checkers of progress but `liveness`. One that is `None` is ruled out by the scenario or the system.
+/// All checkers of progress except `liveness`. A checker is `None` if the scenario or the system rules it out.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProgressCheckers {
     pub(super) availability: Option<Availability>,
@@ -46,11 +46,11 @@ pub(super) struct ProgressCheckers {
     pub(super) while_faults_last: Option<WhileFaultsLast>,
     /// Whether all faults have ended. Then `liveness` sets the deadline.
     pub(super) is_healed: bool,
-    /// The faults until then.
+    /// When faults were in force, until the last one ended.
     pub(super) fault_times: FaultTimes,
 }
 
-/// The checkers that end with the last fault.
+/// The checkers that stop when the last fault ends.
 #[derive(Clone, Debug)]
 pub(super) struct WhileFaultsLast {
     pub(super) node_availability: Option<NodeAvailability>,
@@ -60,35 +60,35 @@ pub(super) struct WhileFaultsLast {
 }
 
 impl ProgressCheckers {
-    /// `None` after the last fault.
+    /// Returns `None` once the last fault has ended.
     #[inline(always)]
     pub(super) fn while_faults_last(&mut self) -> Option<&mut WhileFaultsLast> {
         self.while_faults_last.as_mut().filter(|_| !self.is_healed)
     }
 
-    /// `None` after the last fault, which also ends the workload.
+    /// Returns `None` once the last fault has ended, because the workload ends then too.
     #[inline(always)]
     pub(super) fn answer_rate(&mut self) -> Option<&mut AnswerRate> {
         self.answer_rate.as_mut().filter(|_| !self.is_healed)
     }
 
-    /// Whether a property was judged in a run whose faults were over at `end`; `None` if it is none of these.
+    /// Whether a property was judged in a run whose faults were over at `end`. Returns `None` if none of these checkers has it.
     pub(super) fn was_judged(&self, property: Property, end: Time) -> Option<Result<(), Excuse>> {
         let lasting = self.while_faults_last.as_ref();
         let attempts: Option<&Attempts> = match property {
-            Property::Availability => self.availability.as_ref().map(|it| &it.attempts),
-            Property::LeaderStability => self.leader_stability.as_ref().map(|it| &it.attempts),
+            Property::Availability => self.availability.as_ref().map(|checker| &checker.attempts),
+            Property::LeaderStability => self.leader_stability.as_ref().map(|checker| &checker.attempts),
             Property::REQUESTS_ANSWERED => match &self.requests_answered {
                 None => return Some(Err(Excuse::NeedsLiveness)),
                 Some(checker) if self.is_healed && checker.has_owed_reply() => return Some(Ok(())),
                 Some(checker) => Some(&checker.attempts),
             },
-            Property::ANSWER_RATE => self.answer_rate.as_ref().map(|it| &it.attempts),
+            Property::ANSWER_RATE => self.answer_rate.as_ref().map(|checker| &checker.attempts),
             Property::NODE_AVAILABILITY => {
-                lasting.and_then(|it| Some(&it.node_availability.as_ref()?.attempts))
+                lasting.and_then(|checkers| Some(&checkers.node_availability.as_ref()?.attempts))
             }
-            Property::CATCH_UP => lasting.map(|it| &it.catch_up.attempts),
-            Property::ELECTION_PROGRESS => lasting.map(|it| &it.election_progress.attempts),
+            Property::CATCH_UP => lasting.map(|checkers| &checkers.catch_up.attempts),
+            Property::ELECTION_PROGRESS => lasting.map(|checkers| &checkers.election_progress.attempts),
             _ => return None,
         };
         Some(attempts.map_or(Err(Excuse::Settings), |attempts| self.fault_times.reason(attempts, end)))

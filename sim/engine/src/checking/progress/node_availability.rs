@@ -1,10 +1,10 @@
 //! Node availability: in a system with reads at followers, each healthy member answers them (thesis §6.4). Clients that
 //! get no answer move on to another node, which hides a node that never serves.
 //!
-//! A node is accused if it has answered no such read in several **trials**: reads that arrive at least an election timeout
+//! It is a violation if a node answers no such read in several **trials**: reads that arrive at least an election timeout
 //! after each other. From the first trial to the last, all of this was true:
 //!
-//! - The node's term, leader and configuration stayed.
+//! - The node's term, leader and configuration stayed the same.
 //! - No fault, mishap or operator touched the node, its leader, a quorum of that leader, or their links to these two. Without
 //!   such a leader, that holds for all nodes.
 //! - The node is a member in the configurations of all other members, and has never lost its disk.
@@ -71,9 +71,9 @@ struct Trials {
     count: u32,
     first_at: Time,
     latest_at: Time,
-    /// The last index of the cluster at the latest one.
+    /// The last index of the cluster at the latest trial.
     last: LogIndex,
-    /// The number of answers of all nodes at the latest one.
+    /// The number of answers of all nodes at the latest trial.
     answers: u64,
 }
 
@@ -97,12 +97,15 @@ impl NodeAvailability {
             Observation::Requested { node, token, asks: RequestKind::Read(mode) } => {
                 let node = &mut self.nodes[position(node)];
                 node.is_asked = mode == ReadMode::Follower;
-                node.stale_read = (mode == ReadMode::Stale).then_some(token).or(node.stale_read);
+                if mode == ReadMode::Stale {
+                    node.stale_read = Some(token);
+                }
             }
             Observation::Replied { node, token, granted: true } => {
                 let node = &mut self.nodes[position(node)];
                 if node.stale_read != Some(token) {
-                    (node.trials, node.has_answered) = (None, node.is_asked);
+                    node.trials = None;
+                    node.has_answered = node.is_asked;
                     self.answers += 1;
                 }
             }
@@ -117,13 +120,19 @@ impl NodeAvailability {
     fn on_step(&mut self, view: &View, at: Time, health: &Health) -> Result<(), Violation> {
         let node = &mut self.nodes[position(view.node)];
         if !Arc::ptr_eq(&node.membership, &view.membership) {
-            node.trials = node.trials.filter(|_| node.membership == view.membership);
+            if node.membership != view.membership {
+                node.trials = None;
+            }
             node.membership = Arc::clone(&view.membership);
         }
         if (node.term, node.leader) != (view.term, view.leader) {
-            (node.term, node.leader, node.trials) = (view.term, view.leader, None);
+            node.term = view.term;
+            node.leader = view.leader;
+            node.trials = None;
         }
-        (node.leads, node.applied, node.last) = (view.role == Role::Leader, view.applied, view.last.index);
+        node.leads = view.role == Role::Leader;
+        node.applied = view.applied;
+        node.last = view.last.index;
         if !std::mem::take(&mut node.is_asked) {
             return Ok(());
         }
@@ -131,10 +140,8 @@ impl NodeAvailability {
             && node.trials.is_none_or(|trials| trials.latest_at + self.interval <= at);
         if self.next_attempt <= at && self.attempts.are_needed() {
             self.next_attempt = at + self.interval;
-            self.attempts.count(
-                at,
-                self.could_serve(view.node, Span(self.interval.0 * u64::from(TRIALS)), at, health),
-            );
+            let length_of_trials = self.interval * u64::from(TRIALS);
+            self.attempts.count(at, self.could_serve(view.node, length_of_trials, at, health));
         }
         if is_trial { self.on_trial(view.node, at, health) } else { Ok(()) }
     }
@@ -165,7 +172,7 @@ impl NodeAvailability {
         Err(violation(Property::NODE_AVAILABILITY, id, detail))
     }
 
-    /// The leader that `node` follows, if that leads in the same term, and a quorum follows it.
+    /// The leader that `node` follows, if it leads in the node's term and a quorum follows it.
     fn leader_with_quorum(&self, node: &Reader, health: &Health) -> Option<NodeId> {
         let id = node.leader.filter(|id| health.responding & only(*id) != 0)?;
         let leader = &self.nodes[position(id)];
@@ -176,7 +183,7 @@ impl NodeAvailability {
         .then_some(id)
     }
 
-    /// Whether nothing has kept a node from answering reads for so long.
+    /// Whether nothing has kept a node from answering reads during the last `span`.
     fn could_serve(&self, id: NodeId, span: Span, at: Time, health: &Health) -> Result<(), Excuse> {
         if !self.is_member(id, health) {
             return Err(Excuse::NoOccasion);

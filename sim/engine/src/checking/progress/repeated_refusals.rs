@@ -5,7 +5,7 @@ use crate::base::property::{Evidence, Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::ClientRequest;
 
-/// The number of refusals, each at least an election timeout after the one before, that is a violation.
+/// This many refusals are a violation, if each comes at least an election timeout after the one before.
 const REFUSALS: u32 = 6;
 
 /// For each client, the refusals of its current request that have no visible reason.
@@ -18,7 +18,7 @@ struct Series {
     first: ClientRequest,
     count: u32,
     latest_at: Time,
-    /// The writes that the node had carried out at the first refusal, and at the latest.
+    /// How many writes the node had carried out at the first refusal, and at the latest.
     writes_at_first: u64,
     writes_at_latest: u64,
 }
@@ -32,8 +32,8 @@ impl Refusals {
         self.0.retain(|series| series.first.client != client);
     }
 
-    /// Counts a refusal at the time `request.at`, by a node that has carried out so many `writes`. Unless it shows that it
-    /// `leads`, it must prove that by a write between any two refusals.
+    /// Counts a refusal at the time `request.at`, by a node that has carried out this many `writes`. A node that doesn't show that it
+    /// `leads` must prove it, by carrying out a write between any two refusals.
     pub(super) fn count(
         &mut self,
         request: ClientRequest,
@@ -60,7 +60,9 @@ impl Refusals {
         if at < series.latest_at + timeout || writes <= known_writes {
             return Ok(());
         }
-        (series.count, series.latest_at, series.writes_at_latest) = (series.count + 1, at, writes);
+        series.count += 1;
+        series.latest_at = at;
+        series.writes_at_latest = writes;
         if series.count < REFUSALS {
             return Ok(());
         }

@@ -1,13 +1,13 @@
 //! Requests are answered or refused. A client that gets no reply tries again after its timeout, and one that is refused tries
 //! another node. Both hide a node that loses requests from all other checkers.
 //!
-//! A node is accused only while no fault or mishap touches the nodes that respond and the links between them, and only once the
+//! A violation is reported only while no fault or mishap touches the nodes that respond and the links between them, and only once the
 //! cluster is known to **work**: it has carried out a write that arrived after the last change of the environment, or the
 //! node leads and all nodes have applied its log.
 //!
 //! Many protocols ignore some requests on purpose, at a backup or during a change of leader. So by default a node **owes** a
 //! reply only for the first copy of a request, while its client waits for nothing else, and only if it is a steady leader.
-//! A node that shows no role counts as that if it has carried out a write in a cluster that has long been calm. With the
+//! A node that shows no role counts as one if it has carried out a write after a long time without faults. With the
 //! declaration `answers_every_request`, each node owes a reply to each request until it crashes.
 
 use super::repeated_refusals::Refusals;
@@ -25,7 +25,7 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Term, Token};
 use std::sync::Arc;
 
-/// For how many election timeouts a node may owe a reply. A cluster is calm as long after a change of its environment.
+/// For how many election timeouts a node may owe a reply. A cluster also counts as settled this long after its environment changed.
 const TIMEOUTS: u64 = 10;
 
 /// The requests without a reply, and what excuses their nodes.
@@ -37,16 +37,16 @@ pub(crate) struct RequestsAnswered {
     /// Node n is at position n - 1.
     nodes: Vec<ServingNode>,
     open: Vec<OpenRequest>,
-    /// By the number of the client: the highest id of its requests.
+    /// For each client, indexed by its number, the highest id of its requests.
     latest: Vec<(SessionId, u64)>,
     refusals: Refusals,
-    /// The nodes that respond, if they and their links are all reliable. Otherwise none.
+    /// The nodes that respond, if they and their links are all reliable. Otherwise the set is empty.
     healthy: NodeSet,
     /// When the health or a configuration last changed, or the last mishap ends.
     changed_at: Time,
     /// The change at `changed_at`, or the fault that is still active.
     fault: LastFault,
-    /// When the first reply since then was given that a node owed.
+    /// When a node first gave a reply that it owed, since that change.
     replied_at: Option<Time>,
     pub(super) attempts: Attempts,
     /// The longest time that a request has taken after `changed_at`. A system may have slower timers than the scenario says.
@@ -111,7 +111,8 @@ impl RequestsAnswered {
         let fault = health.last_event(health.responding);
         let healthy = if fault.lasts() { 0 } else { health.responding };
         self.cancel_debts(self.healthy & !healthy != 0);
-        (self.healthy, self.fault) = (healthy, fault.max(LastFault::change(at)));
+        self.healthy = healthy;
+        self.fault = fault.max(LastFault::change(at));
         self.begin_again(if fault.lasts() { at } else { self.fault.until });
     }
 
@@ -123,11 +124,11 @@ impl RequestsAnswered {
         }
     }
 
-    /// Only a leader goes on owing its replies after a change, and only if nothing `is_worse`.
+    /// Releases nodes from the replies that they owe. Only a leader still owes them after a change, unless the change `is_worse`.
     fn cancel_debts(&mut self, is_worse: bool) {
         for open in &mut self.open {
             let leads = self.nodes[position(open.request.node)].leads.is_some();
-            open.is_owed &= self.answers_every_request || leads && !is_worse;
+            open.is_owed &= self.answers_every_request || (leads && !is_worse);
         }
     }
 
@@ -136,24 +137,34 @@ impl RequestsAnswered {
         self.replied_at.is_some()
     }
 
-    /// The cluster may have lost its quorum.
+    /// Forgets all evidence that the cluster works, because it may have lost its quorum.
     fn begin_again(&mut self, at: Time) {
-        (self.changed_at, self.slowest, self.replied_at) = (self.changed_at.max(at), Span::ZERO, None);
-        self.nodes.iter_mut().for_each(|node| node.writes = 0);
-        self.open.iter_mut().for_each(|open| open.wait = Awaited::Cluster);
+        self.changed_at = self.changed_at.max(at);
+        self.slowest = Span::ZERO;
+        self.replied_at = None;
+        for node in &mut self.nodes {
+            node.writes = 0;
+        }
+        for open in &mut self.open {
+            open.wait = Awaited::Cluster;
+        }
         self.refusals.clear();
     }
 
     pub(crate) fn on_request(&mut self, request: ClientRequest) {
-        let is_owed = self.answers_every_request || {
-            self.open.retain(|open| open.request.client != request.client);
-            let client = request.client.0 as usize;
-            self.latest.resize(self.latest.len().max(client + 1), (SessionId::ZERO, 0));
-            let is_first_copy = self.latest[client] < request.id;
-            self.latest[client] = self.latest[client].max(request.id);
-            is_first_copy && self.is_steady_leader(&request)
-        };
+        let is_owed =
+            self.answers_every_request || (self.note_attempt(&request) && self.is_steady_leader(&request));
         self.open.push(OpenRequest { request, is_owed, wait: Awaited::Cluster });
+    }
+
+    /// Forgets the client's earlier attempts, which it no longer waits for. Returns whether this is the request's first copy.
+    fn note_attempt(&mut self, request: &ClientRequest) -> bool {
+        self.open.retain(|open| open.request.client != request.client);
+        let client = request.client.0 as usize;
+        self.latest.resize(self.latest.len().max(client + 1), (SessionId::ZERO, 0));
+        let is_first_copy = self.latest[client] < request.id;
+        self.latest[client] = self.latest[client].max(request.id);
+        is_first_copy
     }
 
     fn is_steady_leader(&self, request: &ClientRequest) -> bool {
@@ -174,8 +185,9 @@ impl RequestsAnswered {
         refusal: Option<&Refusal>,
     ) -> Result<(), Violation> {
         let is_answered = |open: &OpenRequest| (open.request.token, open.request.node) == (token, from);
-        let Some(place) = self.open.iter().position(is_answered) else { return Ok(()) };
-        let open @ OpenRequest { request, .. } = self.open.swap_remove(place);
+        let Some(index) = self.open.iter().position(is_answered) else { return Ok(()) };
+        let open = self.open.swap_remove(index);
+        let request = open.request;
         if self.replied_at.is_none() && self.is_judged(&open) {
             self.replied_at = Some(at);
         }
@@ -235,20 +247,20 @@ impl RequestsAnswered {
 
     fn on_step(&mut self, at: Time, view: &View) -> Result<(), Violation> {
         let node = &mut self.nodes[position(view.node)];
-        (node.applied, node.last) = (view.applied, view.last.index);
+        node.applied = view.applied;
+        node.last = view.last.index;
         let leads = (view.role == Role::Leader).then_some(view.term);
         if node.leads != leads {
-            (node.leads, node.writes) = (leads, 0);
+            node.leads = leads;
+            node.writes = 0;
             self.open.retain(|open| self.answers_every_request || open.request.node != view.node);
             self.refusals.clear();
         }
-        if node.membership.as_ref().is_none_or(|known| !Arc::ptr_eq(known, &view.membership))
-            && node
-                .membership
-                .replace(Arc::clone(&view.membership))
-                .is_some_and(|known| known != view.membership)
-        {
-            self.begin_again(at);
+        if node.membership.as_ref().is_none_or(|known| !Arc::ptr_eq(known, &view.membership)) {
+            let previous = node.membership.replace(Arc::clone(&view.membership));
+            if previous.is_some_and(|previous| previous != view.membership) {
+                self.begin_again(at);
+            }
         }
         if at < self.next_check {
             return Ok(());
@@ -259,13 +271,14 @@ impl RequestsAnswered {
             let owed = if has_waited { Ok(()) } else { Err(Excuse::NoOccasion) };
             self.attempts.count(at, self.fault.is_over_for(self.time_limit(), at).and(owed));
         }
-        (0..self.open.len()).try_for_each(|place| self.check(place, at))
+        (0..self.open.len()).try_for_each(|index| self.check(index, at))
     }
 
-    fn check(&mut self, place: usize, at: Time) -> Result<(), Violation> {
-        let open @ OpenRequest { request, wait, .. } = self.open[place];
+    fn check(&mut self, index: usize, at: Time) -> Result<(), Violation> {
+        let open = self.open[index];
+        let OpenRequest { request, wait, .. } = open;
         let node = &self.nodes[position(request.node)];
-        self.open[place].wait = match wait {
+        self.open[index].wait = match wait {
             // A read learns its index only a round trip after its arrival.
             _ if !self.is_judged(&open) || at < self.changed_at.max(request.at + self.timeout) => {
                 Awaited::Cluster
@@ -276,7 +289,7 @@ impl RequestsAnswered {
             }
             Awaited::Reply { since } if since + self.time_limit() <= at => {
                 // If the rule is switched off, the run goes on, and must not wait for this request.
-                self.open[place].is_owed = false;
+                self.open[index].is_owed = false;
                 let detail = format!(
                     "{} has neither answered nor refused the {} of client {} that arrived at {}, although the cluster is \
                      working, the node is not lagging, and no message has been lost or late for {}",
@@ -297,11 +310,15 @@ impl RequestsAnswered {
 
     fn is_judged(&self, open: &OpenRequest) -> bool {
         let node = open.request.node;
-        let servers =
-            if self.answers_every_request { &self.nodes } else { &self.nodes[position(node)..][..1] };
-        open.is_owed
-            && self.healthy & only(node) != 0
-            && (servers.iter().any(|server| 0 < server.writes) || self.is_followed_by_all(node))
+        let has_written = |node: &ServingNode| 0 < node.writes;
+        let has_seen_write = || {
+            if self.answers_every_request {
+                self.nodes.iter().any(has_written)
+            } else {
+                has_written(&self.nodes[position(node)])
+            }
+        };
+        open.is_owed && self.healthy & only(node) != 0 && (has_seen_write() || self.is_followed_by_all(node))
     }
 
     fn is_followed_by_all(&self, leader: NodeId) -> bool {

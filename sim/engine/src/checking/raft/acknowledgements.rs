@@ -41,15 +41,17 @@ impl Acknowledgements {
                 self.outdated = (Term::ZERO < term).then_some((from, term));
             }
             Promise::Acknowledge { .. } => {
-                let received = &mut self.received[position(to)];
-                *received = (term, only(from) | if received.0 == term { received.1 } else { 0 });
+                let (received_in, senders) = &mut self.received[position(to)];
+                if *received_in != term {
+                    *received_in = term;
+                    *senders = 0;
+                }
+                *senders |= only(from);
             }
             Promise::Nothing if delivery.is_opaque => {
-                raise(
-                    &mut self.checked[position(to)],
-                    observed.node(from).last_view.term,
-                    LogIndex(u64::MAX),
-                );
+                // The message may have shown anything about the two logs.
+                let sender_term = observed.node(from).last_view.term;
+                raise(&mut self.checked[position(to)], sender_term, LogIndex(u64::MAX));
             }
             Promise::Nothing | Promise::Vote => {}
         }
@@ -118,7 +120,8 @@ impl Acknowledgements {
             return Ok(());
         }
         let known = observed.node(view.node).matched(follower);
-        let Some(raised) = view.followers.iter().find(|it| it.node == follower && known < it.matched) else {
+        let Some(raised) = view.followers.iter().find(|peer| peer.node == follower && known < peer.matched)
+        else {
             return Ok(());
         };
         let me = NodeAtTerm(view.node, view.term);
@@ -140,7 +143,8 @@ fn raise(known: &mut (Term, LogIndex), term: Term, index: LogIndex) {
 
 /// The index up to which a message proves that `log` agrees with its sender's log, once its entries are appended.
 #[inline]
-fn matching_prefix(log: &HashChain, Delivery { about, entries, .. }: &Delivery) -> LogIndex {
+fn matching_prefix(log: &HashChain, delivery: &Delivery) -> LogIndex {
+    let Delivery { about, entries, .. } = delivery;
     let end = LogIndex(about.index.0 + u64::from(*entries));
     // A system may describe a message without the term of that entry.
     if about.term == Term::ZERO || about.index < log.base() || log.id(about.index) == Some(*about) {

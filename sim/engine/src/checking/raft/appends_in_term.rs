@@ -20,14 +20,15 @@ use seaworthy_core::types::{LogIndex, NodeId, Term};
 pub(crate) struct AppendsInTerm {
     /// Node n is at position n - 1.
     nodes: Vec<TermsLed>,
-    /// How long a message may wait in a queue of its sender; `None` for any time.
+    /// How long a message may wait in a queue of its sender. `None` allows any time.
     queue_time: Option<Span>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 struct TermsLed {
-    /// The latest one, until it becomes `left`.
+    /// The latest term that the node has led, until its disk has caught up in a later term.
     latest: Option<Leadership>,
+    /// The latest term that the node has led and then left for good.
     left: Option<LeftTerm>,
 }
 
@@ -50,7 +51,7 @@ impl AppendsInTerm {
         Self { nodes: vec![TermsLed::default(); nodes], queue_time: None }
     }
 
-    /// Also accuses messages that are later than this, whatever their entries.
+    /// Limits how long a message may wait in a queue. A later message is a violation, whatever its entries.
     pub(crate) fn allow_send_queues_of(&mut self, time: Span) {
         self.queue_time = Some(time);
     }
@@ -59,12 +60,10 @@ impl AppendsInTerm {
     #[inline]
     pub(crate) fn on_step(&mut self, observed: &ObservedCluster, view: &View, at: Time) {
         let led = &mut self.nodes[position(view.node)];
-        match led.latest {
-            Some(latest) if latest.term == view.term || latest.term == view.last.term => {
-                let end = if latest.term == view.last.term { view.last.index } else { latest.end };
-                led.latest = Some(Leadership { end: end.max(latest.end), ..latest });
-            }
-            _ => {}
+        if let Some(latest) = &mut led.latest
+            && latest.term == view.last.term
+        {
+            latest.end = latest.end.max(view.last.index);
         }
         if let Some(leadership) = led.latest.filter(|latest| latest.term < view.term)
             && is_durable(observed.node(view.node), view)
@@ -83,14 +82,16 @@ impl AppendsInTerm {
         observed: &ObservedCluster,
         (from, term): (NodeId, Term),
         to: NodeId,
-        CarriedEntries { previous, count }: CarriedEntries,
+        entries: CarriedEntries,
     ) -> Result<(), Violation> {
+        let CarriedEntries { previous, count } = entries;
         let now = observed.environment.now;
         let left = self.nodes[position(from)].left;
         let Some(left) = left.filter(|left| term <= left.leadership.term && left.at < now) else {
             return Ok(());
         };
-        let (last, end) = (LogIndex(previous.0 + u64::from(count)), left.leadership.end);
+        let last = LogIndex(previous.0 + u64::from(count));
+        let end = left.leadership.end;
         let reliable_since = left.at.max(observed.environment.health.last_fault_of_host(from).until);
         let is_late = self.queue_time.is_some_and(|time| reliable_since + time < now);
         let failure = |rule, what: Sentence| {

@@ -29,7 +29,8 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
     if let Some(range) = observed.committed_log.last_range()
         && range.term > term
     {
-        let (later, last) = (NodeAtTerm(range.leader, range.term), observed.committed_log.last());
+        let later = NodeAtTerm(range.leader, range.term);
+        let last = observed.committed_log.last();
         failure(
             rule::COMMIT_LATEST_TERM,
             format!("{me} committed {entry}, but {later} of a later term had already committed {last}")
@@ -39,10 +40,13 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
     Ok(())
 }
 
-/// Checks in the same step that a quorum of disks holds the new entries. The configuration from before the step counts,
-/// because the next one may be appended after the commit; and that one, if it may have been appended before; and the one
-/// in force at the entry. Crashed nodes count with their disks, and nodes that lost their disk with its former contents, which
-/// they may have acknowledged.
+/// Checks in the same step that a quorum of disks holds the new entries. Three configurations can provide that quorum:
+///
+/// - The one from before the step, because the next one may have been appended after the commit.
+/// - The next one, if it may have been appended before the commit.
+/// - The one that was in force at the committed entry.
+///
+/// Crashed nodes count with their disks. Nodes that lost their disk count with its former contents, which they may have acknowledged.
 pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) -> Result<(), Violation> {
     let me = NodeAtTerm(view.node, term);
     let node = observed.node(view.node);
@@ -57,16 +61,14 @@ pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) 
     {
         return Ok(());
     }
-    let (holders, all) = (list_voters(observed, voters, holds), Voters(voters));
+    let holders = list_voters(observed, voters, holds);
+    let all = Voters(voters);
     let detail = format!(
         "{me} committed {entry}, but the nodes that have it on disk ({holders}) are not a quorum of {all}"
     )
     .about(&[&me, &entry, &holders, &all]);
-    Err(rule::COMMIT_ON_QUORUM
-        .violation(view.node, detail)
-        .allowed_if_declared(observed.could_declare_commit_quorum(voters, holds))
-        .or_allowed_by(
-            "blocking_sync",
-            observed.design.quorums.commits_alone(view.node, &view.membership.voters),
-        ))
+    let is_other_quorum = observed.could_declare_commit_quorum(voters, holds);
+    let is_alone = observed.design.quorums.commits_alone(view.node, &view.membership.voters);
+    let violation = rule::COMMIT_ON_QUORUM.violation(view.node, detail);
+    Err(violation.allowed_if_declared(is_other_quorum).or_allowed_by("blocking_sync", is_alone))
 }

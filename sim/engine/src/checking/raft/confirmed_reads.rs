@@ -46,7 +46,7 @@ pub(crate) struct ConfirmedReads {
     answered: Vec<Attempt>,
     /// The attempt that arrives in the current step.
     arriving: Option<Token>,
-    /// Whether the current step answers any request, apart from stale reads.
+    /// Whether the current step answers any request other than a stale read, and so shows its state to a client.
     shows_state: bool,
     /// The last entry whose request each node has executed since it started.
     executed: PerNode<LogIndex>,
@@ -67,8 +67,9 @@ struct Read {
 
 #[derive(Clone, Copy, Debug)]
 struct Start {
-    /// The first arrival, and the nodes at which attempts have arrived.
+    /// When the read first arrived, and the nodes at which its attempts have arrived.
     news: News,
+    /// The newest state that a client could have seen by then.
     seen: Option<SeenState>,
 }
 
@@ -132,7 +133,9 @@ impl ConfirmedReads {
         let RequestKind::Read(_) = asks else { return };
         let Some(attempt) = self.waiting.remove(&(token, node)) else { return };
         if granted {
-            self.answered.extend((!is_stale).then_some(attempt));
+            if !is_stale {
+                self.answered.push(attempt);
+            }
         } else if self.arriving.take_if(|arriving| *arriving == token).is_some()
             && let Some(read) = self.reads.get_mut(&attempt.request.client)
         {
@@ -188,6 +191,7 @@ impl ConfirmedReads {
         if has_held_lease(view.node) {
             return Ok(());
         }
+        // A hidden lease may rest on any answer that is at most one lease older than the read.
         if let Leases::Hidden(length) = self.leases {
             news = News { nodes: NodeSet::MAX, since: Moment::first_at(began.before(length)) };
         }
@@ -242,7 +246,7 @@ fn check_state(view: &View, attempt: &Attempt) -> Result<(), Violation> {
     Err(as_stale_read(rule::READ_IS_RECENT.violation(view.node, detail), attempt))
 }
 
-/// Names the request for the report. The id of a stale read, which is all that such a mistake used to show, covers it too.
+/// Names the request for the report. Earlier releases saw such a mistake only as a stale read, so that id still covers it.
 #[cold]
 fn as_stale_read(mut violation: Violation, attempt: &Attempt) -> Violation {
     violation.evidence.request = Some((attempt.request.client, Some(attempt.request.at)));

@@ -17,14 +17,20 @@ use seaworthy_core::types::{LogIndex, NodeId, SessionId, Term};
 
 /// The last index up to which the disk of a node holds the committed log; `None` if it holds none that is remembered.
 pub(crate) fn committed_on_disk(observed: &ObservedCluster, node: NodeId) -> Option<LogIndex> {
+    // This is a binary search, because a disk that holds an entry also holds all before it.
     let holds = |index| has_held(observed, node, LogIndex(index));
-    let (mut held, mut lacked) = (observed.committed_log.base().0, observed.committed_log.end().0 + 1);
+    let mut held = observed.committed_log.base().0;
+    let mut lacked = observed.committed_log.end().0 + 1;
     if !holds(held) {
         return None;
     }
     while held + 1 < lacked {
         let middle = held.midpoint(lacked);
-        *(if holds(middle) { &mut held } else { &mut lacked }) = middle;
+        if holds(middle) {
+            held = middle;
+        } else {
+            lacked = middle;
+        }
     }
     Some(LogIndex(held))
 }
@@ -33,7 +39,7 @@ fn has_held(observed: &ObservedCluster, node: NodeId, index: LogIndex) -> bool {
     observed.committed_log.get(index).is_some_and(|link| observed.node(node).has_held(index, link.hash))
 }
 
-/// The log on a node's disk may have lost or replaced entries. Before, it `held` the committed log up to there.
+/// The log on a node's disk may have lost or replaced entries. Before that, it held the committed log up to the index `held`.
 pub(crate) fn on_loss(
     observed: &ObservedCluster,
     node: NodeId,
@@ -67,12 +73,12 @@ pub(crate) fn on_vote_or_acknowledge(
     if !observed.node(from).lost_disk_as_voter || !observed.node(to).membership.voters.contains(from) {
         return Ok(());
     }
+    let me = NodeAtTerm(from, term);
     let detail = format!(
-        "{} lost its disk and so its earlier votes and acknowledgements, \
-         but still takes part as a voter of the configuration of {to}",
-        NodeAtTerm(from, term)
+        "{me} lost its disk and so its earlier votes and acknowledgements, \
+         but still takes part as a voter of the configuration of {to}"
     )
-    .about(&[&NodeAtTerm(from, term), &to]);
+    .about(&[&me, &to]);
     Err(rule::LOST_DISK_ABSTAINS.violation(from, detail))
 }
 

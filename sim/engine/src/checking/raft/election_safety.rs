@@ -12,7 +12,7 @@ use crate::checking::observed::observed_cluster::ObservedCluster;
 /// A node has become a leader.
 pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let me = NodeAtTerm(view.node, view.term);
-    // The node has crashed while it waited for its disk, before the first election had any effect.
+    // A node may win a term again if it crashed while it waited for its disk, before its first election had any effect.
     let was_unused = observed.node(view.node).unused_leadership == Some(view.term);
     let has_crashed_in_sync = observed.design.blocking_sync && was_unused;
     let detail = match observed.leaders.of(view.term) {

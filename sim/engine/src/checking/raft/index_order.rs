@@ -26,10 +26,12 @@ pub(crate) fn on_applied(observed: &ObservedCluster, node: NodeId, id: EntryId) 
 /// A node has taken a step.
 pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let node = observed.node(view.node);
-    let (commit, applied, last) = (view.commit, view.applied, view.last);
+    let commit = view.commit;
+    let applied = view.applied;
+    let last = view.last;
     let failure = |rule, detail: Sentence| {
-        let detail = format!("{} {detail}", NodeAtTerm(view.node, view.term))
-            .about(&[&NodeAtTerm(view.node, view.term), &detail]);
+        let me = NodeAtTerm(view.node, view.term);
+        let detail = format!("{me} {detail}").about(&[&me, &detail]);
         observed.unchecked.report(rule, view.node, detail)
     };
     if last != node.log.last() {
@@ -73,7 +75,9 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         )?;
     }
     for follower in &view.followers {
-        let (peer, matched, next) = (follower.node, follower.matched, follower.next);
+        let peer = follower.node;
+        let matched = follower.matched;
+        let next = follower.next;
         if matched >= next {
             failure(
                 rule::MATCH_BELOW_NEXT,

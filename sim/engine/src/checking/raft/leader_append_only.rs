@@ -21,13 +21,12 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     {
         return Ok(());
     }
+    let me = NodeAtTerm(view.node, view.term);
     let detail = format!(
-        "{} is leader, but overwrote or deleted entries in its log: \
+        "{me} is leader, but overwrote or deleted entries in its log: \
          it ended at {} before this step, and ends at {} after it",
-        NodeAtTerm(view.node, view.term),
-        before.last,
-        view.last
+        before.last, view.last
     )
-    .about(&[&NodeAtTerm(view.node, view.term), &before.last, &view.last]);
+    .about(&[&me, &before.last, &view.last]);
     Err(rule::LEADER_APPENDS_ONLY.violation(view.node, detail))
 }

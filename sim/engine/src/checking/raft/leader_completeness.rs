@@ -16,18 +16,12 @@ use seaworthy_core::types::{EntryId, NodeId, Term};
 /// A node has become a leader.
 pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let log = &observed.node(view.node).log;
-    match missing(observed, log, view.term) {
-        None => Ok(()),
-        Some(entry) => {
-            let me = NodeAtTerm(view.node, view.term);
-            let detail = format!(
-                "{me} became leader without {entry}, which {} had committed",
-                committer(observed, entry)
-            )
-            .about(&[&me, &entry, &committer(observed, entry)]);
-            Err(rule::COMPLETE_LEADER.violation(view.node, detail))
-        }
-    }
+    let Some(entry) = missing(observed, log, view.term) else { return Ok(()) };
+    let me = NodeAtTerm(view.node, view.term);
+    let by = committer(observed, entry);
+    let detail =
+        format!("{me} became leader without {entry}, which {by} had committed").about(&[&me, &entry, &by]);
+    Err(rule::COMPLETE_LEADER.violation(view.node, detail))
 }
 
 /// A node's log in memory has a new end.
@@ -49,7 +43,8 @@ fn check_log(
     let term = log.tip().term;
     match missing(observed, log, term) {
         Some(entry) if !observed.is_initial_term(term) => {
-            let (last, by) = (log.last(), committer(observed, entry));
+            let last = log.last();
+            let by = committer(observed, entry);
             let detail =
                 format!("the {place} of {node} ends at {last}, but lacks {entry}, which {by} had committed")
                     .about(&[&last, &entry, &by]);
@@ -66,7 +61,8 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
     let hash = committed.get(view.commit).expect("committed entries are in the log").hash;
     for node in observed.nodes() {
         if node.leads() && node.last_view.term > term && !node.log.holds(view.commit, hash) {
-            let (me, leader) = (NodeAtTerm(view.node, term), NodeAtTerm(node.id, node.last_view.term));
+            let me = NodeAtTerm(view.node, term);
+            let leader = NodeAtTerm(node.id, node.last_view.term);
             let detail =
                 format!("{me} committed {last}, but {leader}, which is already elected, does not have it")
                     .about(&[&me, &last, &leader]);
@@ -76,7 +72,8 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
             let tip = log.tip().term;
             if exists && tip > term && !log.holds(view.commit, hash) && !observed.is_initial_term(tip) {
                 let me = NodeAtTerm(view.node, term);
-                let (holder, end) = (node.id, log.last());
+                let holder = node.id;
+                let end = log.last();
                 let detail = format!(
                     "{me} committed {last}, but the {place} of {holder}, which ends at {end}, does not have it"
                 ).about(&[&me, &last, &end]);

@@ -18,12 +18,12 @@ use seaworthy_core::types::{NodeId, Term};
 pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let granted = |voter| {
         has_granted(observed, voter, view.node, view.term)
-            || voter == view.node && (observed.decides_alone(view) || observed.wins_provisionally(view))
+            || (voter == view.node && (observed.decides_alone(view) || observed.wins_provisionally(view)))
     };
     count_votes(observed, view, &granted, "that voted for it")
 }
 
-/// The same step again, with the `voters` whose votes have reached the node.
+/// Checks the same election again, but only with the `voters` whose votes have reached the node.
 pub(crate) fn on_arrived_votes(
     observed: &ObservedCluster,
     view: &View,
@@ -49,7 +49,8 @@ fn count_votes(
     let is_other_quorum =
         observed.design.quorums.could_be_declared(Quorum::Election, voters, granted, holders);
     let is_alone = observed.is_sole_voter(view);
-    let (granted, all) = (list_voters(observed, voters, granted), Voters(voters));
+    let granted = list_voters(observed, voters, granted);
+    let all = Voters(voters);
     let me = NodeAtTerm(view.node, view.term);
     let detail = format!("{me} became leader, but the nodes {which} ({granted}) are not a quorum of {all}")
         .about(&[&me, &granted, &all]);
@@ -80,9 +81,8 @@ pub(crate) fn on_lead(observed: &ObservedCluster, sender: NodeId, term: Term) ->
     if observed.leaders.of(term) == Some(sender) {
         return Ok(());
     }
-    let detail =
-        format!("{} sent a message as leader, but was not elected in that term", NodeAtTerm(sender, term))
-            .about(&[&NodeAtTerm(sender, term)]);
+    let me = NodeAtTerm(sender, term);
+    let detail = format!("{me} sent a message as leader, but was not elected in that term").about(&[&me]);
     Err(rule::SENT_AS_LEADER.violation(sender, detail))
 }
 
@@ -91,5 +91,5 @@ fn has_granted(observed: &ObservedCluster, voter: NodeId, candidate: NodeId, ter
     let voter = observed.node(voter);
     let durable = voter.disk_hard_state;
     voter.vote_in(term) == Some(candidate)
-        || voter.id == candidate && durable.term == term && durable.vote == Some(candidate)
+        || (voter.id == candidate && durable.term == term && durable.vote == Some(candidate))
 }

@@ -18,7 +18,8 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View, at: Time) -> 
     for node in observed.nodes() {
         let holds = node.last_view.lease_until.is_some_and(|until| at < until);
         if holds && node.leads() && node.id != view.node && node.last_view.term < view.term {
-            let (me, leader) = (NodeAtTerm(view.node, view.term), NodeAtTerm(node.id, node.last_view.term));
+            let me = NodeAtTerm(view.node, view.term);
+            let leader = NodeAtTerm(node.id, node.last_view.term);
             let left = Span(node.last_view.lease_until.map_or(0, |until| until.0 - at.0));
             let detail = format!("{me} became leader, but {leader} still had a lease for another {left}")
                 .about(&[&me, &leader]);
@@ -35,7 +36,8 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View, at: Time) -> Resu
         .filter(|until| at < *until && Some(*until) > observed.node(view.node).last_view.lease_until);
     match observed.leaders.latest() {
         Some((term, leader)) if extended.is_some() && view.term < term => {
-            let (me, later) = (NodeAtTerm(view.node, view.term), NodeAtTerm(leader, term));
+            let me = NodeAtTerm(view.node, view.term);
+            let later = NodeAtTerm(leader, term);
             let detail =
                 format!("{me} extended its lease, but {later} was already elected").about(&[&me, &later]);
             Err(rule::LEASE_ENDS.violation(view.node, detail))
@@ -55,10 +57,7 @@ pub(crate) fn on_answer(requests: &OpenRequests, view: &View, at: Time) -> Resul
     if alone {
         return Ok(());
     }
-    let detail = format!(
-        "{} answered a read from its lease, but had no valid lease",
-        NodeAtTerm(view.node, view.term)
-    )
-    .about(&[&NodeAtTerm(view.node, view.term)]);
+    let me = NodeAtTerm(view.node, view.term);
+    let detail = format!("{me} answered a read from its lease, but had no valid lease").about(&[&me]);
     Err(rule::READ_NEEDS_LEASE.violation(view.node, detail))
 }

@@ -1,5 +1,5 @@
 //! The promises behind a lease (thesis §6.4.1). A voter that answers a leader promises not to help elect another one for a while.
-//! These rules fail when a lease and those promises part, which is long before a second leader is elected:
+//! These rules fail when a lease is no longer backed by those promises, which is long before a second leader is elected:
 //!
 //! - A lease ends before the promises of a quorum do. A promise counts from when the leader sent the message that was answered.
 //! - `TimeoutNow` releases the voters from their promises, so it ends the lease. The leader may take a new one only after the target
@@ -39,7 +39,7 @@ pub(crate) struct LeaseTiming {
 #[derive(Debug)]
 pub(crate) struct LeasePromises {
     timing: LeaseTiming,
-    /// No lease of this system is longer, by its leader's clock. `None` before the first lease.
+    /// An upper bound on the length of this system's leases, by the leader's clock. It is `None` before the first lease.
     length_max: Option<Span>,
     entered_term_at: PerNode<Time>,
     /// When each node last started, and in which term.
@@ -64,7 +64,7 @@ struct Lease {
     supporters: NodeSet,
     /// The nodes that have supported any lease of this term.
     all_supporters: NodeSet,
-    /// The most time that was ever left of it.
+    /// The longest time that the lease ever had left.
     length: Span,
     given_up_at: Option<Time>,
 }
@@ -78,7 +78,7 @@ impl LeaseTiming {
         }
     }
 
-    /// The longest that `voter` can be taken to promise, if the leases of `leader` last up to `length`.
+    /// The longest time for which `voter` may have promised, if the leases of `leader` last up to `length`.
     fn promise(&self, voter: NodeId, leader: NodeId, length: Span) -> Span {
         let longest = self.in_virtual_time(voter, self.election_max);
         if self.election_min + self.heartbeat < length {
@@ -164,15 +164,15 @@ impl LeasePromises {
         }
     }
 
-    /// A leader takes a lease, which needs an answer from every voter that it has told to campaign.
+    /// Checks that a leader which takes a lease has had an answer from every voter that it has told to campaign.
     fn check_handovers(
         &mut self,
         observed: &ObservedCluster,
         view: &View,
         at: Time,
     ) -> Result<(), Violation> {
-        while let Some(place) = self.handovers.iter().position(|handover| handover.leader == view.node) {
-            let Handover { term, target, sent, .. } = self.handovers.swap_remove(place);
+        while let Some(index) = self.handovers.iter().position(|handover| handover.leader == view.node) {
+            let Handover { term, target, sent, .. } = self.handovers.swap_remove(index);
             let answers = observed.heard.answers(view.node, News { nodes: only(view.node), since: sent });
             if term == view.term && view.membership.voters.contains(target) && answers & only(target) == 0 {
                 let me = NodeAtTerm(view.node, term);
@@ -202,7 +202,8 @@ impl LeasePromises {
         let leader = view.node;
         let since_campaign = until - self.entered_term_at[position(leader)];
         let bound = scaled(since_campaign, self.timing.rates[position(leader)], 1_000_000);
-        let length_max = *self.length_max.insert(self.length_max.map_or(bound, |known| known.min(bound)));
+        let length_max = self.length_max.map_or(bound, |known| known.min(bound));
+        self.length_max = Some(length_max);
         let start_for = |voter| until.before(self.timing.promise(voter, leader, length_max));
         let (supporters, since) = supporters(observed, leader, start_for);
         let earlier = self.lease.take().filter(|lease| lease.term == view.term);
@@ -295,7 +296,8 @@ impl Lease {
     }
 }
 
-/// The nodes that have answered a message which `leader` sent no earlier than `start_for` says, and the earliest of those times.
+/// Returns the nodes that have answered a recent enough message of `leader`. `start_for` gives the earliest time of sending
+/// that counts for each node, and the second result is the earliest of those times.
 fn supporters(
     observed: &ObservedCluster,
     leader: NodeId,
@@ -318,7 +320,7 @@ fn supporters(
     (supporters, earliest)
 }
 
-/// The id of an election during a lease, which is all that such a mistake used to show, covers these violations too.
+/// Reports a violation. Earlier releases saw such a mistake only as an election during a lease, so that id still covers it.
 #[cold]
 fn report(
     observed: &ObservedCluster,

@@ -18,7 +18,7 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 /// linked list.
 #[derive(Clone, Debug)]
 pub(crate) struct LogMatching {
-    /// For each index the head of its list: a position in `known`, plus 1; 0 for an empty list.
+    /// For each index, the position in `known` of the head of its list, plus one. An empty list is 0.
     heads: PerIndex<u32>,
     known: Vec<KnownEntry>,
 }
@@ -119,7 +119,7 @@ impl LogMatching {
     }
 
     fn insert(&mut self, id: EntryId, hash: u64, holder: NodeId) {
-        let Some(head) = self.heads.reach(id.index) else { return };
+        let Some(head) = self.heads.get_or_extend(id.index) else { return };
         self.known.push(KnownEntry { term: id.term, hash, holder, next: *head });
         *head = u32::try_from(self.known.len()).expect("logs hold fewer than 2^32 entries");
     }
@@ -136,7 +136,7 @@ impl LogMatching {
         self.retain(&|id| id.term != term || disk.id(id.index) == Some(id));
     }
 
-    /// Builds the lists again from the entries that are `kept`.
+    /// Builds the lists again, with only the entries for which `kept` returns true.
     fn retain(&mut self, kept: &dyn Fn(EntryId) -> bool) {
         let all = std::mem::take(&mut self.known);
         let indexes = (self.heads.base().0..).map(LogIndex);

@@ -1,5 +1,5 @@
-//! What the facts show of the snapshots that nodes take, for the checker of bounded resources: when a node need not begin
-//! another one, and how much of the log each one leaves.
+//! Tracks how nodes compact their logs, for the checker of bounded resources. It knows when a node may be busy with a snapshot, and
+//! how much of the log each snapshot leaves.
 
 use crate::base::observation::{LogFacts, SnapshotFact, View};
 use crate::base::property::{About, Violation, rule};
@@ -9,10 +9,10 @@ use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::types::{LogIndex, NodeId};
 
-/// The progress of all nodes.
+/// The state of compaction at all nodes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogCompaction {
-    /// The nodes that do work beside their steps: they may be encoding their state.
+    /// The nodes that have background work, and so may be encoding their state.
     nodes_at_work: SortedSet<NodeId>,
     /// The snapshots that left more of the log than usual, by node and last index, with the last entry that they removed.
     long_logs: SortedMap<(NodeId, LogIndex), LogIndex>,
@@ -48,8 +48,9 @@ impl LogCompaction {
         }
     }
 
-    /// A node takes a snapshot that removes its log up to `compacted`. More than usual may stay only in the log of a
-    /// leader, for a follower that lacks these entries, and only within a limit. Or all of it stays, and the next such write trims it.
+    /// A node takes a snapshot that removes its log up to `compacted`. It may keep more of the log than usual in two cases. A leader
+    /// may keep entries for a follower that lacks them, up to a limit. And any node may keep its whole log, if its next such write
+    /// trims it.
     pub(crate) fn on_snapshot(
         &mut self,
         observed: &ObservedCluster,
@@ -108,7 +109,7 @@ impl LogCompaction {
     }
 }
 
-/// Whether a snapshot that leaves so much of what it covers leaves more than usual.
+/// Whether a log that keeps this many of the `entries` and `bytes` that its snapshot covers is longer than usual.
 fn is_long(limits: &Limits, entries: u64, bytes: u64) -> bool {
     limits.trailing_entries < entries || limits.snapshot_bytes.is_some_and(|limit| limit.get() < bytes)
 }

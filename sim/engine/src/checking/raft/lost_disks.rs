@@ -1,4 +1,4 @@
-//! Lost disks: a leader gives up a follower only if that has lost its disk. Such a follower gets nothing any more, so that
+//! Lost disks: a leader gives up on a follower only if that follower has lost its disk. The leader sends it nothing from then on, so
 //! a mistake costs the cluster a node until an operator replaces it (Protocol-Aware Recovery, FAST'18).
 
 use crate::base::observation::View;
@@ -8,12 +8,14 @@ use crate::checking::observed::observed_cluster::ObservedCluster;
 
 /// A leader has taken a step.
 pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
-    let wrong = |node| !observed.node(node).has_ever_lost_disk;
-    let Some(follower) = view.followers.iter().find(|follower| follower.given_up && wrong(follower.node))
+    let has_its_disk = |node| !observed.node(node).has_ever_lost_disk;
+    let Some(follower) =
+        view.followers.iter().find(|follower| follower.given_up && has_its_disk(follower.node))
     else {
         return Ok(());
     };
-    let (me, peer) = (NodeAtTerm(view.node, view.term), follower.node);
+    let me = NodeAtTerm(view.node, view.term);
+    let peer = follower.node;
     let detail = format!("{me} gave up on {peer} as if that node had lost its disk, but it never did")
         .about(&[&me, &peer]);
     Err(rule::ONLY_LOST_IS_GIVEN_UP.violation(view.node, detail))

@@ -3,7 +3,6 @@
 
 use crate::base::observation::View;
 use crate::base::property::{About, Violation, rule};
-use crate::checking::observed::hash_chain::Link;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::types::{EntryId, LogIndex, Term};
@@ -13,9 +12,9 @@ use seaworthy_core::types::{EntryId, LogIndex, Term};
 /// acknowledged before.
 pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let leader = observed.node(view.node);
-    let new = observed.becomes_leader(view);
+    let is_new_leader = observed.becomes_leader(view);
     for follower in &view.followers {
-        let known = if new { LogIndex::ZERO } else { leader.matched(follower.node) };
+        let known = if is_new_leader { LogIndex::ZERO } else { leader.matched(follower.node) };
         if follower.matched <= known {
             continue;
         }
@@ -25,8 +24,12 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         }
         let matched = follower.matched;
         let expected = leader.log.get(matched).or_else(|| observed.committed_log.get(matched));
-        let holds = |link: Link| node.has_held(matched, link.hash);
-        if !expected.map_or(matched <= node.disk_log.end() || node.lost_disk_as_voter, holds) {
+        let is_on_disk = match expected {
+            Some(link) => node.has_held(matched, link.hash),
+            // The entry has been forgotten, so only the length can be checked.
+            None => matched <= node.disk_log.end() || node.lost_disk_as_voter,
+        };
+        if !is_on_disk {
             let me = NodeAtTerm(view.node, view.term);
             let entry = EntryId { term: expected.map_or(Term::ZERO, |link| link.term), index: matched };
             let disk = match node.disk_log.id(matched) {

@@ -39,9 +39,12 @@ pub(crate) fn on_step(
     let me = NodeAtTerm(view.node, view.term);
     let (index, latest) = node.configurations.latest();
     let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
-    // The configuration in the previous view was compared then.
-    let known = !node.reconfigured && Arc::ptr_eq(&view.membership, &node.membership);
-    if !known && *view.membership != *node.configurations.at(view.last.index) && !may_lag(observed, view) {
+    // If nothing has changed, the configuration was already compared in the previous step.
+    let is_unchanged = !node.reconfigured && Arc::ptr_eq(&view.membership, &node.membership);
+    if !is_unchanged
+        && *view.membership != *node.configurations.at(view.last.index)
+        && !may_lag(observed, view)
+    {
         let detail = format!(
             "{me} uses {}, but the last configuration in its log, at index {index}, is {}",
             MembershipText(&view.membership),
@@ -76,7 +79,8 @@ fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Resul
     }
     let applied = node.configurations.at(view.applied);
     let detail = |mistake: Sentence| {
-        let (me, applied) = (NodeAtTerm(view.node, view.term), MembershipText(applied));
+        let me = NodeAtTerm(view.node, view.term);
+        let applied = MembershipText(applied);
         format!("{me} {mistake}: the last configuration that it has applied is {applied}")
             .about(&[&me, &mistake, &applied.0])
     };
@@ -94,7 +98,7 @@ fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Resul
     Ok(())
 }
 
-/// A node uses a wrong configuration. With the other activation, that at the index `other` would be right.
+/// Reports that a node uses a wrong configuration. With the other [`Activation`], the one at the index `other` would be right.
 #[cold]
 fn wrong_configuration(
     observed: &ObservedCluster,

@@ -68,9 +68,9 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     if before.role == Role::Leader && before.term == view.term {
         for follower in &view.followers {
             let matched = node.matched(follower.node);
-            let starts_over =
+            let may_start_over =
                 || follower.matched == LogIndex::ZERO && !observed.node(follower.node).has_ever_lost_disk;
-            if follower.matched < matched && !starts_over() {
+            if follower.matched < matched && !may_start_over() {
                 let name = format!("match index of {me} for {}", follower.node);
                 failure(
                     rule::MATCH_GROWS,

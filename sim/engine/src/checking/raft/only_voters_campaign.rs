@@ -34,12 +34,13 @@ impl OnlyVotersCampaign {
         }
         let campaigns = matches!(view.role, Role::Candidate | Role::Leader)
             && (node.last_view.term < view.term
-                || node.last_view.role == Role::Follower && !node.is_starting);
+                || (node.last_view.role == Role::Follower && !node.is_starting));
         if campaigns && !node.is_blank() { self.on_campaign(observed, view) } else { Ok(()) }
     }
 
     fn on_campaign(&self, observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
-        let (node, me) = (observed.node(view.node), NodeAtTerm(view.node, view.term));
+        let node = observed.node(view.node);
+        let me = NodeAtTerm(view.node, view.term);
         let (index, latest) = node.configurations.latest();
         if node.knows_of_its_removal() {
             let detail = format!("{me} campaigns, but has committed its own removal by index {index}")
@@ -52,7 +53,7 @@ impl OnlyVotersCampaign {
         let mut possible = later.chain([node.configurations.at(applied)]);
         let is_needed = is_blocking && possible.clone().any(|members| members.contains(node.id));
         if possible.any(|members| members.voters.contains(node.id))
-            || is_needed && observed.design.learners_campaign
+            || (is_needed && observed.design.learners_campaign)
         {
             return Ok(());
         }

@@ -41,11 +41,9 @@ pub(crate) fn on_campaign(
         return Ok(());
     }
     let me = NodeAtTerm(from, term);
-    let detail = format!("{me} asked for votes with a log that ends at {last}, but {}", end(node)).about(&[
-        &me,
-        &last,
-        &node.disk_log.last(),
-    ]);
+    let detail =
+        format!("{me} asked for votes with a log that ends at {last}, but {}", end_of_disk_log(node))
+            .about(&[&me, &last, &node.disk_log.last()]);
     Err(rule::DURABLE_CAMPAIGN_LOG.violation(from, detail))
 }
 
@@ -57,7 +55,7 @@ pub(crate) fn on_vote(
     term: Term,
 ) -> Result<(), Violation> {
     let durable = observed.node(from).disk_hard_state;
-    if durable.term > term || durable.term == term && durable.vote == Some(to) {
+    if durable.term > term || (durable.term == term && durable.vote == Some(to)) {
         return Ok(());
     }
     let me = NodeAtTerm(from, term);
@@ -101,12 +99,8 @@ pub(crate) fn on_acknowledge(
         }
         return failure(
             rule::DURABLE_ENTRIES,
-            format!("{me} acknowledged the log up to index {matched} to {to}, but {}", end(node)).about(&[
-                &me,
-                &matched,
-                &to,
-                &node.disk_log.last(),
-            ]),
+            format!("{me} acknowledged the log up to index {matched} to {to}, but {}", end_of_disk_log(node))
+                .about(&[&me, &matched, &to, &node.disk_log.last()]),
         );
     };
     let leader = observed.node(to);
@@ -124,6 +118,6 @@ pub(crate) fn on_acknowledge(
     Ok(())
 }
 
-fn end(node: &ObservedNode) -> String {
+fn end_of_disk_log(node: &ObservedNode) -> String {
     format!("the log on its disk ended at {}", node.disk_log.last())
 }

@@ -17,7 +17,7 @@ use std::cmp::Ordering;
 pub(crate) struct ReceivedVotes {
     /// For each candidate, the nodes whose votes in that term have reached it.
     votes: PerNode<(Term, NodeSet)>,
-    /// The latest term in which each node was told to campaign.
+    /// For each node, the latest term in which a leader told it to campaign.
     told_in: PerNode<Option<Term>>,
     /// The request in the current step, if it comes from the target of a transfer whose log is older than the voter's.
     outdated: Option<OutdatedRequest>,
@@ -43,9 +43,14 @@ impl ReceivedVotes {
         let Delivery { from, to, term, .. } = *delivery;
         match delivery.promise {
             Promise::Vote => {
-                let votes = &mut self.votes[position(to)];
-                *votes = (*votes).max((term, 0));
-                votes.1 |= if votes.0 == term { only(from) } else { 0 };
+                let (votes_term, voters) = &mut self.votes[position(to)];
+                if *votes_term < term {
+                    *votes_term = term;
+                    *voters = 0;
+                }
+                if *votes_term == term {
+                    *voters |= only(from);
+                }
             }
             Promise::Campaign { last } if self.told_in[position(from)].map(Term::next) == Some(term) => {
                 // A voter may ignore the entries that it has not stored yet, as long as it never acknowledges them.
@@ -57,7 +62,8 @@ impl ReceivedVotes {
         }
     }
 
-    /// The nodes whose votes in its current term have reached a node. Once a later vote has, any may have.
+    /// The voters whose votes of its current term have reached a node. After a vote of a later term, this is no longer
+    /// known, so all voters count.
     pub(crate) fn voters_for(&self, view: &View) -> NodeSet {
         let (term, voters) = self.votes[position(view.node)];
         match term.cmp(&view.term) {

@@ -23,7 +23,7 @@ pub(crate) fn on_written(
 ) -> Result<Link, Violation> {
     let index = snapshot.last.index;
     let (link, membership) = if observed.replaces_log(node, snapshot.last) {
-        (committed_base(observed, node, snapshot.last)?, committed(observed, snapshot))
+        (committed_base(observed, node, snapshot.last)?, committed_configuration(observed, snapshot))
     } else {
         let writer = observed.node(node);
         let link = writer.log.get(index).expect("a log that is not replaced holds the last entry");
@@ -40,7 +40,7 @@ pub(crate) fn on_boot(
     snapshot: &SnapshotFact<'_>,
 ) -> Result<Link, Violation> {
     let link = committed_base(observed, node, snapshot.last)?;
-    compare(observed, node, snapshot, committed(observed, snapshot))?;
+    compare(observed, node, snapshot, committed_configuration(observed, snapshot))?;
     Ok(link)
 }
 
@@ -74,7 +74,7 @@ pub(crate) fn on_step(
 ) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let me = NodeAtTerm(view.node, view.term);
-    // Applied entries are committed, so this also covers "its last entry is committed". A copy was compared with its original.
+    // Applied entries are committed, so this also shows that the snapshot's last entry is. A copy was compared with its original.
     if let Some(last) = node.snapshot.filter(|last| last.index > view.applied && !node.snapshot_is_copy) {
         let detail =
             format!("{me} took a snapshot up to {last}, but has applied only up to {}", view.applied)
@@ -98,7 +98,10 @@ pub(crate) fn on_step(
 }
 
 /// The configuration that was in force at the last entry of a snapshot; `None` if it is forgotten.
-fn committed<'a>(observed: &'a ObservedCluster, snapshot: &SnapshotFact<'_>) -> Option<&'a Membership> {
+fn committed_configuration<'a>(
+    observed: &'a ObservedCluster,
+    snapshot: &SnapshotFact<'_>,
+) -> Option<&'a Membership> {
     let index = snapshot.last.index;
     (observed.committed_log.base() <= index).then(|| observed.committed_log.configurations.at(index))
 }
@@ -126,15 +129,10 @@ fn compare(
     }
     let Some(known) = observed.snapshots.at(last.index) else { return Ok(()) };
     let holder = known.holder;
-    if known.last(last.index) != last {
-        failure(
-            rule::SNAPSHOTS_ARE_EQUAL,
-            format!(
-                "{node} has a snapshot up to {last}, but {holder} had one up to {}",
-                known.last(last.index)
-            )
-            .about(&[&last, &holder, &known.last(last.index)]),
-        )?;
+    let known_last = known.last(last.index);
+    if known_last != last {
+        let detail = format!("{node} has a snapshot up to {last}, but {holder} had one up to {known_last}");
+        failure(rule::SNAPSHOTS_ARE_EQUAL, detail.about(&[&last, &holder, &known_last]))?;
     }
     if known.membership != *snapshot.membership {
         failure(

@@ -15,7 +15,7 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId};
 /// The applied entries.
 #[derive(Clone, Debug)]
 pub(crate) struct StateMachineSafety {
-    /// For each index the entry, and the first node that applied it.
+    /// For each index, the applied entry and the first node that applied it.
     applied: PerIndex<Option<(Link, NodeId)>>,
 }
 
@@ -38,13 +38,21 @@ impl StateMachineSafety {
                 return Ok(());
             }
             let detail = match log.id(id.index) {
-                Some(held) => format!("{node} applied {id}, but holds it only in memory: the log that it wrote has {held} instead").about(&[&id, &held]),
-                None => format!("{node} applied {id}, but holds it only in memory: the log that it wrote ends at {}", log.last())
-                    .about(&[&id, &log.last()]),
+                Some(held) => format!(
+                    "{node} applied {id}, but holds it only in memory: the log that it wrote has {held} instead"
+                )
+                .about(&[&id, &held]),
+                None => {
+                    let last = log.last();
+                    format!(
+                        "{node} applied {id}, but holds it only in memory: the log that it wrote ends at {last}"
+                    )
+                    .about(&[&id, &last])
+                }
             };
             return Err(rule::APPLIED_FROM_LOG.violation(node, detail));
         };
-        let Some(applied) = self.applied.reach(id.index) else { return Ok(()) };
+        let Some(applied) = self.applied.get_or_extend(id.index) else { return Ok(()) };
         let (first, first_node) = *applied.get_or_insert((link, node));
         if first.hash == link.hash {
             return Ok(());
@@ -88,15 +96,13 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View) -> Result<(), V
             .expect("logs with unequal hashes differ in some entry");
         let range = observed.committed_log.range(entry.index);
         let held = log.id(entry.index).expect("a commit index lies within the log");
+        let committer = NodeAtTerm(range.leader, range.term);
         let detail = if held == entry {
-            format!(
-                "{me} committed {held}, but {} committed it with other content",
-                NodeAtTerm(range.leader, range.term)
-            )
-            .about(&[&me, &held, &NodeAtTerm(range.leader, range.term)])
+            format!("{me} committed {held}, but {committer} committed it with other content")
+                .about(&[&me, &held, &committer])
         } else {
-            format!("{me} committed {held}, but {} committed {entry}", NodeAtTerm(range.leader, range.term))
-                .about(&[&me, &held, &NodeAtTerm(range.leader, range.term), &entry])
+            format!("{me} committed {held}, but {committer} committed {entry}")
+                .about(&[&me, &held, &committer, &entry])
         };
         return Err(rule::SAME_COMMITTED.violation(view.node, detail));
     }

@@ -26,11 +26,11 @@ pub(crate) fn on_grant(
             if yields && observed.design.leader_replaces_vote {
                 return Ok(());
             }
+            let me = NodeAtTerm(voter, term);
             let detail = format!(
-                "{} granted its vote to {candidate}, but had granted it to {earlier} at an earlier step",
-                NodeAtTerm(voter, term)
+                "{me} granted its vote to {candidate}, but had granted it to {earlier} at an earlier step"
             )
-            .about(&[&NodeAtTerm(voter, term), &candidate, &earlier]);
+            .about(&[&me, &candidate, &earlier]);
             Err(rule::ONE_GRANT.violation(voter, detail).allowed_if_declared(yields))
         }
         _ => Ok(()),
@@ -54,11 +54,12 @@ pub(crate) fn on_durable(
                 return Ok(());
             }
             let now = hard_state.vote.map_or("none".into(), |vote| format!("one for {vote}"));
-            let detail = format!(
-                "the disk of {} held a vote for {vote}, but now holds {now}",
-                NodeAtTerm(node, held.term)
-            )
-            .about(&[&NodeAtTerm(node, held.term), &vote, &hard_state.vote]);
+            let me = NodeAtTerm(node, held.term);
+            let detail = format!("the disk of {me} held a vote for {vote}, but now holds {now}").about(&[
+                &me,
+                &vote,
+                &hard_state.vote,
+            ]);
             Err(rule::STORED_VOTE.violation(node, detail).allowed_if_declared(yields))
         }
         _ => Ok(()),
@@ -69,7 +70,7 @@ pub(crate) fn on_durable(
 fn is_unused_leftover(observed: &ObservedCluster, node: NodeId) -> bool {
     let voter = observed.node(node);
     let HardStateFact { term, vote } = voter.disk_hard_state;
-    // Such a candidate counts its own vote without ever sending it.
+    // With early vote requests, a candidate counts its own vote without ever sending it.
     let has_elected_itself =
         observed.design.early_vote_requests && vote == Some(node) && observed.leaders.of(term) == Some(node);
     voter.disk_vote_is_left_over && voter.vote_in(term).is_none() && !has_elected_itself
