@@ -11,7 +11,7 @@ pub(super) const DEPTH_MAX: usize = 64;
 
 #[derive(Debug, Default)]
 pub struct Exception<'a> {
-    /// Such as `KeyError: 'price'`.
+    /// The first line, such as `KeyError: 'price'`.
     pub message: &'a str,
     /// The lines of its own stack, in the order in which they were printed.
     pub stack: Vec<&'a str>,
@@ -21,7 +21,7 @@ pub struct Exception<'a> {
     pub members: Vec<Self>,
 }
 
-/// If an exception with this message stands for a mistake, its name without any package.
+/// If an exception with this message indicates a programming mistake, returns its name without any package.
 pub(super) fn mistake_name(message: &str) -> Option<&'static str> {
     let name = message.split([':', ' ']).next()?.rsplit('.').next()?;
     EXCEPTIONS.into_iter().find(|known| *known == name && !javascript::FAILED_FETCHES.contains(&message))
@@ -38,25 +38,31 @@ impl<'a> Exception<'a> {
         let margin = indentation(lines[0]);
         let mut lists_members = false;
         let mut at = 1;
-        while let Some(&line) = lines.get(at).filter(|_| depth < DEPTH_MAX) {
+        while depth < DEPTH_MAX
+            && let Some(&line) = lines.get(at)
+        {
             let text = line.trim_start();
             let is_inside = margin < indentation(line);
-            let cause = match is_inside {
-                true => javascript::cause(text),
-                false => jvm::cause(text).filter(|_| indentation(line) == margin),
+            let cause = if is_inside {
+                javascript::cause(text)
+            } else if indentation(line) == margin {
+                jvm::cause(text)
+            } else {
+                None
             };
-            let member = jvm::suppressed(text).or(javascript::member(text).filter(|_| lists_members));
+            let member =
+                jvm::suppressed(text).or(if lists_members { javascript::member(text) } else { None });
             let mut length = 1;
             if let Some(message) = cause {
-                let inner;
-                (inner, length) = Self::nested(message, &lines[at..], depth + 1);
+                let (inner, inner_length) = Self::nested(message, &lines[at..], depth + 1);
                 exception.cause = Some(Box::new(inner));
+                length = inner_length;
             } else if !is_inside {
                 break;
             } else if let Some(message) = member {
-                let inner;
-                (inner, length) = Self::nested(message, &lines[at..], depth + 1);
+                let (inner, inner_length) = Self::nested(message, &lines[at..], depth + 1);
                 exception.members.push(inner);
+                length = inner_length;
             } else if is_at_frame(line) {
                 exception.stack.push(line);
             }
@@ -81,7 +87,8 @@ impl<'a> Exception<'a> {
         is_assertion.then_some(self).or_else(|| self.wrapped().find_map(Self::assertion))
     }
 
-    /// A library may wrap the error of a connection in an exception of any type.
+    /// Whether the root cause is a failed connection. A library may wrap such an error in an exception of any
+    /// type.
     fn wraps_failed_connection(&self) -> bool {
         let root = std::iter::successors(self.cause.as_deref(), |cause| cause.cause.as_deref()).last();
         root.is_some_and(|root| is_connection_error(root.message) && mistake_name(root.message).is_none())
@@ -92,7 +99,8 @@ impl<'a> Exception<'a> {
         std::iter::successors(self.members.first(), |member| member.members.first()).last()
     }
 
-    /// The stack of an exception inside this one. If it was never raised, it has none, and the stack around it stands in.
+    /// The stack of an exception inside this one. An exception that was never raised has no stack, so the
+    /// enclosing one's is used.
     pub fn stack_of(&self, inner: &Self) -> &[&'a str] {
         self.search_stack(inner).unwrap_or_default()
     }

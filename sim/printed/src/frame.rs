@@ -21,7 +21,8 @@ pub(super) fn is_at_frame(line: &str) -> bool {
 
 /// Whether a cause begins on this line, as the JVM, `anyhow` or our SDKs print it.
 pub(super) fn is_cause(line: &str) -> bool {
-    line.trim_start().get(..9).is_some_and(|start| start.eq_ignore_ascii_case("caused by"))
+    const CAUSED_BY: &str = "caused by";
+    line.trim_start().get(..CAUSED_BY.len()).is_some_and(|start| start.eq_ignore_ascii_case(CAUSED_BY))
 }
 
 pub(super) fn is_indented(line: &str) -> bool {
@@ -50,8 +51,8 @@ pub fn place_in(line: &str) -> Option<String> {
     let line = line.replace("\", line ", ":").replace(":line ", ":").replace("file://", "");
     line.split([' ', '\t', '(', ')', '"', ',']).find_map(|word| {
         let parts = Vec::from_iter(word.split(':'));
-        parts.windows(2).find_map(|pair| {
-            let (path, number) = (pair[0], pair[1].parse::<u32>().ok()?);
+        parts.array_windows().find_map(|&[path, number]| {
+            let number: u32 = number.parse().ok()?;
             let (_, extension) = path.rsplit_once('.')?;
             let file = if path.starts_with('/') { path.rsplit('/').next()? } else { path };
             SOURCE_EXTENSIONS.split(' ').any(|known| known == extension).then(|| format!("{file}:{number}"))

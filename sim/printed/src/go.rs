@@ -25,14 +25,14 @@ pub(super) const CRASHES: [&str; 13] = [
 /// Standard packages that panic on behalf of their callers. We go by the package, because a user may also have a `src/log` folder.
 const LIBRARY_PACKAGES: [&str; 7] = ["runtime", "internal", "log", "sync", "time", "reflect", "sort"];
 
-/// The most lines between a message and the first place of its stack.
+/// The maximum number of lines between a message and the first place in its stack.
 const HEADER_LINES_MAX: usize = 4;
 
 /// The file, relative to the standard library's folder, that appears in the stack of every recovered panic.
 const PANIC_FILE: &str = "runtime/panic.go:";
 
 struct Frame<'a> {
-    /// Empty if the stack has another layout than the runtime's, as Gin's has.
+    /// This is empty if the stack doesn't use the runtime's layout, as with Gin.
     function: &'a str,
     place: &'a str,
 }
@@ -67,7 +67,8 @@ pub(super) fn is_place(line: &str) -> bool {
     line.strip_prefix('\t').is_some_and(starts_with_place)
 }
 
-/// A log line may also begin with a place, but a colon follows it there.
+/// Whether the text starts with the place of a frame. A log line may also start with a place, but then a
+/// colon follows it.
 pub(super) fn starts_with_place(text: &str) -> bool {
     text.split(' ').next().is_some_and(|path| names_source(path) && !path.ends_with(':'))
 }
@@ -171,8 +172,9 @@ pub(super) fn site(lines: &[&str]) -> Option<Site> {
     Some(Site::new(place.clone(), origin(frames, place), &stack))
 }
 
-/// The function of the first frame, and the offset of the instruction. Unlike a line number, the offset survives edits to other
-/// functions. An inlined call has none, so the offset in its caller counts.
+/// Identifies a site by the function of the first frame and the offset of the instruction. Unlike a line
+/// number, the offset survives edits to other functions. An inlined call has no offset, so the offset in its
+/// caller is used.
 fn origin(frames: &[Frame<'_>], place: String) -> String {
     let function = frames[0].function;
     let name =

@@ -55,7 +55,7 @@ pub use traceback::{last_traceback, without_ignored_exceptions};
 pub struct Panic<'a> {
     pub form: Form,
     pub message: &'a str,
-    /// Such as `raft.py:12`.
+    /// The source position, such as `raft.py:12`.
     pub place: Option<String>,
     /// The line on which the panic begins.
     pub first: &'a str,
@@ -85,9 +85,10 @@ pub enum Form {
 /// Where in the program's own code a mistake happened.
 #[derive(Debug)]
 pub struct Site {
-    /// Such as `worker.py:7`.
+    /// The source position, such as `worker.py:7`.
     pub place: String,
-    /// What tells the site from others, as far as possible without line numbers. Such as `price in worker.py`.
+    /// What distinguishes the site from others, without line numbers where possible. An example is
+    /// `price in worker.py`.
     pub origin: String,
     pub stack: Vec<String>,
 }

@@ -3,28 +3,29 @@
 use crate::phrases::contains_phrase;
 use serde::{Deserialize, Serialize};
 
-/// A short number after one of these says which error it is.
+/// A short number after one of these words is an error code.
 pub const CODE_NAMES: &str = "errno code status sqlstate signal http rc invariant";
 
-/// The most digits of such a number.
+/// The maximum number of digits in an error code.
 pub const CODE_DIGITS_MAX: usize = 5;
 
 /// A line whose [`Shape`] is new for this start of the host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewLine {
-    /// Without its line break.
+    /// The line, without its line break.
     pub text: String,
-    /// The path of its log file; `None` for stdout and stderr.
+    /// The path of the line's log file, or `None` for stdout and stderr.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
 }
 
-/// Two hashes of a line, which are much cheaper than its template. Lines of one shape almost always have one template.
+/// Two hashes of a line, which are much cheaper to compute than its template. Lines with the same shape
+/// almost always have the same template.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Shape {
-    /// Of the characters between its words.
+    /// The hash of the characters between the words.
     pub punctuation: u64,
-    /// Of its words without a digit, and of its error codes.
+    /// The hash of the words that contain no digit, and of the error codes.
     pub words: u64,
 }
 
@@ -64,22 +65,23 @@ impl Shape {
     /// A hash for each word of a line. All words with a digit have the same hash.
     pub fn of_each_word(line: &[u8]) -> impl Iterator<Item = u64> {
         let words = line.split(|byte| !is_in_word(byte)).filter(|word| !word.is_empty());
-        words.map(|word| with_bytes(0, if word.iter().any(u8::is_ascii_digit) { b"#" } else { word }))
+        words.map(|word| add_to_hash(0, if word.iter().any(u8::is_ascii_digit) { b"#" } else { word }))
     }
 
     /// Computes the shape of a line, which must not include its line break.
     pub fn of(line: &[u8]) -> Self {
-        let (mut shape, mut previous) = (Self { punctuation: 0, words: 0 }, &line[..0]);
+        let mut shape = Self { punctuation: 0, words: 0 };
+        let mut previous: &[u8] = &[];
         // A language without spaces puts numbers right between its words.
         let kind = |byte: &u8| (is_in_word(byte), byte.is_ascii());
         for piece in line.chunk_by(|one, next| kind(one) == kind(next)) {
             if !is_in_word(&piece[0]) {
-                shape.punctuation = with_bytes(shape.punctuation, piece);
+                shape.punctuation = add_to_hash(shape.punctuation, piece);
                 continue;
             }
-            let is_lasting = !piece.iter().any(u8::is_ascii_digit)
-                || piece.len() <= CODE_DIGITS_MAX && may_name_code(previous);
-            shape.words = with_bytes(shape.words, if is_lasting { piece } else { b"#" });
+            let is_stable = !piece.iter().any(u8::is_ascii_digit)
+                || (piece.len() <= CODE_DIGITS_MAX && may_name_code(previous));
+            shape.words = add_to_hash(shape.words, if is_stable { piece } else { b"#" });
             previous = piece;
         }
         shape
@@ -98,8 +100,8 @@ fn may_name_code(word: &[u8]) -> bool {
         && CODE_NAMES.split(' ').chain(["err", "error"]).any(ends_with)
 }
 
-/// FNV-1a, with a mark after each piece.
-fn with_bytes(hash: u64, bytes: &[u8]) -> u64 {
+/// Adds a piece to an FNV-1a hash, followed by a separator.
+fn add_to_hash(hash: u64, bytes: &[u8]) -> u64 {
     bytes
         .iter()
         .chain(&[0xff])

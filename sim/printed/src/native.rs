@@ -67,9 +67,11 @@ pub(super) fn site_of_finding(lines: &[&str]) -> Option<Site> {
 pub(super) fn is_position(word: &str) -> bool {
     let has_source = word.split_once(':').is_some_and(|(path, numbers)| {
         numbers.split(':').all(|number| number.parse::<u32>().is_ok())
-            && path.rsplit_once('.').map_or(path.contains("/include/"), |(_, it)| is_among(it, EXTENSIONS))
+            && path
+                .rsplit_once('.')
+                .map_or(path.contains("/include/"), |(_, extension)| is_among(extension, EXTENSIONS))
     });
-    has_source || word == "<unknown>" || word.contains("+0x") && word.ends_with(')')
+    has_source || word == "<unknown>" || (word.contains("+0x") && word.ends_with(')'))
 }
 
 /// Whether the line begins like the complaint that the C or C++ library prints, without a stack, before it aborts.

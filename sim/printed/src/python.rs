@@ -39,7 +39,7 @@ pub fn is_uncaught(stack: &[&str], writes: &[String]) -> bool {
     let is_bare = |write: &String| {
         write.starts_with(TRACEBACK)
             || write.trim_start_matches([' ', '+', '|']).starts_with(GROUP_TRACEBACK)
-            || write.starts_with(' ') && write.trim_start_matches([' ', '|']).starts_with(TRACEBACK)
+            || (write.starts_with(' ') && write.trim_start_matches([' ', '|']).starts_with(TRACEBACK))
     };
     stack.first().is_some_and(is_outermost)
         && writes.iter().rfind(|write| write.contains(TRACEBACK)).is_some_and(is_bare)
@@ -95,7 +95,9 @@ pub fn failing_statement<'a>(stack: &[&'a str]) -> Option<&'a str> {
 
 /// If these lines are a traceback, the position of its message.
 pub fn message_position(lines: &[String]) -> Option<usize> {
-    lines.first().filter(|first| *first == TRACEBACK)?;
+    if lines.first()? != TRACEBACK {
+        return None;
+    }
     let last_frame = lines.iter().rposition(|line| line.starts_with("  File ")).unwrap_or(0);
     (last_frame..lines.len()).find(|position| !lines[*position].starts_with(' '))
 }

@@ -1,4 +1,5 @@
-//! Tells a program's own words in a log line from the data that it quotes, such as a key, a query or a request body.
+//! Distinguishes a program's own words in a log line from the data that it quotes, such as a key, a query or
+//! a request body.
 
 use super::vocabulary::reports_trouble;
 use crate::log_template::is_among;
@@ -14,7 +15,7 @@ const MESSAGE_NAMES: &str = "msg message event log";
 const DATA_NAMES: &str = "body payload request req response params args arguments data query sql statement key value input content \
     text title comment note name path url uri headers agent command cmd";
 
-/// Words after which a line goes on with what a user has sent.
+/// Words after which a line continues with what a user has sent.
 const ECHOES: &str = "stored storing saved saving received echo created added inserted posted submitted wrote said says set put \
     body payload comment title search query";
 
@@ -53,7 +54,8 @@ impl Content {
         }
     }
 
-    /// Everything inside an error or inside data is part of it, whatever its own name.
+    /// Adjusts the content for the enclosing object. Everything inside an error or inside data is part of it,
+    /// whatever its own name.
     fn inside(self, object: Option<&Self>) -> Self {
         object.copied().filter(|object| matches!(object, Self::Error | Self::Data)).unwrap_or(self)
     }
@@ -65,7 +67,8 @@ impl Quote {
         let mut text = String::new();
         let mut characters = line[self.range.clone()].chars();
         while let Some(character) = characters.next() {
-            match (character == '\\').then(|| characters.next()).flatten() {
+            let escaped = if character == '\\' { characters.next() } else { None };
+            match escaped {
                 None => text.push(character),
                 Some('n') => text.push('\n'),
                 Some('t') => text.push('\t'),
@@ -90,7 +93,7 @@ pub(super) fn quotes(line: &str) -> Vec<Quote> {
             b'}' => drop(objects.pop()),
             b'"' | b'\'' if byte == b'"' || opens_single_quote(&line[..at]) => {
                 let end = closing_mark(bytes, at);
-                // The name of a field is no value.
+                // A quoted field name is not a value.
                 if bytes.get(end + 1) != Some(&b':') || objects.is_empty() {
                     quotes.push(Quote { range: at + 1..end, content: content() });
                 }
@@ -103,7 +106,9 @@ pub(super) fn quotes(line: &str) -> Vec<Quote> {
     // Some loggers, such as go-zero's, call their message `content`.
     if line.contains("\"level\":") && quotes.iter().all(|quote| quote.content != Content::Message) {
         let is_content = |quote: &&mut Quote| field_before(&line[..quote.range.start - 1]) == "content";
-        quotes.iter_mut().filter(is_content).for_each(|quote| quote.content = Content::Message);
+        for quote in quotes.iter_mut().filter(is_content) {
+            quote.content = Content::Message;
+        }
     }
     quotes
 }
@@ -116,7 +121,8 @@ pub(super) fn field_before(text: &str) -> &str {
     name.rsplit(|c: char| !c.is_ascii_alphanumeric() && !"_.-".contains(c)).next().unwrap_or_default()
 }
 
-/// An apostrophe follows a letter. Python writes bytes as `b'…'`, and a type as `<class '…'>`.
+/// Whether a `'` after this text opens a quote. After a letter it is an apostrophe, except in Python's
+/// `b'…'`. The type name in `<class '…'>` doesn't count as quoted.
 fn opens_single_quote(before: &str) -> bool {
     !before.strip_suffix('b').unwrap_or(before).ends_with(char::is_alphanumeric)
         && !before.ends_with("<class ")
@@ -159,7 +165,7 @@ fn words_outside_places(text: &str) -> Vec<&str> {
     let parts = Vec::from_iter(text.split_whitespace());
     let is_route = |at: usize| parts.get(at).is_some_and(|part| part.starts_with('/') && !part.contains('?'));
     let is_place =
-        |at: usize| is_route(at) || parts[at] == "PUT" && is_route(at + 1) || parts[at].contains(".go:");
+        |at: usize| is_route(at) || (parts[at] == "PUT" && is_route(at + 1)) || parts[at].contains(".go:");
     let others = (0..parts.len()).filter(|at| !is_place(*at)).map(|at| parts[at]);
     others.flat_map(|part| part.split(|c: char| !c.is_alphabetic())).filter(|word| !word.is_empty()).collect()
 }

@@ -36,10 +36,10 @@ const FAILED_DISK: &str = "space|enospc|edquot|quota|storage|full|input/output|i
 const BUGS: &str = "assert assertion invariant invariants bug inconsistent inconsistency mismatch differ differs impossible \
     corrupt corrupted corruption violated";
 
-/// The message of a failure in its first line, and the messages of its causes below.
+/// The words of a failure's message, and of the messages of its causes.
 #[derive(Debug)]
 pub struct Reason {
-    /// In lower case, with one space between words and at each end.
+    /// The words in lower case, with one space between them and at each end.
     words: String,
     /// Whether the program says that its own state is wrong.
     pub is_bug: bool,
@@ -51,6 +51,7 @@ pub fn with_causes(message: &str, lines: &[&str]) -> String {
 }
 
 impl Reason {
+    /// Reads a text that has the message on its first line, and the messages of its causes below.
     pub fn read(text: &str) -> Self {
         let message = spaced(text.lines().next().unwrap_or_default());
         let is_bug = message.split(' ').any(|word| is_among(word, BUGS));
@@ -70,9 +71,10 @@ impl Reason {
         self.has("broken pipe|epipe")
     }
 
-    /// An assertion about a pool of connections uses the same words, so only a timeout counts there.
+    /// Whether the message says that a peer is gone. An assertion about a connection pool uses the same
+    /// words, so for a bug only a timeout counts.
     pub fn names_absent_peer(&self) -> bool {
-        self.has(TIMEOUT) || !self.is_bug && self.has(ABSENT_PEER)
+        self.has(TIMEOUT) || (!self.is_bug && self.has(ABSENT_PEER))
     }
 
     pub fn names_short_input(&self) -> bool {
@@ -88,7 +90,9 @@ impl Reason {
     }
 }
 
-/// ` connection refused error errno 111 ` for `ConnectionRefusedError: [Errno 111]`. Comparisons count as words.
+/// Splits a text into lower-case words with spaces around them. For example,
+/// `ConnectionRefusedError: [Errno 111]` becomes
+/// ` connection refused error errno 111 `. Comparison operators count as words.
 fn spaced(text: &str) -> String {
     let mut words = String::from(" ");
     let mut previous = ' ';

@@ -34,8 +34,8 @@ impl<'a> Record<'a> {
             is_in_rust_stack |= rust::begins_stack(line);
             let is_go_function = go::is_function(&lines[at..]);
             let is_frame = is_in_rust_stack
-                || frame::is_indented(line)
-                    && (is_in_python_stack || frame::is_at_frame(line) || jvm::is_omission(line))
+                || (frame::is_indented(line)
+                    && (is_in_python_stack || frame::is_at_frame(line) || jvm::is_omission(line)))
                 || words.starts_with(python::TRACEBACK)
                 || go::is_stack_header(words)
                 || rust::is_backtrace_hint(words)
@@ -104,17 +104,18 @@ pub fn begins_record(lines: &[&str]) -> bool {
 fn continues(group: &[String], line: &str) -> bool {
     let first = &group[0];
     let last = &group[group.len() - 1];
-    is_continuation(line)
-        // Python prints the message below the stack, and Rust prints it below the place.
-        || first.ends_with(python::TRACEBACK) && last.starts_with(' ')
-        || group.len() == 1 && rust::announces_message(first)
+    // Python prints the message below the stack, and Rust prints it below the place.
+    let is_python_message = first.ends_with(python::TRACEBACK) && last.starts_with(' ');
+    let is_rust_message = group.len() == 1 && rust::announces_message(first);
+    is_continuation(line) || is_python_message || is_rust_message
 }
 
 /// Whether a line continues the line above it, whatever that line is.
 fn is_continuation(line: &str) -> bool {
-    // `tracing` pads its levels on the left.
-    frame::is_indented(line)
-        && (LogLine::read(line).level.is_none() || !line[1..].starts_with(char::is_uppercase))
+    // An indented line may still begin a record, because `tracing` pads its levels on the left.
+    let has_padded_level =
+        || LogLine::read(line).level.is_some() && line[1..].starts_with(char::is_uppercase);
+    (frame::is_indented(line) && !has_padded_level())
         || jvm::continues_record(line)
         || rust::continues_record(line)
         || javascript::closes_object(line)

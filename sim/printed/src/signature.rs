@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What tells a panic, a crash or an exit from others, also after an edit or a rebuild. So it has no line, no folder, and no word of
-/// a report.
+/// What distinguishes a panic, a crash or an exit from others, even after an edit or a rebuild. That is why
+/// it contains no line number, no folder, and no text from our own reports.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Signature {
@@ -20,8 +20,8 @@ pub struct Signature {
 /// A call of a function of the program's own code, in the stack of a process that has failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Frame {
-    /// Without symbols, the name of the file and the address in it.
+    /// The function's name. Without symbols, this is the name of the file and the address in it.
     pub function: String,
-    /// Such as `store.c:12`; `None` without debug information.
+    /// The source position, such as `store.c:12`, or `None` without debug information.
     pub line: Option<String>,
 }

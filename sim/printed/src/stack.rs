@@ -21,7 +21,8 @@ pub fn place_of_panic(stack: &str) -> Option<String> {
     stated.map(str::to_owned).or_else(|| place_in_stack(&Vec::from_iter(stack.lines().skip(1))))
 }
 
-/// The place of the innermost frame of the system's own code. Of a chain of exceptions, the first that was thrown counts.
+/// Finds the place of the innermost frame in the system's own code. In a chain of exceptions, the first one
+/// thrown counts.
 pub fn place_in_stack(lines: &[&str]) -> Option<String> {
     let own_place = |frame: &&str| place_in(frame).filter(|_| !is_foreign(frame));
     // Python begins with the outermost frame.
@@ -46,9 +47,9 @@ fn is_foreign(frame: &str) -> bool {
     // A line of source may follow.
     let frame = frame.split(": ").next().unwrap_or(frame);
     let libraries = [python::STANDARD_LIBRARY, rust::STANDARD_LIBRARY, javascript::STANDARD_LIBRARY];
-    libraries.iter().chain(&jvm::STANDARD_LIBRARIES).any(|part| frame.contains(part))
-        && !frame.contains("-packages/")
-        || function_in(frame).is_some_and(is_assertion)
+    let is_standard = libraries.iter().chain(&jvm::STANDARD_LIBRARIES).any(|part| frame.contains(part))
+        && !frame.contains("-packages/");
+    is_standard || function_in(frame).is_some_and(is_assertion)
 }
 
 #[cfg(test)]

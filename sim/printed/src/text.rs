@@ -2,7 +2,7 @@
 
 use seaworthy_history::safe_text::is_unprintable;
 
-/// A server colors its log if it takes its output for a terminal.
+/// Removes color codes, which a server writes if it mistakes its output for a terminal.
 pub fn without_colors(line: &str) -> String {
     let mut parts = line.split("\x1b[");
     let first = parts.next();
@@ -10,7 +10,8 @@ pub fn without_colors(line: &str) -> String {
     first.into_iter().chain(rest.map(|part| part.strip_prefix('m').unwrap_or(part))).collect()
 }
 
-/// Text from outside as a part of one line: without control characters, and cut after `length_max` characters.
+/// Makes outside text fit into one line, by replacing control characters and cutting it after `length_max`
+/// characters.
 pub fn printable(text: &str, length_max: usize) -> String {
     if text.len() <= length_max && text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
         return text.trim_end().to_owned();
@@ -20,7 +21,9 @@ pub fn printable(text: &str, length_max: usize) -> String {
         .chars()
         .map(|character| if character.is_control() { ' ' } else { printable_character(character) });
     let mut line: String = characters.by_ref().take(length_max).collect();
-    line.extend(characters.next().map(|_| '…'));
+    if characters.next().is_some() {
+        line.push('…');
+    }
     line
 }
 

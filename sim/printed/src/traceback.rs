@@ -9,10 +9,10 @@ use std::ops::Range;
 /// Python draws a box around each group, and indents it by this much more than the box around it.
 const BOX_INDENTATION: usize = 2;
 
-/// The most lines of a message and its notes that can separate an exception from the next one in its chain.
+/// The maximum number of lines of a message and its notes between an exception and the next one in its chain.
 const NOTE_LINES_MAX: usize = 20;
 
-/// The most lines between the announcement of an ignored exception and its traceback.
+/// The maximum number of lines between the announcement of an ignored exception and its traceback.
 const ANNOUNCEMENT_LINES_MAX: usize = 3;
 
 /// A line without the box around it.
@@ -113,7 +113,7 @@ impl<'a> Reader<'a, '_> {
             self.at += 1;
             let is_boxed = self.row(self.at)?.is_boxed;
             // Outside a box, only a line of source can look like one.
-            let is_in_stack = |row: &Row<'_>| row.text.starts_with(' ') || row.is_boxed && !is_boxed;
+            let is_in_stack = |row: &Row<'_>| row.text.starts_with(' ') || (row.is_boxed && !is_boxed);
             while let Some(row) = self.row(self.at).filter(is_in_stack) {
                 exception.stack.push(row.text);
                 self.at += 1;
@@ -166,7 +166,7 @@ pub fn without_ignored_exceptions(output: &str) -> &str {
     let mut follows_error = false;
     let mut at = 0;
     while let Some(&line) = lines.get(at) {
-        if python::announces_ignored(line) || follows_error && python::announces_background_failure(line) {
+        if python::announces_ignored(line) || (follows_error && python::announces_background_failure(line)) {
             first_ignored.get_or_insert(at);
             let start =
                 (at + 1..lines.len()).take(ANNOUNCEMENT_LINES_MAX).find(|at| lines[*at].ends_with(TRACEBACK));

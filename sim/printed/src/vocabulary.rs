@@ -1,4 +1,5 @@
-//! What the English words of a message say about it. A word that is not listed here is specific to its message.
+//! Classifies a message by its English words. A word that is not listed here counts as specific to its
+//! message.
 
 use crate::log_template::is_among;
 
@@ -8,11 +9,11 @@ const TROUBLE_STARTS: &str = "error fail fatal panic exception traceback assert 
     conflict unknown unrecoverable deadlock truncated";
 const TROUBLE: &str = "err no not never too bad wrong lost broken full negative EOF";
 
-/// The words of a program that ends.
+/// The words with which a program says that it is exiting.
 const EXITS: &str = "exit exits exited exiting quit quitting bye goodbye aborting halt halted halting shut shutting shutdown \
     terminating died dying crashed crashing giving gave bailing continue proceed unrecoverable irrecoverable startup";
 
-/// The words with which it may also end one of its parts, or pass the error of one on.
+/// The words with which a program may also stop one of its parts, or pass on a part's error.
 const ENDS: &str = "abort aborted stop stops stopped stopping terminate terminated closed closing dead killed canceled cancelled above previous earlier preceding \
     RecvError SendError PoisonError JoinError Disconnected";
 
@@ -25,11 +26,11 @@ const FILLERS: &str = "a an the of to in on at by for from with and or is are wa
     signal received log logs details output note backtrace test tests suite suites check checks result passed skipped ignored measured \
     filtered total time ran ok summary short snapshots build initialization initialize init setup launch something went wrong";
 
-/// The words of an error that a program expects to pass.
-const PASSING: &str = "retry retrying reconnect reconnecting ignoring ignored skipping refused reset unreachable ECONNREFUSED ECONNRESET";
+/// The words of an error that a program expects to be transient.
+const TRANSIENT: &str = "retry retrying reconnect reconnecting ignoring ignored skipping refused reset unreachable ECONNREFUSED ECONNRESET";
 
-/// The words of the errors that faults of the network cause in any program.
-const OF_NETWORK: &str = "timeout timed TimeoutError ETIMEDOUT deadline connection connect dial disconnected pipe EPIPE unavailable heartbeat socket upstream";
+/// The words of the errors that network faults cause in any program.
+const NETWORK_ERRORS: &str = "timeout timed TimeoutError ETIMEDOUT deadline connection connect dial disconnected pipe EPIPE unavailable heartbeat socket upstream";
 
 /// Parts of the names and codes that JavaScript, Python and Java use for a failed connection.
 const CONNECTION_ERRORS: &str = "ECONNREFUSED ECONNRESET ECONNABORTED ETIMEDOUT EPIPE EHOSTUNREACH ENETUNREACH ENOTFOUND EAI_AGAIN \
@@ -58,40 +59,46 @@ pub(super) fn names_error(text: &str) -> bool {
     words(text).any(|word| {
         let lower = word.to_ascii_lowercase();
         let is_errno =
-            3 <= word.len() && word.starts_with('E') && word.bytes().all(|it| it.is_ascii_uppercase());
+            3 <= word.len() && word.starts_with('E') && word.bytes().all(|byte| byte.is_ascii_uppercase());
         TROUBLE_STARTS.split(' ').any(|start| lower.starts_with(start)) || is_errno || is_exception(word)
     })
 }
 
 pub fn reports_end(text: &str) -> bool {
-    words(text).any(is_of_end)
+    words(text).any(is_end_word)
 }
 
 pub fn reports_exit(text: &str) -> bool {
     words(text).any(|word| is_among(word, EXITS))
 }
 
-fn is_of_end(word: &str) -> bool {
+fn is_end_word(word: &str) -> bool {
     is_among(word, EXITS) || is_among(word, ENDS)
 }
 
+/// Whether the text is about a transient error.
 pub fn is_passing(text: &str) -> bool {
-    words(text).any(|word| is_among(word, PASSING))
+    words(text).any(|word| is_among(word, TRANSIENT))
 }
 
 pub fn is_of_network(text: &str) -> bool {
-    words(text).any(|word| is_among(word, OF_NETWORK))
+    words(text).any(|word| is_among(word, NETWORK_ERRORS))
 }
 
-/// How many words of a template say what has happened. The names of loggers, files, fields and exceptions do not.
+/// Counts the words of a template that say what happened. The names of loggers, files, fields and exceptions
+/// don't count.
 pub fn specific_words(template: &str) -> usize {
     let said = template.split(' ').filter_map(|part| match part.split_once('=') {
-        Some((name, value)) => words(name).any(|it| is_among(it, "err error reason cause")).then_some(value),
-        None => Some(part)
-            .filter(|part| !part.trim_end_matches('.').contains(['.', '[', ']']) && !part.contains("::")),
+        Some((name, value)) => {
+            words(name).any(|word| is_among(word, "err error reason cause")).then_some(value)
+        }
+        None => {
+            let is_name = part.trim_end_matches('.').contains(['.', '[', ']']) || part.contains("::");
+            (!is_name).then_some(part)
+        }
     });
     said.flat_map(words)
-        .filter(|word| !is_of_end(word) && !is_among(word, FILLERS) && !is_exception(word))
+        .filter(|word| !is_end_word(word) && !is_among(word, FILLERS) && !is_exception(word))
         .count()
 }
 

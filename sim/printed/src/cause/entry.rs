@@ -1,4 +1,5 @@
-//! Turns each record of a log into an **entry**: its template, and how much it says about a failure.
+//! Turns each record of a log into an **entry**, which holds its template and how much it says about a
+//! failure.
 
 use super::failing_code::{failing_code, has_message};
 use crate::log_template::{Context, Level, LogLine, Masks};
@@ -6,8 +7,14 @@ use crate::panic_signature::signature_of;
 use crate::stack::place_in_stack;
 use crate::{Record, Weight, begins_record, causes_in, grouped, vocabulary};
 
-/// Of a longer entry, so many lines count at each end.
+/// In a long entry, only this many lines at the start and at the end count.
 const END_LINES: usize = 8;
+
+/// A message about the program's end is vague if it has at most this many specific words.
+const VAGUE_END_WORDS_MAX: usize = 2;
+
+/// An entry needs at least this many specific words to count as detailed.
+const DETAILED_WORDS_MIN: usize = 3;
 
 pub struct Entry {
     /// The patterns of the entry's lines, joined with ` | `. For a stack, it includes only the innermost function in
@@ -19,15 +26,21 @@ pub struct Entry {
     pub specific_words: usize,
 }
 
-/// The position, the template and the weight of each wanted line that begins an entry. Any line of the log may be missing.
+/// Returns the position, the template and the weight of each wanted line that begins an entry. This works
+/// even if some lines of the log are missing.
 pub fn messages(lines: &[&str], mut is_wanted: impl FnMut(&str) -> bool) -> Vec<(usize, String, Weight)> {
-    let begins_entry = |at: &usize| begins_record(&lines[*at..]);
-    let message = |at: usize| {
-        let LogLine { template, level, .. } = LogLine::read(lines[at]);
-        let weight = Weight::of(level, &template, false);
-        template.contains(char::is_alphabetic).then_some((at, template, weight))
-    };
-    (0..lines.len()).filter(|at| is_wanted(lines[*at])).filter(begins_entry).filter_map(message).collect()
+    let mut messages = Vec::new();
+    for (at, line) in lines.iter().enumerate() {
+        if !is_wanted(line) || !begins_record(&lines[at..]) {
+            continue;
+        }
+        let LogLine { template, level, .. } = LogLine::read(line);
+        if template.contains(char::is_alphabetic) {
+            let weight = Weight::of(level, &template, false);
+            messages.push((at, template, weight));
+        }
+    }
+    messages
 }
 
 pub fn entries(lines: &[&str], masks: Masks) -> Vec<Entry> {
@@ -38,9 +51,13 @@ pub fn entries(lines: &[&str], masks: Masks) -> Vec<Entry> {
         .collect()
 }
 
-/// Only the name of an exception, if the `code` that has raised it has the words of its message.
+/// Reduces a message to the name of its exception, if the `code` that raised it already contains the
+/// message's words.
 fn without_values<'a>(message: &'a str, code: &str) -> &'a str {
-    message.split_once(": ").filter(|_| has_message(code)).map_or(message, |(name, _)| name)
+    match message.split_once(": ") {
+        Some((name, _)) if has_message(code) => name,
+        _ => message,
+    }
 }
 
 impl Entry {
@@ -66,8 +83,9 @@ impl Entry {
         let has_stack = place.is_some() || inner.iter().any(|entry| entry.has_stack);
         let mut parts = Vec::<&str>::new();
         for part in read.iter().map(|line| &line.template).chain(inner.iter().map(|entry| &entry.template)) {
-            parts
-                .extend((part.contains(char::is_alphabetic) && !parts.contains(&&**part)).then_some(&**part));
+            if part.contains(char::is_alphabetic) && !parts.contains(&part.as_str()) {
+                parts.push(part);
+            }
         }
         let words = parts.join(" | ");
         let level = read.first().and_then(|line| line.level);
@@ -81,7 +99,9 @@ impl Entry {
         Self { template, weight, has_stack, is_fatal: level == Some(Level::Fatal), specific_words }
     }
 
-    /// Of the lines after its message, only its causes and its code count: the others may be a dump of any state. Its signature has its place.
+    /// Builds the entry for a panic. Of the lines `after` its message, only the causes and the failing code
+    /// count, because the others may be a dump of arbitrary state. The panic's place is left to its
+    /// signature.
     pub fn of_panic(message: &str, after: &[&str], masks: Masks) -> Self {
         let code = failing_code(after);
         let lines = message.lines().take(1).map(|line| without_values(line, &code)).chain(causes_in(after));
@@ -95,8 +115,13 @@ impl Entry {
 
     /// Whether the entry is so generic that different bugs could print it, such as `fatal error, shutting down`.
     pub fn is_vague(&self) -> bool {
-        self.specific_words
-            <= if self.reports_end() { 2 } else { usize::from(self.weight != Weight::Unknown) }
+        if self.reports_end() {
+            self.specific_words <= VAGUE_END_WORDS_MAX
+        } else if self.weight == Weight::Unknown {
+            self.specific_words == 0
+        } else {
+            self.specific_words <= 1
+        }
     }
 
     pub fn reports_end(&self) -> bool {
@@ -105,7 +130,8 @@ impl Entry {
 
     /// Whether the entry includes its own value, stack or cause, so it is unlikely to be a catch-all message.
     pub fn has_details(&self) -> bool {
-        self.has_stack || 3 <= self.specific_words && self.template.contains(['#', '=', ':'])
+        self.has_stack
+            || (DETAILED_WORDS_MIN <= self.specific_words && self.template.contains(['#', '=', ':']))
     }
 
     /// Whether the entry is a non-fatal error that network faults would cause in any program.
@@ -119,13 +145,16 @@ impl Entry {
 
     /// Whether the entry only says that the program is exiting.
     pub fn is_farewell(&self) -> bool {
+        if self.has_stack {
+            return false;
+        }
         match self.weight {
-            _ if self.has_stack => false,
             Weight::Error => self.is_vague() && self.reports_end(),
             _ => self.is_vague() || self.reports_end(),
         }
     }
 
+    /// Whether the entry is about a transient error, such as one that the program will retry.
     pub fn is_passing(&self) -> bool {
         !self.has_stack && vocabulary::is_passing(&self.template)
     }

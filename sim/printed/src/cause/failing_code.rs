@@ -1,4 +1,5 @@
-//! Finds in a stack what tells two failures at one place apart, and outlasts edits of other lines.
+//! Finds the parts of a stack that distinguish two failures at the same place, and that survive edits to
+//! other lines.
 
 use crate::frame::{is_in_package, place_in};
 use crate::log_template::is_among;
@@ -6,13 +7,14 @@ use crate::panic_signature::{is_own, signature_of};
 use crate::stack::place_in_stack;
 use crate::{jvm, printable, python, rust};
 
-/// The most characters of one part.
+/// The maximum number of characters in one part.
 const LENGTH_MAX: usize = 200;
 
-/// A message with one of these variables passes on any error.
+/// A message that includes one of these variables may be passing on any error.
 const NAMES_OF_ERRORS: &str = "e ex exc err error errors msg message reason cause why what problem detail details text op kind status code";
 
-/// Each part has ` | ` before it. It is empty if the stack has none.
+/// Returns the failing statement and its callers, each preceded by ` | `. The result is empty if the stack
+/// shows neither.
 pub(super) fn failing_code(stack: &[&str]) -> String {
     let callers = functions_of_rust(stack)
         .unwrap_or_else(|| callers(stack))
@@ -22,17 +24,20 @@ pub(super) fn failing_code(stack: &[&str]) -> String {
     parts.map(|part| format!(" | {}", printable(part.trim(), LENGTH_MAX))).collect()
 }
 
-/// Whether a line of Python raises an exception with a text of its own. The message then only adds values to it.
+/// Whether a line of Python raises an exception with a literal text. The printed message then only adds
+/// values to that text.
 pub(super) fn has_message(code: &str) -> bool {
     let statement = code.trim_start_matches([' ', '|']);
-    let has_text = statement.starts_with("raise ") && statement.contains(['"', '\''])
-        || statement.starts_with("assert ")
-            && [", \"", ", f\"", ", '", ", f'"].iter().any(|it| statement.contains(it));
+    let raises_text = statement.starts_with("raise ") && statement.contains(['"', '\'']);
+    let asserts_with_text = statement.starts_with("assert ")
+        && [", \"", ", f\"", ", '", ", f'"].iter().any(|start| statement.contains(start));
+    let has_text = raises_text || asserts_with_text;
     has_text && !statement.split(|c: char| !c.is_alphabetic()).any(|word| is_among(word, NAMES_OF_ERRORS))
 }
 
-/// The first caller of the innermost function that is in no package, because two bugs may fail in the same helper. In Java, no path
-/// shows what is a package, so the first caller from another organization counts too.
+/// Finds the innermost function's first caller outside third-party packages, because two bugs may fail in the
+/// same helper. Java has no paths that show what is a package, so the first caller from another organization
+/// counts too.
 fn callers(stack: &[&str]) -> Vec<String> {
     let Some(innermost) = place_in_stack(stack) else { return Vec::new() };
     let is_innermost = |line: &str| place_in(line).as_ref() == Some(&innermost);

@@ -1,7 +1,8 @@
-//! Chooses from what a program has printed the lines that tell its failure from others, and returns their templates.
+//! Picks the lines of a program's output that distinguish its failure from others, and returns their
+//! templates.
 //!
-//! The last line often says only that the program ends. So the errors before it count too. An unrelated error may then give one bug a
-//! second id, which costs less than one id for two bugs.
+//! The last line often says only that the program is exiting, so the errors before it count too. An unrelated
+//! error may then give one bug a second id, but that does less harm than one id for two bugs.
 
 pub mod entry;
 mod failing_code;
@@ -24,7 +25,7 @@ pub const TEMPLATES_MAX: usize = 6;
 /// How many unrelated entries may separate an error from an earlier one that explains it.
 const GAP_MAX: usize = 3;
 
-/// For a program that has exited after it has printed `text`.
+/// The templates for a program that exited after printing `text`.
 pub fn templates_of_exit(text: &str) -> DualTemplates {
     DualTemplates::of(|masks| {
         let entries = entries(&Vec::from_iter(text.lines()), masks);
@@ -32,13 +33,15 @@ pub fn templates_of_exit(text: &str) -> DualTemplates {
     })
 }
 
-/// For a program that has aborted after it has printed `text`. Its stack is known, so an ordinary line adds nothing.
+/// The templates for a program that aborted after printing `text`. Its stack is known, so an ordinary line
+/// adds nothing.
 pub fn templates_of_abort(text: &str) -> DualTemplates {
     DualTemplates::of(|masks| {
         let entries = entries(&Vec::from_iter(text.lines()), masks);
-        let last_error = entries.iter().rposition(|entry| entry.weight == Weight::Error);
-        let last_error = last_error.filter(|at| entries.len() <= at + 1 + GAP_MAX);
-        last_error.map_or_else(Vec::new, |at| with_causes(&entries[at], &entries[..at], false))
+        match entries.iter().rposition(|entry| entry.weight == Weight::Error) {
+            Some(at) if entries.len() <= at + 1 + GAP_MAX => with_causes(&entries[at], &entries[..at], false),
+            _ => Vec::new(),
+        }
     })
 }
 
@@ -56,18 +59,21 @@ pub fn templates_of_text(text: &str) -> DualTemplates {
     lines.split_first().map(of_panic).unwrap_or_default()
 }
 
-/// The earliest comes first. If `needs_words`, no stack tells this failure from others, so a line that is no error may have to.
+/// Returns the templates of `last` and of the earlier entries that explain it, earliest first. `needs_words`
+/// means that no stack distinguishes this failure from others, so a line that isn't an error may have to.
 fn with_causes(last: &Entry, earlier: &[Entry], needs_words: bool) -> Vec<String> {
     let earlier = &earlier[earlier.len().saturating_sub(ENTRIES_MAX)..];
     let lack_cause = |chosen: &[&Entry]| chosen.iter().all(|entry| entry.is_vague() && !entry.has_stack);
-    let (mut chosen, mut gap) = (vec![last], 0);
+    let mut chosen = vec![last];
+    let mut gap = 0;
     for entry in earlier.iter().rev() {
-        if reach(chosen[chosen.len() - 1]) < gap || TEMPLATES_MAX <= chosen.len() {
+        if gap_max(chosen[chosen.len() - 1]) < gap || TEMPLATES_MAX <= chosen.len() {
             break;
         }
         let counts = match entry.weight {
             Weight::Error
-                if entry.is_noise() && chosen.iter().any(|it| it.has_details() && !it.is_noise()) =>
+                if entry.is_noise()
+                    && chosen.iter().any(|other| other.has_details() && !other.is_noise()) =>
             {
                 false
             }
@@ -87,15 +93,15 @@ fn with_causes(last: &Entry, earlier: &[Entry], needs_words: bool) -> Vec<String
         let warning = earlier.iter().rfind(|entry| entry.weight == Weight::Warning);
         chosen.extend(warning.or_else(|| earlier.iter().rfind(|entry| says_nothing && !entry.is_vague())));
     }
-    leave_out_chance(&mut chosen);
+    drop_minor_entries(&mut chosen);
     chosen.iter().rev().map(|entry| entry.template.clone()).collect()
 }
 
 /// Drops the minor entries around a fatal error, because what a program manages to print as it dies is a matter of
 /// chance. Network errors don't count as fatal, since they may well have been handled.
-fn leave_out_chance(chosen: &mut Vec<&Entry>) {
+fn drop_minor_entries(chosen: &mut Vec<&Entry>) {
     let errors = Vec::from_iter(chosen.iter().copied().filter(|entry| entry.weight == Weight::Error));
-    let is_grave = |entry: &&Entry| entry.has_stack || entry.is_fatal && !entry.is_vague();
+    let is_grave = |entry: &&Entry| entry.has_stack || (entry.is_fatal && !entry.is_vague());
     if errors.iter().any(|entry| is_grave(entry) && !entry.is_of_network()) {
         chosen
             .retain(|entry| !entry.is_noise() && !matches!(entry.weight, Weight::Routine | Weight::Warning));
@@ -106,10 +112,12 @@ fn leave_out_chance(chosen: &mut Vec<&Entry>) {
 }
 
 /// How many other entries may lie between this one and its cause.
-fn reach(entry: &Entry) -> usize {
-    match entry {
-        _ if entry.weight != Weight::Error || entry.is_vague() || entry.reports_end() => ENTRIES_MAX,
-        _ if entry.has_details() && !entry.is_noise() => 0,
-        _ => GAP_MAX,
+fn gap_max(entry: &Entry) -> usize {
+    if entry.weight != Weight::Error || entry.is_vague() || entry.reports_end() {
+        ENTRIES_MAX
+    } else if entry.has_details() && !entry.is_noise() {
+        0
+    } else {
+        GAP_MAX
     }
 }

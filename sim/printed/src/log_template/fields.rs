@@ -1,4 +1,4 @@
-//! The fields of a structured line, in JSON or logfmt.
+//! Reads the fields of a structured log line, in JSON or logfmt.
 
 use super::{Level, is_among};
 use serde_json::Value;
@@ -6,7 +6,8 @@ use serde_json::Value;
 const LEVEL_NAMES: &str = "level lvl severity levelname loglevel log.level s";
 const MESSAGE_NAMES: &str = "msg message fields.message event";
 
-/// The fields that say when, and in which process or thread, a line was written. Those inside them go too.
+/// The fields that say when, and in which process or thread, a line was written. They are dropped, along with
+/// any nested fields.
 const ENVELOPE: &str = "ts t time timestamp datetime date asctime created msecs relativeCreated instant timeMillis pid process \
     processName hostname thread threadName thread_name threadId thread_id threadPriority taskName line lineno line_number v version \
     levelno level_value endOfBatch loggerFqcn";
@@ -18,18 +19,20 @@ const BRACES_MAX: usize = 4;
 pub(super) struct Fields {
     pub(super) level: Option<Level>,
     pub(super) message: String,
-    /// Each as `name=value`. An inner one has a name such as `err.code`.
+    /// The remaining fields, each as `name=value`. A nested field has a name such as `err.code`.
     pub(super) others: Vec<String>,
     pub(super) inner_lines: Vec<String>,
 }
 
 impl Fields {
-    /// The plain text with which a line begins, and the fields after it. Either may be empty.
+    /// Splits a line into the plain text at its start and the fields after that. Either may be empty.
     pub(super) fn at_end_of(line: &str) -> (&str, Self) {
         let mut fields = Self::default();
         let object_at = |(start, _)| Some((start, serde_json::from_str::<Value>(&line[start..]).ok()?));
         if let Some(pairs) = logfmt_pairs(line) {
-            pairs.iter().for_each(|(name, value)| fields.add_text(name, value));
+            for (name, value) in &pairs {
+                fields.add_text(name, value);
+            }
             ("", fields)
         } else if let Some((start, object)) = line.match_indices('{').take(BRACES_MAX).find_map(object_at) {
             fields.add_json("", &object);
@@ -43,7 +46,9 @@ impl Fields {
         match value {
             Value::Object(inner) => {
                 let dot = if name.is_empty() { "" } else { "." };
-                inner.iter().for_each(|(inner, value)| self.add_json(&format!("{name}{dot}{inner}"), value));
+                for (inner, value) in inner {
+                    self.add_json(&format!("{name}{dot}{inner}"), value);
+                }
             }
             Value::Array(items) if items.is_empty() => self.add_text(name, ""),
             Value::Array(items) => items.iter().for_each(|item| self.add_json(name, item)),
@@ -53,11 +58,14 @@ impl Fields {
     }
 
     fn add_text(&mut self, name: &str, value: &str) {
-        let (name, value) = (name.trim_start_matches('@'), value.trim());
+        let name = name.trim_start_matches('@');
+        let value = value.trim();
         if is_among(name.split('.').next().unwrap_or(name), ENVELOPE) {
             return;
         }
-        if let Some(level) = Level::of_field(value).filter(|_| is_among(name, LEVEL_NAMES)) {
+        if is_among(name, LEVEL_NAMES)
+            && let Some(level) = Level::of_field(value)
+        {
             self.level = Some(level);
         } else if is_among(name, MESSAGE_NAMES) && self.message.is_empty() {
             let mut lines = value.lines().map(str::to_owned);
@@ -73,9 +81,11 @@ impl Fields {
     }
 }
 
-/// `None` unless the whole line is `name=value name="a value"`, with a message or a level.
+/// Parses a line such as `name=value name="a value"`. Returns `None` unless the whole line has that form, and
+/// includes a message or a level.
 fn logfmt_pairs(line: &str) -> Option<Vec<(&str, String)>> {
-    let (mut pairs, mut rest) = (Vec::new(), line);
+    let mut pairs = Vec::new();
+    let mut rest = line;
     while !rest.is_empty() {
         let (name, after) = rest.split_once('=').filter(|(name, _)| !name.contains([' ', '\t', '"']))?;
         let (value, after) = match after.strip_prefix('"') {
@@ -96,7 +106,8 @@ fn logfmt_pairs(line: &str) -> Option<Vec<(&str, String)>> {
 
 /// The value up to its closing quote, and the text after that.
 fn unquoted(text: &str) -> Option<(String, &str)> {
-    let (mut value, mut characters) = (String::new(), text.chars());
+    let mut value = String::new();
+    let mut characters = text.chars();
     loop {
         match characters.next()? {
             '"' => return Some((value, characters.as_str())),

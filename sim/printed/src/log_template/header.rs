@@ -1,15 +1,17 @@
-//! What a library puts before the message of a plain line: a time, a level, a process, a thread and a logger, in any order.
+//! Reads the header that a logging library puts before the message of a plain line: a time, a level, a
+//! process, a thread and a logger, in any order.
 
 use super::varying_words::CALENDAR;
 use super::{Level, is_among};
 
-/// A level is among so many first words.
+/// We look for the level among this many words at the start of a line.
 const WORDS_MAX: usize = 10;
 
-/// Without capitals, these are more often a part of a message than a level.
+/// Unless they are in capitals, these words are more often part of a message than a level.
 const COMMON_WORDS: &str = "log trace fine notice alert";
 
-/// The level of a line, and the line with single spaces and without the times, processes and threads of its header.
+/// Returns the level of a line, and the line without the times, processes and threads in its header.
+/// Whitespace is collapsed.
 pub(super) fn without_times_and_threads(line: &str) -> (Option<Level>, String) {
     let words = Vec::from_iter(line.split_whitespace());
     let first = &words[..words.len().min(WORDS_MAX)];
@@ -23,24 +25,28 @@ pub(super) fn without_times_and_threads(line: &str) -> (Option<Level>, String) {
     (level.map(|(_, level)| level), Vec::from_iter(kept.copied()).join(" "))
 }
 
-/// For words such as `INFO`, `[warn]`, `error:`, `ERRO[0003]`, `ERROR:root:no` and klog's `E0102`.
+/// Recognizes a level in words such as `INFO`, `[warn]`, `error:`, `ERRO[0003]`, `ERROR:root:no` and klog's
+/// `E0102`.
 fn level_in(word: &str, before: &[&str]) -> Option<Level> {
-    if let Some((initial, date)) = word.split_at_checked(1).filter(|_| before.is_empty())
+    if before.is_empty()
+        && let Some((initial, date)) = word.split_at_checked(1)
         && date.len() == 4
         && date.bytes().all(|byte| byte.is_ascii_digit())
     {
         return Level::of_initial(initial);
     }
-    let (has_clock, is_first) =
-        (before.iter().any(|word| is_clock(word)), before.iter().all(|word| is_incidental(word)));
+    let has_clock = before.iter().any(|word| is_clock(word));
+    let is_first = before.iter().all(|word| is_incidental(word));
     let inner = word.trim_start_matches(['[', '<', '|']);
     let (name, rest) = inner.split_at(inner.find(|c: char| !c.is_ascii_alphabetic()).unwrap_or(inner.len()));
-    let is_whole = rest.is_empty() || rest.starts_with([':', '[', ']', '>', '|']) && !rest.starts_with("::");
-    let stands_as_level = match name.bytes().all(|byte| byte.is_ascii_uppercase()) {
-        true => is_first || has_clock,
-        false => is_first && (has_clock || !rest.is_empty()) && !is_among(name, COMMON_WORDS),
+    let is_whole =
+        rest.is_empty() || (rest.starts_with([':', '[', ']', '>', '|']) && !rest.starts_with("::"));
+    let stands_as_level = if name.bytes().all(|byte| byte.is_ascii_uppercase()) {
+        is_first || has_clock
+    } else {
+        is_first && (has_clock || !rest.is_empty()) && !is_among(name, COMMON_WORDS)
     };
-    Level::named(name).filter(|_| is_whole && stands_as_level)
+    if is_whole && stands_as_level { Level::named(name) } else { None }
 }
 
 fn is_clock(word: &str) -> bool {
@@ -52,13 +58,13 @@ fn is_clock(word: &str) -> bool {
 fn is_incidental(word: &str) -> bool {
     let has_digit = word.contains(|c: char| c.is_ascii_digit());
     let mut names = word.split(|c: char| !c.is_alphabetic()).filter(|name| !name.is_empty());
-    names.all(|name| has_digit && name.len() == 1 || is_among(name, CALENDAR)) || is_thread(word, has_digit)
+    names.all(|name| (has_digit && name.len() == 1) || is_among(name, CALENDAR)) || is_thread(word, has_digit)
 }
 
 fn is_thread(word: &str, has_digit: bool) -> bool {
     let is_in_brackets = word.ends_with(']') && !word.contains([':', '.', '=']);
     let is_named = || ["main", "thread", "worker", "pool"].iter().any(|part| word.contains(part));
-    is_in_brackets && (has_digit && word.contains('-') || is_named())
+    (is_in_brackets && ((has_digit && word.contains('-')) || is_named()))
         || ["MainThread", "Thread-", "ThreadId(", "ThreadPoolExecutor-", "tokio-runtime-"]
             .iter()
             .any(|start| word.trim_start_matches(['[', '(']).starts_with(start))

@@ -4,7 +4,7 @@ use super::is_among;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// Also all levels below it.
+    /// This includes all lower levels, such as debug.
     Info,
     Warning,
     Error,
@@ -23,7 +23,7 @@ impl Level {
         NAMES.iter().find(|(_, names)| is_among(word, names)).map(|(level, _)| *level)
     }
 
-    /// For klog and MongoDB.
+    /// Reads a single letter, as klog and MongoDB write it.
     pub(super) fn of_initial(letter: &str) -> Option<Self> {
         match letter {
             "D" | "I" => Some(Self::Info),
@@ -34,7 +34,7 @@ impl Level {
         }
     }
 
-    /// For the value of a field. The numbers are those of pino and Bunyan.
+    /// Reads the value of a level field. The numbers are the ones that pino and Bunyan use.
     pub(super) fn of_field(value: &str) -> Option<Self> {
         match value.parse::<u8>() {
             Ok(10..40) => Some(Self::Info),

@@ -1,51 +1,68 @@
-//! Puts `#` for what varies in a text: times, numbers, addresses, ids, keys and values.
+//! Replaces the parts of a text that vary between runs with `#`: times, numbers, addresses, ids, keys and
+//! values.
 
 use super::names::{DATA_NAMES, PROGRAM_QUALIFIERS, without_names};
 use super::telling_words::{is_identifier, is_non_latin, with_non_latin_words};
-use super::varying_words::{is_hexadecimal, lasting_part};
+use super::varying_words::{is_hexadecimal, stable_part};
 use super::{Context, Masks, is_among};
 use crate::log_lines::{CODE_DIGITS_MAX, CODE_NAMES};
 
-/// The extensions by which a word is the name of a source file.
+/// The extensions that mark a word as the name of a source file.
 pub const SOURCE_EXTENSIONS: &str =
     "rs py go java kt scala clj js mjs cjs ts mts c cc cpp h hpp cs rb ex exs erl ml hs zig swift lua";
 
-/// The folders whose content has other paths on another machine.
+/// The top-level folders whose contents have different paths on another machine.
 const MACHINE_FOLDERS: &str =
     "home Users root tmp private mnt work workspace workspaces build builds github __w nix";
 
-/// A number may be written with any of these.
+/// The units that may follow a number.
 const UNITS: &str = "ns us µs ms sec secs second seconds millisecond milliseconds min minute minutes hour hours byte bytes \
     kB MB GB KiB MiB GiB";
 
-/// Before one of these, `a` is a key and no article.
+/// Before one of these words, `a` is a key rather than an article.
 const AFTER_KEYS: &str =
     "is was has had does did not in at on of for from to by with and or but after before while because";
 
-/// The most bytes of an item of a list.
+/// The maximum length of a list item, in bytes.
 const ITEM_MAX: usize = 80;
+
+/// A masked word with letters looks random if it is at least this long.
+const RANDOM_WORD_MIN: usize = 5;
+
+/// The groups of an id or an IPv6 address have at least this many digits.
+const HEX_GROUP_MIN: usize = 4;
+
+/// The padding of a large value is at least this long.
+const PADDING_MIN: usize = 12;
 
 pub(super) fn masked(text: &str, context: Context<'_>, masks: Masks) -> String {
     let text = without_folders_and_mail(text, masks);
-    let (mut result, mut rest, mut before) = (String::new(), text.as_str(), ["", ""]);
+    let mut result = String::new();
+    let mut rest = text.as_str();
+    let mut before = ["", ""];
     while let Some(start) = rest.find(is_in_word) {
         let (gap, from_word) = rest.split_at(start);
         let (text, after) = from_word.split_at(length_of_word(from_word));
         let word = Word { before, gap, text, after, follows_mask: result.ends_with('#') };
-        let (lasting, value) = (word.lasting_part(), word.data_after());
-        if let Some(kept) =
-            word.telling_part().filter(|_| masks == Masks::Current && lasting.len() < text.len())
+        let stable = word.stable_part();
+        let would_be_masked = stable.len() < text.len();
+        if masks == Masks::Current
+            && would_be_masked
+            && let Some(kept) = word.distinctive_part()
         {
             result.extend([gap, &kept]);
-        } else if lasting.is_empty() {
+        } else if stable.is_empty() {
             push_mask(&mut result, gap);
         } else {
-            result.extend([gap, lasting, if lasting.len() < text.len() { "#" } else { "" }]);
+            result.extend([gap, stable, if would_be_masked { "#" } else { "" }]);
         }
-        (rest, before) = (after, [before[1], text]);
-        if let Some((start, end)) = value {
+        if let Some((start, end)) = word.data_after() {
             result.extend([&after[..start], "#"]);
-            (rest, before) = (&after[end..], ["", "#"]);
+            rest = &after[end..];
+            before = ["", "#"];
+        } else {
+            rest = after;
+            before = [before[1], text];
         }
     }
     result.push_str(rest);
@@ -55,9 +72,9 @@ pub(super) fn masked(text: &str, context: Context<'_>, masks: Masks) -> String {
 
 /// A word with its surroundings.
 struct Word<'a> {
-    /// The two words before it.
+    /// The two preceding words.
     before: [&'a str; 2],
-    /// The text between the last of those and this one.
+    /// The text between the previous word and this one.
     gap: &'a str,
     text: &'a str,
     after: &'a str,
@@ -66,20 +83,20 @@ struct Word<'a> {
 }
 
 impl<'a> Word<'a> {
-    fn lasting_part(&self) -> &'a str {
+    fn stable_part(&self) -> &'a str {
         if self.is_error_code() || self.is_article() {
             self.text
         } else if self.is_part_of_value()
-            || self.gap.ends_with('=') && is_among(self.text, "true false null nil")
+            || (self.gap.ends_with('=') && is_among(self.text, "true false null nil"))
         {
             ""
         } else {
-            lasting_part(self.text)
+            stable_part(self.text)
         }
     }
 
-    /// What must stay of a word that looks as if it varied, or `None` if nothing must.
-    fn telling_part(&self) -> Option<String> {
+    /// The part to keep of a word that only looks as if it varies, or `None` if it really does.
+    fn distinctive_part(&self) -> Option<String> {
         if self.is_named_user() {
             None
         } else if self.text.contains(is_non_latin) {
@@ -89,7 +106,7 @@ impl<'a> Word<'a> {
         }
     }
 
-    /// As in `no cart for user ann`.
+    /// Whether this word names a user or a key, as `ann` does in `no cart for user ann`.
     fn is_named_user(&self) -> bool {
         self.gap == " " && self.before[0] == "for" && is_among(self.before[1], "key user customer tenant")
     }
@@ -97,9 +114,9 @@ impl<'a> Word<'a> {
     fn is_error_code(&self) -> bool {
         let name = last_part(self.before[1]);
         let is_named = is_among(name, CODE_NAMES)
-            || is_among(name, "err error") && (self.gap.starts_with('=') || !self.after.starts_with(' '));
+            || (is_among(name, "err error") && (self.gap.starts_with('=') || !self.after.starts_with(' ')));
         let goes_on =
-            self.after.strip_prefix(['.', ':', '-', '/']).is_some_and(|it| it.starts_with(is_in_word));
+            self.after.strip_prefix(['.', ':', '-', '/']).is_some_and(|rest| rest.starts_with(is_in_word));
         is_named
             && self.text.starts_with(|c: char| c.is_ascii_digit())
             && self.text.len() <= CODE_DIGITS_MAX
@@ -116,28 +133,46 @@ impl<'a> Word<'a> {
             && !(is_among(next, AFTER_KEYS) || next.ends_with("ed") || is_among(self.before[1], DATA_NAMES))
     }
 
-    /// For a unit, the name in `for user ann`, the letters of an id or an IPv6 address, and the padding of a large value, as in `7_32_kqx…`.
+    /// Whether the word belongs to a value that varies, although its own spelling looks stable.
     fn is_part_of_value(&self) -> bool {
-        let is_random = |word: &str| 5 <= word.len() && word.contains(char::is_alphabetic);
-        let is_number = |word: &str| word.parse::<u64>().is_ok();
-        let next = self.after.strip_prefix(['-', ':']).map_or("", |next| &next[..length_of_word(next)]);
-        let is_joined = self.follows_mask && ["-", ":", "::"].contains(&self.gap)
-            || is_hexadecimal(next) && 4 <= next.len() && 4 <= self.text.len();
-        self.follows_mask && self.gap == " " && is_among(self.text, UNITS)
+        let is_unit = self.follows_mask && self.gap == " " && is_among(self.text, UNITS);
+        is_unit
             || self.is_named_user()
-            || self.follows_mask && is_random(self.before[1]) && ["-", "_"].contains(&self.gap)
-            || is_joined && is_hexadecimal(self.text)
-            || self.gap == "_" && self.before.into_iter().all(is_number) && 12 <= self.text.len()
+            || self.continues_random_id()
+            || self.is_hex_group()
+            || self.is_padding()
     }
 
-    /// Where the data begins and ends in the text after it, if it names some.
+    fn continues_random_id(&self) -> bool {
+        let previous = self.before[1];
+        let is_random = RANDOM_WORD_MIN <= previous.len() && previous.contains(char::is_alphabetic);
+        self.follows_mask && is_random && ["-", "_"].contains(&self.gap)
+    }
+
+    /// Whether the word is a group of an id or an IPv6 address that happens to have only letters.
+    fn is_hex_group(&self) -> bool {
+        let next = self.after.strip_prefix(['-', ':']).map_or("", |next| &next[..length_of_word(next)]);
+        let follows_group = self.follows_mask && ["-", ":", "::"].contains(&self.gap);
+        let precedes_group =
+            is_hexadecimal(next) && HEX_GROUP_MIN <= next.len() && HEX_GROUP_MIN <= self.text.len();
+        (follows_group || precedes_group) && is_hexadecimal(self.text)
+    }
+
+    /// Whether the word is the padding of a large value, as in `7_32_kqx…`.
+    fn is_padding(&self) -> bool {
+        let is_number = |word: &str| word.parse::<u64>().is_ok();
+        self.gap == "_" && self.before.into_iter().all(is_number) && PADDING_MIN <= self.text.len()
+    }
+
+    /// If this word introduces data, as in `user "ann"`, returns where that data begins and ends in the text
+    /// after the word.
     fn data_after(&self) -> Option<(usize, usize)> {
         let name = last_part(self.text);
         let qualifier =
             if name == self.text { self.before[1] } else { &self.text[..self.text.len() - name.len()] };
         // In `error: key "x"`, the first word says nothing about the second.
         let is_qualified = (name != self.text || self.gap.len() == 1 || self.gap == "` ") && self.gap != ".";
-        if !is_among(name, DATA_NAMES) || is_qualified && is_among(qualifier, PROGRAM_QUALIFIERS) {
+        if !is_among(name, DATA_NAMES) || (is_qualified && is_among(qualifier, PROGRAM_QUALIFIERS)) {
             return None;
         }
         let quoted = [" ", "=", ": ", "\":", "\": ", "': ", "(", " ("].iter().find_map(|separator| {
@@ -153,33 +188,41 @@ impl<'a> Word<'a> {
     }
 }
 
-/// One mask stands for all parts of a time, an address or a list, and for the sign of a number.
+/// Appends a mask. A single mask covers all parts of a time, an address or a list, and the sign of a number.
 fn push_mask(result: &mut String, gap: &str) {
-    if !(result.ends_with('#') && gap.len() <= 2 && gap.chars().all(|c| " .,:-+/_@".contains(c))) {
-        let is_sign = 1 < gap.len() || result.is_empty();
-        result.extend([gap.strip_suffix(['-', '+']).filter(|_| is_sign).unwrap_or(gap), "#"]);
+    let continues_mask =
+        result.ends_with('#') && gap.len() <= 2 && gap.chars().all(|c| " .,:-+/_@".contains(c));
+    if continues_mask {
+        return;
     }
+    let may_have_sign = 1 < gap.len() || result.is_empty();
+    let gap = if may_have_sign { gap.strip_suffix(['-', '+']).unwrap_or(gap) } else { gap };
+    result.extend([gap, "#"]);
 }
 
 fn is_in_word(character: char) -> bool {
     character.is_alphanumeric() || character == '#'
 }
 
-/// `can't` is one word.
+/// The length of the word at the start of `text`. A contraction such as `can't` counts as one word.
 fn length_of_word(text: &str) -> usize {
     let length = text.find(|c| !is_in_word(c)).unwrap_or(text.len());
+    if length <= 1 {
+        return length;
+    }
     let has_ending =
-        |ending: &&str| text[length..].strip_prefix(ending).is_some_and(|it| it.starts_with(' '));
-    length + ["'t", "'s"].into_iter().find(has_ending).filter(|_| 1 < length).map_or(0, str::len)
+        |ending: &&str| text[length..].strip_prefix(ending).is_some_and(|rest| rest.starts_with(' '));
+    length + ["'t", "'s"].into_iter().find(has_ending).map_or(0, str::len)
 }
 
-/// `Id` of `requestId`, and `ID` of `requestID`.
+/// The last part of a camel-case name, such as `Id` for `requestId` and `ID` for `requestID`.
 fn last_part(name: &str) -> &str {
     let is_hump = |[one, next]: &[u8; 2]| one.is_ascii_lowercase() && next.is_ascii_uppercase();
     name.as_bytes().array_windows().rposition(is_hump).map_or(name, |at| &name[at + 1..])
 }
 
-/// Of a path that differs between machines, only the last name stays. Other paths tell bugs apart, as `/data/wal` and `/data/index` do.
+/// Masks email addresses, and reduces a path that differs between machines to its last name. Other paths are
+/// kept, because they distinguish bugs, as `/data/wal` and `/data/index` do.
 fn without_folders_and_mail(text: &str, masks: Masks) -> String {
     let is_end = |c: char| c.is_whitespace() || "\"'`()[]{}<>=,;".contains(c);
     String::from_iter(text.split_inclusive(is_end).flat_map(|piece| {
@@ -195,9 +238,13 @@ fn without_folders_and_mail(text: &str, masks: Masks) -> String {
             return ["#", end];
         }
         let Some(path) = word.trim_start_matches("file://").strip_prefix('/') else { return [word, end] };
-        let (top, name) = (path.split('/').next().unwrap_or(path), path.rsplit('/').next().unwrap_or(path));
-        let extension =
-            name.split(':').next().and_then(|file| file.rsplit_once('.')).map_or("", |(_, it)| it);
+        let top = path.split('/').next().unwrap_or(path);
+        let name = path.rsplit('/').next().unwrap_or(path);
+        let extension = name
+            .split(':')
+            .next()
+            .and_then(|file| file.rsplit_once('.'))
+            .map_or("", |(_, extension)| extension);
         let differs = is_among(top, MACHINE_FOLDERS) || is_among(extension, SOURCE_EXTENSIONS);
         [if differs && !name.is_empty() { name } else { word }, end]
     }))
@@ -205,7 +252,8 @@ fn without_folders_and_mail(text: &str, masks: Masks) -> String {
 
 /// `[node#, node#, node#]` becomes `[node#]`, because the length of a list varies too.
 fn without_repeated_items(text: &str) -> String {
-    let (mut result, mut rest) = (String::new(), text);
+    let mut result = String::new();
+    let mut rest = text;
     while let Some(start) = rest.find([',', ' ']) {
         let after = rest[start + 1..].trim_start();
         result.push_str(&rest[..start]);

@@ -1,7 +1,8 @@
 //! Turns a line of a log into its **template**: the line without what varies between two runs of the same code.
 //!
-//! Ids of causes are made from templates, and users commit ids. So a change that gives a line another template must leave
-//! the [released masks](Masks::Released) as they are. A word stays unless it is known to vary, because a mask too many can merge two bugs.
+//! The ids of causes are built from templates, and users commit those ids. So a change that gives a line a
+//! different template must leave the [released masks](Masks::Released) alone. A word is kept unless it is
+//! known to vary, because one mask too many can merge two bugs.
 
 mod level;
 mod fields;
@@ -19,27 +20,28 @@ use super::without_colors;
 use crate::printable;
 use fields::Fields;
 
-/// The most characters of a template.
+/// The maximum number of characters in a template.
 const LENGTH_MAX: usize = 1_000;
 
-/// The rest of a longer line is not read.
+/// Only this many bytes of a line are read.
 const READ_BYTES_MAX: usize = 16 << 10;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogLine {
-    /// Such as `error cannot open /data/#.log err="disk full" term=#`. It is printable.
+    /// A printable text such as `error cannot open /data/#.log err="disk full" term=#`.
     pub template: String,
-    /// `None` if the line states none.
+    /// The level, or `None` if the line states none.
     pub level: Option<Level>,
-    /// The lines of those fields that have several, such as a stack. They are no part of the template.
+    /// The lines of any fields that span several lines, such as a stack. They are not part of the template.
     pub inner_lines: Vec<String>,
 }
 
-/// What else tells the failure of a line from others.
+/// What else is known that distinguishes a line's failure from others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Context<'a> {
     None,
-    /// A stack names its place, so a word in quotes is taken for data, unless the line of `code` at that place has it. That may be empty.
+    /// A stack identifies the place, so a quoted word counts as data unless it appears in `code`, the source
+    /// line at that place. `code` may be empty.
     KnownPlace {
         code: &'a str,
     },
@@ -103,7 +105,7 @@ impl LogLine {
     }
 }
 
-/// Whether a list with spaces between its words has this one, in any case.
+/// Whether a space-separated list contains this word, ignoring case.
 pub fn is_among(word: &str, list: &str) -> bool {
     list.as_bytes().split(|byte| *byte == b' ').any(|listed| listed.eq_ignore_ascii_case(word.as_bytes()))
 }

@@ -8,7 +8,8 @@ pub(super) const DATA_NAMES: &str = "id ids uid uuid key keys value val user use
     hash checksum digest nonce etag thread node peer leader member follower replica host client holder \
     item document doc queue topic group partition shard prev next";
 
-/// What follows one of these is a part of the program even if one of the [`DATA_NAMES`] stands between, as in `config key "port"`.
+/// After one of these words, a name belongs to the program even if one of the [`DATA_NAMES`] comes in
+/// between, as in `config key "port"`.
 pub(super) const PROGRAM_QUALIFIERS: &str =
     "config configuration setting settings required unknown missing err error event rule check";
 
@@ -16,13 +17,15 @@ pub(super) const PROGRAM_QUALIFIERS: &str =
 const PROGRAM_NAMES: &str = "unsupported attribute property reading method function module named class type variant field column table relation constraint index bucket \
     errno status signal logger caller target component command op operation state role phase stage kind code syscall reason cause assertion invariant";
 
-/// A compound name after one of these is that of a host or a key, as in `from cache-3` and `on carts/ann`.
+/// A compound name after one of these words is a host or a key, as in `from cache-3` and `on carts/ann`.
 const PREPOSITIONS: &str = "from to on by with for at of and";
 
-/// `text` has its other masks.
+/// Masks the names in a text to which all other masks have already been applied.
 pub(super) fn without_names(text: &str, context: Context<'_>, masks: Masks) -> String {
-    let (mut result, mut rest) = (String::new(), text);
+    let mut result = String::new();
+    let mut rest = text;
     while let Some(first) = rest.chars().next() {
+        // A name is described by the length of the marks on each side of it, and its own length.
         let name = match first {
             '[' | '{' if context != Context::None => {
                 fields_of_object(&result, rest).map(|length| (1, length))
@@ -59,34 +62,39 @@ fn quoted_name(before: &str, text: &str, context: Context<'_>) -> Option<usize> 
     if !is_word || name.starts_with('/') || words_before(before).take(2).any(names_part_of_program) {
         return None;
     }
-    let is_key = name.contains(['/', ':', '=']) && !name.contains("::") || is_numbered(name);
+    let is_key = (name.contains(['/', ':', '=']) && !name.contains("::")) || is_numbered(name);
     // A message that quotes one value mostly quotes others too.
     let is_value = before.contains(&format!("{quote}#{quote}")) || before.ends_with(" [");
     let is_data = match context {
         Context::None => is_value,
         Context::KnownPlace { code } => !code.contains(name),
     };
-    (is_key || is_data && !after.starts_with(": ")).then_some(name.len())
+    (is_key || (is_data && !after.starts_with(": "))).then_some(name.len())
 }
 
 /// The length of the name with which `text` begins.
 fn bare_name(before: &str, text: &str, context: Context<'_>) -> Option<usize> {
     let name = text[..text.find(|c| !is_in_name(c)).unwrap_or(text.len())].trim_end_matches(['.', '/']);
     let mut words = words_before(before);
-    let (last, earlier) = (words.next()?, words.next().unwrap_or_default());
+    let last = words.next()?;
+    let earlier = words.next().unwrap_or_default();
     let follows =
-        |list| before.strip_suffix(' ').is_some_and(|it| it.ends_with(last)) && is_among(last, list);
+        |list| before.strip_suffix(' ').is_some_and(|text| text.ends_with(last)) && is_among(last, list);
+    let is_assigned = before.ends_with('=');
     let is_key = name.split_once('/').is_some_and(|(start, end)| 1 < start.len() && !end.contains('.'));
-    let is_name = match () {
-        () if before.ends_with('=') && names_part_of_program(last) => false,
-        () if before.ends_with('=') && context != Context::None => true,
-        () if follows("by") && is_among(earlier, "held owned locked taken") => true,
-        () if follows(DATA_NAMES) || follows("lock") => {
-            !names_part_of_program(earlier) && (name.contains('/') || is_numbered(name))
-        }
-        () if follows(PREPOSITIONS) && is_key => true,
-        // The subject of a message says which part of the program has failed.
-        () => is_numbered(name) && !name.contains('.') && (follows(PREPOSITIONS) || before.ends_with('=')),
+    let is_owner = || follows("by") && is_among(earlier, "held owned locked taken");
+    let is_name = if is_assigned && names_part_of_program(last) {
+        false
+    } else if (is_assigned && context != Context::None) || is_owner() {
+        true
+    } else if follows(DATA_NAMES) || follows("lock") {
+        !names_part_of_program(earlier) && (name.contains('/') || is_numbered(name))
+    } else if follows(PREPOSITIONS) && is_key {
+        true
+    } else {
+        // A numbered name elsewhere is kept, because the subject of a message says which part of the program
+        // failed.
+        is_numbered(name) && !name.contains('.') && (follows(PREPOSITIONS) || is_assigned)
     };
     (is_name && !name.is_empty()).then_some(name.len())
 }
@@ -105,12 +113,12 @@ fn names_part_of_program(word: &str) -> bool {
     is_among(word, PROGRAM_QUALIFIERS) || is_among(word, PROGRAM_NAMES)
 }
 
-/// Such as `cache-#`.
+/// Whether a name contains a masked number, as in `cache-#`.
 fn is_numbered(name: &str) -> bool {
     !name.contains('/') && (name.contains("-#") || name.contains("_#"))
 }
 
-/// The nearest comes first.
+/// The words of `text` in reverse order, so that the nearest comes first.
 fn words_before(text: &str) -> impl Iterator<Item = &str> {
     text.rsplit(|c: char| !c.is_alphanumeric() && c != '#').filter(|word| !word.is_empty())
 }

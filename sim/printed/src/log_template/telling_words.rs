@@ -1,7 +1,7 @@
 //! Recognizes words that look random by their spelling, but that a programmer wrote and that tell bugs apart.
 
 use super::is_among;
-use super::varying_words::{lasting_part, longest_consonants};
+use super::varying_words::{longest_consonants, stable_part};
 
 /// The parts of identifiers that are too short, or have too few vowels, to be recognized as words.
 const SHORT_WORDS: &str =
@@ -10,7 +10,7 @@ const SHORT_WORDS: &str =
 /// The longest acronym within an identifier, such as `HTTPS`.
 const ACRONYM_MAX: usize = 5;
 
-/// The fewest letters in the words of an identifier.
+/// The minimum total number of letters in the words of an identifier.
 const LETTERS_MIN: usize = 6;
 
 /// Whether a character is a letter of another script. The micro sign is not, because it belongs to units such as `12µs`.
@@ -26,7 +26,7 @@ pub fn with_non_latin_words(word: &str) -> String {
     while !rest.is_empty() {
         let (latin, after) = rest.split_at(rest.find(is_non_latin).unwrap_or(rest.len()));
         let (other, after) = after.split_at(after.find(|c| !is_non_latin(c)).unwrap_or(after.len()));
-        let kept = if is_identifier(latin) { latin } else { lasting_part(latin) };
+        let kept = if is_identifier(latin) { latin } else { stable_part(latin) };
         result.extend([kept, if kept.len() < latin.len() { "#" } else { "" }, other]);
         rest = after;
     }

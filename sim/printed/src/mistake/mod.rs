@@ -24,13 +24,13 @@ const KEYWORDS: &str = "new raise except catch instanceof throws";
 
 #[derive(Debug)]
 pub struct Mistake {
-    /// The position of its first line.
+    /// The index of the report's first line.
     pub line: usize,
     pub kind: MistakeKind,
     /// The name of the exception, the fixed part of the crash's message, or the name of the form.
     pub phrase: &'static str,
     pub message: String,
-    /// `None` if the program printed neither a stack nor a place.
+    /// This is `None` if the program printed neither a stack nor a place.
     pub site: Option<Site>,
     /// For a [`MistakeKind::Panic`], its message and those of its causes.
     pub reason: String,
@@ -54,7 +54,7 @@ impl Mistake {
         Self { line, kind, phrase, message, site, reason: String::new() }
     }
 
-    /// Whether no correct program reports it.
+    /// Whether this is certainly a bug, because no correct program reports it.
     pub fn is_certain(&self) -> bool {
         matches!(self.kind, MistakeKind::Finding | MistakeKind::Crash)
     }
@@ -63,13 +63,13 @@ impl Mistake {
     fn repeats(&self, other: &Self) -> bool {
         let places = self.site.as_ref().zip(other.site.as_ref());
         self.line == other.line
-            || self.message.contains(other.phrase) && other.site.is_none()
-            || places.is_some_and(|(one, other)| one.place == other.place)
-                && (other.is_certain() || !self.is_certain())
+            || (self.message.contains(other.phrase) && other.site.is_none())
+            || (places.is_some_and(|(one, other)| one.place == other.place)
+                && (other.is_certain() || !self.is_certain()))
     }
 }
 
-/// The mistakes in these lines, none of which is blank.
+/// Finds the mistakes in these lines, none of which may be blank.
 pub fn mistakes(lines: &[&str]) -> Vec<Mistake> {
     let mut found = Search { lines, nesting: 0, floor: 0 }.all();
     let mut of_forms = forms::reports(lines, 0);
@@ -113,18 +113,20 @@ impl Search<'_> {
         let phrases = phrases_in(line.as_bytes()).take(PHRASES_MAX);
         for (offset, phrase) in phrases.filter(|(_, phrase)| !EXCEPTIONS.contains(phrase)) {
             let words = own_words(line, offset, phrase);
-            let is_data =
-                quotes(line).iter().any(|it| it.range.contains(&offset) && it.content == Content::Data);
+            let is_data = quotes(line)
+                .iter()
+                .any(|quote| quote.range.contains(&offset) && quote.content == Content::Data);
             let site = if is_data {
                 site_of_logged_panic(line)
             } else {
                 self.site_of_crash(at, offset, words.is_some())
             };
             let needs_site = AMBIGUOUS_MESSAGES.contains(&phrase) || phrase.contains("signed integer");
-            if site.is_some() || words.is_some() && !needs_site {
+            if site.is_some() || (words.is_some() && !needs_site) {
                 let words = words.unwrap_or_else(|| line.to_owned());
-                let start = words.find(phrase).filter(|_| site.is_some() && !rust::may_follow_values(phrase));
-                let message = words[start.unwrap_or(0)..].trim().to_owned();
+                let starts_at_phrase = site.is_some() && !rust::may_follow_values(phrase);
+                let start = if starts_at_phrase { words.find(phrase).unwrap_or(0) } else { 0 };
+                let message = words[start..].trim().to_owned();
                 return Some(Mistake::of_phrase(at, phrase, message, site));
             }
         }
@@ -165,7 +167,8 @@ impl Search<'_> {
             return None;
         }
         let mut site = None;
-        for text in inner_texts(line).into_iter().filter(|_| self.nesting < NESTING_MAX) {
+        let texts = if self.nesting < NESTING_MAX { inner_texts(line) } else { Vec::new() };
+        for text in texts {
             let lines = Vec::from_iter(text.lines().map(str::trim_end).filter(|line| !line.is_empty()));
             if !lines.iter().any(|line| is_at_frame(line) || python::is_frame(line)) {
                 continue;
@@ -179,7 +182,7 @@ impl Search<'_> {
             let inner = search.all().into_iter().min_by_key(|mistake| mistake.site.is_none());
             // Some loggers put the cause into a field of its own.
             let is_wrapper = line.contains("cause\"") && is_connection_error(line);
-            return inner.filter(|_| !is_wrapper).map(|mistake| Mistake { line: at, ..mistake });
+            return if is_wrapper { None } else { inner.map(|mistake| Mistake { line: at, ..mistake }) };
         }
         if is_connection_error(line) || javascript::reports_failed_fetch(line) {
             return None;
@@ -215,10 +218,10 @@ fn exception_with_stack<'a>(lines: &[&'a str]) -> Option<(Exception<'a>, usize)>
     }
     // A log's header, or other words, may come before the name.
     let is_title = |(offset, name): &(usize, &str)| {
-        is_whole_name(first, *offset, name) && mistake_name(&first[*offset..]).is_some() && {
-            let after = &first[offset + name.len()..];
-            after.is_empty() || after.starts_with(':') || after.starts_with(" [")
-        }
+        let after = &first[offset + name.len()..];
+        is_whole_name(first, *offset, name)
+            && mistake_name(&first[*offset..]).is_some()
+            && (after.is_empty() || after.starts_with(':') || after.starts_with(" ["))
     };
     let start = phrases_in(first.as_bytes()).find(is_title).map_or(0, |(offset, _)| offset);
     Some(Exception::below(first[start..].trim_start(), lines))
@@ -247,8 +250,8 @@ fn is_whole_name(text: &str, offset: usize, name: &str) -> bool {
     !text[..offset].ends_with(is_in_word) && !text[offset + name.len()..].starts_with(is_in_word)
 }
 
-/// If the program itself says the phrase at `offset`, the text that contains it: the line, or the value of one of its fields.
-/// `None` if the line only repeats someone's data.
+/// If the phrase at `offset` is the program's own statement, returns the text that contains it, which is the
+/// line or the value of one of its fields. Returns `None` if the line only repeats someone's data.
 fn own_words(line: &str, offset: usize, phrase: &str) -> Option<String> {
     let mut level = LogLine::read(line).level;
     let mut text = line.to_owned();
@@ -257,7 +260,8 @@ fn own_words(line: &str, offset: usize, phrase: &str) -> Option<String> {
         let Some(quote) = quotes(&text).into_iter().find(|quote| quote.range.contains(&offset)) else {
             return is_stated(&text, offset, phrase, level).then_some(text);
         };
-        let (before, after) = (&text[..quote.range.start], &text[quote.range.end..]);
+        let before = &text[..quote.range.start];
+        let after = &text[quote.range.end..];
         let is_caught =
             content_after(before) != Content::Data && reports_catching(&format!("{before} {after}"));
         match quote.content {
@@ -282,8 +286,11 @@ fn is_stated(text: &str, offset: usize, phrase: &str, level: Option<Level>) -> b
         return false;
     }
     let field = field_before(before.trim_end_matches(|c: char| c.is_ascii_lowercase() || c == '.'));
-    let of_field = Some(Content::of_field(field)).filter(|it| matches!(it, Content::Error | Content::Data));
-    match of_field.unwrap_or_else(|| content_after(before)) {
+    let content = match Content::of_field(field) {
+        content @ (Content::Error | Content::Data) => content,
+        Content::Message | Content::Unknown => content_after(before),
+    };
+    match content {
         Content::Data => false,
         Content::Error => true,
         Content::Message | Content::Unknown => {
