@@ -13,14 +13,14 @@ impl HostId {
     /// The host from which operator commands come.
     pub const OPERATOR: Self = Self(100);
 
-    /// The host of the client with this number, from 1.
+    /// The host of the client with this number. Clients are numbered from 1.
     pub fn of_client(client: u32) -> Self {
         Self(Self::OPERATOR.0 + u64::from(client))
     }
 
     /// Returns the node on this host, or `None` for a client or the operator.
     pub fn node(self) -> Option<NodeId> {
-        NodeId::try_new(self.0).filter(|_| self < Self::OPERATOR)
+        if self < Self::OPERATOR { NodeId::try_new(self.0) } else { None }
     }
 
     /// Returns the number of the client on this host, which is 0 for the operator, or `None` for a node.
@@ -29,7 +29,7 @@ impl HostId {
     }
 }
 
-/// The host with this number in the protocol of servers.
+/// The host that has this number in the server protocol.
 pub const fn host_with_number(number: u64) -> HostId {
     HostId(number)
 }

@@ -1,15 +1,16 @@
-//! The marks with which a host says that a program is in trouble with its simulated machine, and what a report advises.
+//! The marks with which a host reports that a program has a problem with its simulated machine, and the
+//! advice for each.
 
-/// The mark of a run in which a program has logged that a certificate is not valid at the date of its host.
+/// The mark for a run in which a program logged that a certificate is not valid at its host's date.
 pub const CERTIFICATE_OUT_OF_DATE: &str = "a certificate is not valid at the `date` of its host";
 
 /// The mark for a run in which a program logged that a certificate was refused, without giving the date as the reason.
 pub const CERTIFICATE_REFUSED: &str = "a certificate could not be verified";
 
-/// The mark of a run in which a call has failed with `EMFILE` at the limit of its host.
+/// The mark for a run in which a call failed with `EMFILE` because it reached its host's limit.
 pub const OUT_OF_DESCRIPTORS: &str = "a process has reached `max_descriptors`";
 
-/// For each of these marks, the key of the system file that may help, and what a report says.
+/// Each of these marks, with the key of the system file that may help, and the advice that a report gives.
 pub const ADVICE_ON_MARKS: [(&str, &str, &str); 3] = [
     (
         CERTIFICATE_OUT_OF_DATE,

@@ -1,4 +1,4 @@
-//! The terms that a scenario or a trace has in common with the messages to a program's host.
+//! The types that scenarios and traces share with the messages to a program's host.
 //!
 //! The engine stores and prints these values, and the hosts act on them. They have a crate of their own so that neither
 //! side has to depend on the other. Any release may change them, but their JSON forms are in stored files.

@@ -1,4 +1,4 @@
-//! After which ends a node starts again, in the words of a container engine.
+//! When a node that has exited is restarted, in the terms that container engines use.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -10,13 +10,14 @@ use std::str::FromStr;
 #[serde(try_from = "String", into = "String")]
 #[non_exhaustive]
 pub enum RestartPolicy {
-    /// After none.
+    /// The node is never restarted.
     No,
-    /// After each. `unless-stopped` differs only for a container that its operator has stopped and does not start again.
+    /// The node is always restarted. `unless-stopped` differs only for a container that its operator stops
+    /// and never starts again.
     Always,
-    /// After each but an exit with 0.
+    /// The node is restarted unless it exits with 0.
     OnFailure {
-        /// The most restarts since the operator has started the node.
+        /// The maximum number of restarts since the operator last started the node.
         limit: Option<NonZeroU32>,
     },
 }
@@ -26,7 +27,7 @@ impl RestartPolicy {
     pub const FORMS: &str =
         "no, always, unless-stopped, on-failure, or on-failure with a limit such as on-failure:3";
 
-    /// `None` if the number of restarts has no limit, or if there are none.
+    /// The maximum number of restarts, or `None` if there is no limit or the node is never restarted.
     pub fn limit(self) -> Option<u32> {
         match self {
             Self::OnFailure { limit } => limit.map(NonZeroU32::get),
@@ -39,13 +40,18 @@ impl FromStr for RestartPolicy {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        match (text, text.strip_prefix("on-failure:").map(str::parse)) {
-            ("no", _) => Ok(Self::No),
-            ("always" | "unless-stopped", _) => Ok(Self::Always),
-            ("on-failure", _) => Ok(Self::OnFailure { limit: None }),
-            // For Docker, 0 means no limit.
-            (_, Some(Ok(limit))) => Ok(Self::OnFailure { limit: NonZeroU32::new(limit) }),
-            _ => Err(Self::FORMS),
+        match text {
+            "no" => Ok(Self::No),
+            "always" | "unless-stopped" => Ok(Self::Always),
+            "on-failure" => Ok(Self::OnFailure { limit: None }),
+            _ => {
+                let limit = text
+                    .strip_prefix("on-failure:")
+                    .and_then(|limit| limit.parse().ok())
+                    .ok_or(Self::FORMS)?;
+                // For Docker, 0 means no limit.
+                Ok(Self::OnFailure { limit: NonZeroU32::new(limit) })
+            }
         }
     }
 }

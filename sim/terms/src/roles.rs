@@ -1,4 +1,4 @@
-//! How the nodes of a role are named, and how far they have come.
+//! The names of a role's nodes, and the milestones that a node reaches.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,8 @@ pub enum Milestone {
     Finished,
 }
 
-/// The name of the node at this position of its role, from 0: `db` if the role has one node, and otherwise `worker-1` and so on.
+/// Names the node at this position of its role, counting from 0. That is `db` if the role has one node, and
+/// otherwise `worker-1` and so on.
 pub fn name_in_role(role: &str, position: u64, count: u64) -> String {
     if count == 1 { role.to_owned() } else { format!("{role}-{}", position + 1) }
 }

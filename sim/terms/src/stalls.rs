@@ -34,14 +34,14 @@ pub struct CodePlace {
     pub microseconds: Option<u64>,
 }
 
-/// How far the firings with a place have got, from the worst to the best.
+/// How close the stalls at a [`CodePlace`] came to happening, from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PlaceUse {
-    /// A process that can stall does not have the function.
+    /// A process that can stall does not contain the function.
     Missing,
-    /// One has it.
+    /// Such a process contains the function.
     Found,
-    /// A thread has got there.
+    /// A thread reached the place.
     Reached,
 }

@@ -1,26 +1,26 @@
 //! What the name of a test command says about it. A name is `TEMPLATE/FILE`, or just `FILE` at the top of the tests folder.
 
-/// The name of the command that the key `suite` gives. It belongs to each template.
+/// The name of the command that the `suite` key defines. It belongs to every template.
 pub const SUITE: &str = "suite";
 
-/// When a command runs, and beside which others. The start of its file's name says so.
+/// When a command runs, and alongside which other commands. The prefix of its file name determines this.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TestKind {
-    /// Once, alone and without faults, after the setup.
+    /// Runs once after the setup, alone and without faults.
     First,
-    /// Beside others of its kind.
+    /// Runs alongside other parallel drivers.
     ParallelDriver,
-    /// Beside no other driver.
+    /// Runs while no other driver does.
     SerialDriver,
-    /// Once, as the only driver of its run.
+    /// Runs once, as the only driver of its run.
     SingletonDriver,
-    /// Beside any driver.
+    /// Runs alongside any driver.
     Anytime,
-    /// After the faults. Commands that still run are killed.
+    /// Runs after the faults. Any commands that are still running are killed.
     Eventually,
-    /// After the faults, if all commands have ended by themselves.
+    /// Runs after the faults, if all commands have ended on their own.
     Finally,
-    /// The command [`SUITE`]. It runs before, during and after the faults, beside no driver.
+    /// The command [`SUITE`]. It runs before, during and after the faults, but never alongside a driver.
     Suite,
 }
 
@@ -35,17 +35,17 @@ const PREFIXES: [(&str, TestKind); 7] = [
 ];
 
 impl TestKind {
-    /// `None` if the name is not that of a command.
+    /// The kind of the command with this name, or `None` if it doesn't name a command.
     pub fn of(command: &str) -> Option<Self> {
         if command == SUITE { Some(Self::Suite) } else { Self::of_file(command.rsplit('/').next()?) }
     }
 
-    /// `None` if a file of this name is no command.
+    /// The kind of the command in a file with this name, or `None` if the file isn't a command.
     pub fn of_file(file: &str) -> Option<Self> {
         PREFIXES.iter().find(|(prefix, _)| file.starts_with(prefix)).map(|(_, kind)| *kind)
     }
 
-    /// The remedy for a name without a kind.
+    /// The help text for a name that has no known prefix.
     pub fn rule() -> String {
         format!(
             "a test command is an executable file whose name begins with one of {}",
@@ -69,7 +69,7 @@ impl TestKind {
     }
 }
 
-/// Empty for a command that lies directly in the folder of tests.
+/// The template that a command belongs to. This is empty for a command directly in the tests folder.
 pub fn template_of(command: &str) -> &str {
     command.rsplit_once('/').map_or("", |(template, _)| template)
 }
