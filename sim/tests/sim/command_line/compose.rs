@@ -281,21 +281,25 @@ fn values_that_the_compose_file_does_not_show_stay_out_of_the_system_file() {
     require!(linux_host);
     let directory = TestDirectory::new();
     let script = "echo got $$MODE $$URL $$1 $(cat /settings) && echo always false stops >/proc/seaworthy";
-    let yaml =
-        format!("a: sh -c '{script}' sh ${{ARGUMENT}} MODE=test URL=db://me:${{PASSWORD}}@db key = ${{KEY}}");
+    let service = json!({
+        "image": "a:${TAG}", "command": format!("sh -c '{script}' sh ${{ARGUMENT}}"), "configs": [{"source": "settings"}],
+        "environment": ["MODE=${MODE:-test}", "URL=db://me:${PASSWORD}@db", "SAME=${SAME:-shop}", "PASSED"],
+    });
+    let written = json!({"services": {"a": service}, "configs": {"settings": {"content": "key = ${KEY}"}}});
     let project = json!({
         "name": "shop",
         "services": {"a": {
-            "image": "a", "command": ["sh", "-c", script, "sh", "hidden-1"], "configs": [{"source": "settings"}],
-            "environment": {"MODE": "test", "URL": "db://me:hidden$$ID@db"},
+            "image": "a:hidden-3", "command": ["sh", "-c", script, "sh", "hidden-1"], "configs": [{"source": "settings"}],
+            "environment": {"MODE": "test", "URL": "db://me:hidden$$ID@db", "SAME": "shop", "PASSED": "shop", "OF_FILE": "shop"},
         }},
         "configs": {"settings": {"content": "key = hidden-2"}},
+        "x-seaworthy-variables": {"TAG": "=hidden-3", "ARGUMENT": "=hidden-1", "PASSWORD": "=hidden$$ID", "KEY": "=hidden-2", "SAME": "=shop"},
     });
-    fs::write(directory.path("compose.yaml"), yaml).unwrap();
+    fs::write(directory.path("compose.yaml"), format!("# YAML\n{written}")).unwrap();
     fs::write(directory.path("c.json"), project.to_string()).unwrap();
     fs::write(
         directory.path("docker"),
-        "#!/bin/sh\ncase $* in *--help) echo --format ;; *) cat c.json ;; esac",
+        "#!/bin/sh\ncase $* in *--help) echo --format ;; *--no-interpolate) sed 1d compose.yaml ;; *) cat c.json ;; esac",
     )
     .unwrap();
     let convert = "chmod +x docker; umask 022; PATH=$PWD:$PATH seaworthy new --compose compose.yaml";
@@ -305,6 +309,11 @@ fn values_that_the_compose_file_does_not_show_stay_out_of_the_system_file() {
     assert!(
         !text.contains("hidden") && text.contains("MODE = \"test\"") && text.contains("echo got"),
         "{text}"
+    );
+    assert_eq!(
+        text.matches("shop").count(),
+        1,
+        "a value moves even if the compose file has the same text: {text}"
     );
     let modes = directory.shell("stat -c %a seaworthy.toml seaworthy.secrets seaworthy.secrets/values.toml");
     assert_eq!(modes.stdout, "644\n700\n600\n");
@@ -334,4 +343,25 @@ fn the_system_file_of_a_private_or_piped_project_is_private() {
     let script = "umask 022; cat c.json | seaworthy new --compose - piped.toml >&2; chmod 600 c.json
                   seaworthy new --compose c.json private.toml >&2; stat -c %a piped.toml private.toml";
     assert_eq!(directory.shell(script).stdout, "600\n600\n");
+}
+
+#[test]
+fn postgresql_is_recognized_by_its_configuration() {
+    require!(unix);
+    let data = json!([{"type": "volume", "source": "data", "target": "/var/lib/postgresql/data"}]);
+    let waits = json!({"other": {"condition": "service_started"}});
+    for (volumes, depends_on, is_server, note) in [
+        (data.clone(), json!({}), true, "`pg_isready` connects over TCP"),
+        (json!([]), json!({}), false, "not treated as PostgreSQL"),
+        (data, waits, false, ""),
+    ] {
+        let directory = TestDirectory::new();
+        let service = json!({
+            "image": "vectors", "restart": "always", "environment": {"POSTGRES_PASSWORD": "a"}, "volumes": volumes,
+            "depends_on": depends_on,
+        });
+        convert(&directory, json!({"a": service, "other": {"image": "a"}})).expect(0, note);
+        let file = fs::read_to_string(directory.path("seaworthy.toml")).unwrap();
+        assert_eq!([file.contains("pg_isready"), file.contains("kill_at")], [is_server; 2], "{file}");
+    }
 }

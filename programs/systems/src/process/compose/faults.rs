@@ -2,6 +2,7 @@
 
 use super::model::Service;
 use super::mounts::has_writable_mount;
+use super::postgresql;
 use super::remarks::Remarks;
 use seaworthy_terms::RestartPolicy;
 use std::collections::BTreeSet;
@@ -36,13 +37,18 @@ pub(super) fn of_role(name: &str, service: &Service, remarks: &mut Remarks) -> B
         // It writes only caches, such as compiled code, and runtimes do not sync those.
         faults.insert("lost_writes");
     }
-    if service.is_postgresql() && !faults.contains("kill") {
+    if postgresql::is_server(service) && !faults.contains("kill") {
         // Every sweep would find this weakness of the database before the bugs of the application.
         remarks.note(
             name,
             "kills are not timed to its file operations, because PostgreSQL cannot start with an empty lock file",
         );
         faults.extend(["kill_at", "interrupt_start"]);
+    } else if postgresql::may_be_server(service) {
+        remarks.note(
+            name,
+            "not treated as PostgreSQL; if it is that database, give it a `healthcheck` with `pg_isready`",
+        );
     }
     for (table, entries) in [("labels", &service.labels), ("annotations", &service.annotations)] {
         for (key, value) in entries {

@@ -1,11 +1,13 @@
 //! Turns a compose file into a system file. `docs/compose.md` is the guide.
 
+mod source;
 mod model;
 mod reading;
 mod toml_text;
 mod remarks;
 mod secrets;
 mod mounts;
+mod postgresql;
 mod faults;
 mod suite;
 mod roles;
@@ -18,10 +20,11 @@ use seaworthy_engine::base::quorums::MAX_NODES;
 use seaworthy_engine::base::safe_text::{path_argument, shell_quoted};
 use secrets::Secrets;
 pub use secrets::write as write_secrets;
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use suite::Suite;
-use toml_text::quoted;
+use toml_text::{Output, quoted};
 
 /// The archive beside the system file.
 const IMAGES: &str = "images.tar";
@@ -51,20 +54,21 @@ pub fn convert(arguments: &Conversion<'_>, warn: &dyn Fn(&str)) -> Result<Conver
     }
     let path = arguments.file;
     let mut project = reading::read(arguments.compose, warn)?;
-    let secrets = Secrets::extract(&mut project).text();
-    let secrets_file = secrets.as_ref().map(|_| secrets::file_for(path));
+    let secrets = RefCell::new(Secrets::extract(&mut project));
+    let secrets_file = secrets::file_for(path);
     let suite = arguments.suite.map(|argument| suite::add(&mut project, argument)).transpose()?;
     let folder = (path.with_file_name(".").canonicalize())
         .map_err(|error| format!("cannot create {}: {error}", path.display()))?;
     let mut remarks = Remarks::default();
-    let text = system_file(&project, suite.as_ref(), secrets_file.as_deref(), &folder, &mut remarks);
+    let text = system_file(&project, suite.as_ref(), (&secrets, &secrets_file), &folder, &mut remarks);
+    let secrets = secrets.into_inner().text();
     if let Some(refusal) = remarks.refusal() {
         return Err(refusal);
     }
     check_loading(path, &folder, &text, secrets.as_deref())?;
     Ok(Converted {
         text,
-        secrets: secrets_file.map(|file| path.with_file_name(file)).zip(secrets),
+        secrets: secrets.map(|values| (path.with_file_name(secrets_file), values)),
         advice: remarks.lines().into_iter().chain(next_steps(&project, arguments)).collect(),
     })
 }
@@ -83,7 +87,7 @@ fn check_loading(path: &Path, folder: &Path, text: &str, secrets: Option<&str>) 
 fn system_file(
     project: &Project,
     suite: Option<&Suite>,
-    secrets: Option<&Path>,
+    (secrets, secrets_file): (&RefCell<Secrets>, &Path),
     folder: &Path,
     remarks: &mut Remarks,
 ) -> String {
@@ -111,15 +115,20 @@ fn system_file(
             ),
         );
     }
-    let roles = project
-        .running()
-        .map(|(name, _)| roles::role(project, name, suite.filter(|it| it.service == *name), folder, remarks));
+    let roles = String::from_iter(project.running().map(|(name, service)| {
+        let quote_name = |text: &str| secrets.borrow_mut().quoted_name(name, service, text);
+        let output = Output { folder, quote_name: &quote_name };
+        roles::role(project, name, suite.filter(|it| it.service == *name), output, remarks)
+    }));
+    let secrets_file = secrets.borrow().text().map(|_| secrets_file);
     format!(
         "name = {}\nroot = \"{IMAGES}\"\n{}{}{}",
         quoted(&project.name),
-        String::from_iter(secrets.map(|file| format!("secrets = {}\n", quoted(&file.to_string_lossy())))),
+        String::from_iter(
+            secrets_file.map(|file| format!("secrets = {}\n", quoted(&file.to_string_lossy())))
+        ),
         faults::OF_FILE,
-        String::from_iter(roles)
+        roles
     )
 }
 

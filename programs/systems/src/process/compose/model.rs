@@ -1,5 +1,6 @@
 //! The JSON of `docker compose config`, in which each key has its long form.
 
+use super::source::Source;
 use seaworthy_engine::base::node_role::{NAME_MAX, is_name, is_plain};
 use seaworthy_terms::RestartPolicy;
 use serde::Deserialize;
@@ -15,8 +16,8 @@ pub(super) struct Project {
     pub(super) resources: Value,
     /// The values of the environment variables that secrets and configs refer to, for those that are set.
     pub(super) variables: BTreeMap<String, String>,
-    /// The text of the compose files; `None` if the input was Compose's output.
-    pub(super) source: Option<String>,
+    /// `None` if the input was Compose's output.
+    pub(super) source: Option<Source>,
 }
 
 #[derive(Clone, Default, Deserialize)]
@@ -53,6 +54,9 @@ pub(super) struct Service {
     pub(super) configs: Vec<FileUse>,
     pub(super) labels: BTreeMap<String, String>,
     pub(super) annotations: BTreeMap<String, String>,
+    /// The values that Compose has filled into the service's names and paths.
+    #[serde(skip)]
+    pub(super) filled_in: Vec<String>,
     #[serde(flatten)]
     pub(super) other: BTreeMap<String, Value>,
 }
@@ -195,12 +199,6 @@ impl Service {
     /// Returns a copy of the service with a single container that never restarts.
     pub(super) fn running_once(&self) -> Self {
         Self { restart: None, scale: None, deploy: Deploy::default(), ..self.clone() }
-    }
-
-    /// Whether the service uses the official PostgreSQL image.
-    pub(super) fn is_postgresql(&self) -> bool {
-        self.image.as_ref().and_then(|image| image.rsplit('/').next()?.split([':', '@']).next())
-            == Some("postgres")
     }
 
     pub(super) fn count(&self) -> u32 {

@@ -2,7 +2,7 @@
 
 use super::model::{FileUse, Project, Service, Volume};
 use super::remarks::Remarks;
-use super::toml_text::quoted;
+use super::toml_text::{Output, quoted};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64;
@@ -11,20 +11,25 @@ use xxhash_rust::xxh3::xxh3_64;
 const TIME_ZONE_FILES: [&str; 2] = ["/etc/localtime", "/etc/timezone"];
 const ENGINE_SOCKETS: [&str; 3] = ["docker.sock", "podman.sock", "containerd.sock"];
 
-/// Each is a table of TOML. `folder` is that of the system file.
-pub(super) fn mounts(project: &Project, name: &str, folder: &Path, remarks: &mut Remarks) -> Vec<String> {
+/// Each is a table of TOML.
+pub(super) fn mounts(
+    project: &Project,
+    name: &str,
+    output: Output<'_>,
+    remarks: &mut Remarks,
+) -> Vec<String> {
     let (service, mut mounts) = (&project.services[name], Vec::new());
     let mut add = |target: &str, content: &str, is_read_only: bool| {
         let access = if is_read_only { ", read_only = true" } else { "" };
-        mounts.push(format!("{{ target = {}, {content}{access} }}", quoted(target)));
+        mounts.push(format!("{{ target = {}, {content}{access} }}", (output.quote_name)(target)));
     };
     for volume in &service.volumes {
         if is_time_zone(volume) {
             remarks.leave_out(name, "the real machine's time zone");
             continue;
         }
-        note_nested_binds(project, name, volume, folder, remarks);
-        match content(project, name, volume, folder, remarks) {
+        note_nested_binds(project, name, volume, output.folder, remarks);
+        match content(project, name, volume, output, remarks) {
             Ok(content) => add(&volume.target, &content, volume.read_only),
             Err(reason) => remarks.refuse(name, format!("the mount at {}: {reason}", volume.target)),
         }
@@ -39,7 +44,7 @@ pub(super) fn mounts(project: &Project, name: &str, folder: &Path, remarks: &mut
             let target = Path::new(parent).join(file.target.as_ref().unwrap_or(&file.source));
             let (target, declared) = (target.to_string_lossy(), &project.resources[key][&file.source]);
             if let Some(path) = declared["file"].as_str() {
-                add(&target, &real_source(path, folder), true);
+                add(&target, &real_source(path, output), true);
                 continue;
             }
             match inline_file(project, declared, file) {
@@ -128,12 +133,14 @@ fn content(
     project: &Project,
     name: &str,
     volume: &Volume,
-    folder: &Path,
+    output: Output<'_>,
     remarks: &mut Remarks,
 ) -> Result<String, String> {
     let source = match (volume.kind.as_str(), &volume.source) {
         ("tmpfs", _) => return Ok("tmpfs = true".into()),
-        ("volume", None) => return Ok(new_volume(&format!("{name}{}", volume.target)) + ", per_node = true"),
+        ("volume", None) => {
+            return Ok(new_volume(&format!("{name}{}", volume.target), output) + ", per_node = true");
+        }
         ("volume" | "bind", Some(source)) => source,
         (kind, _) => return Err(format!("the type `{kind}` is not supported")),
     };
@@ -146,7 +153,7 @@ fn content(
     );
     let is_shared = 1 < users.iter().map(|(count, _)| count).sum::<u32>()
         && users.iter().any(|(_, other)| !other.read_only);
-    let (path, shown) = (Path::new(source), relative(source, folder));
+    let (path, shown) = (Path::new(source), relative(source, output.folder));
     let content = if volume.kind == "volume" {
         let declared = &project.resources["volumes"][source];
         if !volume.options["subpath"].is_null() {
@@ -157,7 +164,7 @@ fn content(
         if declared["external"] == true || !declared["driver_opts"].is_null() {
             remarks.note(name, format!("the volume {source} is created afresh for each run"));
         }
-        format!("volume = {}", quoted(source))
+        format!("volume = {}", (output.quote_name)(source))
     } else if ENGINE_SOCKETS.iter().any(|socket| path.ends_with(socket)) {
         return Err(format!(
             "{source} is a container engine's socket, but the simulation has no container engine"
@@ -167,9 +174,9 @@ fn content(
     } else if !path.exists() || is_shared && path.read_dir().is_ok_and(|mut names| names.next().is_none()) {
         // Docker makes a missing folder.
         remarks.note(name, format!("{shown} is missing or empty, so a volume takes its place"));
-        new_volume(&shown)
+        new_volume(&shown, output)
     } else if is_shared && !project.running().any(|(_, service)| mounts_twice(service)) {
-        format!("{}, {}", real_source(source, folder), new_volume(&shown))
+        format!("{}, {}", real_source(source, output), new_volume(&shown, output))
     } else {
         if is_shared {
             remarks.note(
@@ -177,7 +184,7 @@ fn content(
                 format!("writes to {shown} are not shared between containers, because one container mounts it twice"),
             );
         }
-        return Ok(real_source(source, folder));
+        return Ok(real_source(source, output));
     };
     if mounts_twice(&project.services[name]) {
         return Err(format!("a service can mount {shown} only once"));
@@ -186,14 +193,14 @@ fn content(
 }
 
 /// A volume that is named after a path.
-fn new_volume(path: &str) -> String {
+fn new_volume(path: &str, output: Output<'_>) -> String {
     let words = path.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
     let name = format!("{}-{:06x}", &words[words.len().saturating_sub(40)..], xxh3_64(path.as_bytes()) >> 40);
-    format!("volume = {}", quoted(name.trim_start_matches('-')))
+    format!("volume = {}", (output.quote_name)(name.trim_start_matches('-')))
 }
 
-fn real_source(path: &str, folder: &Path) -> String {
-    format!("source = {}", quoted(&relative(path, folder)))
+fn real_source(path: &str, output: Output<'_>) -> String {
+    format!("source = {}", (output.quote_name)(&relative(path, output.folder)))
 }
 
 /// A path from `folder`, so that the system file works in another checkout. One that shares only the root with it stays as it is.

@@ -2,6 +2,7 @@
 #![allow(clippy::disallowed_methods, reason = "the environment has the values of secrets; no run sees it")]
 
 use super::model::{Project, Service};
+use super::source::{Source, variables_in};
 use seaworthy_engine::base::short_text::{listed, printable};
 use seaworthy_history::formats::decode_text;
 use seaworthy_search::files::{note_input, note_private_input};
@@ -30,7 +31,7 @@ pub(super) fn read(files: &[PathBuf], warn: &dyn Fn(&str)) -> Result<Project, St
         1 < files.len() || first != Path::new("-") && !json.trim_ascii_start().starts_with(b"{");
     if needs_compose {
         let warnings;
-        (json, warnings) = resolve(files, None)?;
+        (json, warnings) = resolve(files, &[], None)?;
         warnings.iter().for_each(|line| warn(line));
     }
     let mut project = parse(&json).map_err(|mistake| {
@@ -40,8 +41,9 @@ pub(super) fn read(files: &[PathBuf], warn: &dyn Fn(&str)) -> Result<Project, St
         )
     })?;
     if needs_compose {
-        let text = |file: &PathBuf| String::from_utf8_lossy(&content(file).unwrap_or_default()).into_owned();
-        project.source = Some(files.iter().map(text).collect());
+        // The other files are inputs too, and may be private.
+        files[1..].iter().for_each(|file| drop(content(file)));
+        project.source = Some(source_of(files, warn)?);
     }
     let declared = ["secrets", "configs"].into_iter().filter_map(|key| project.resources[key].as_object());
     let names = Vec::from_iter(declared.flatten().filter_map(|(_, keys)| keys["environment"].as_str()));
@@ -53,12 +55,27 @@ pub(super) fn read(files: &[PathBuf], warn: &dyn Fn(&str)) -> Result<Project, St
     Ok(project)
 }
 
-/// Compose prints only the name of a secret's variable, whose value may be in `.env`. So a further file asks for the values.
+fn source_of(files: &[PathBuf], warn: &dyn Fn(&str)) -> Result<Source, String> {
+    // This fails if the path of an included file has a variable, for example.
+    let output = resolve(files, &["--no-interpolate"], None).ok();
+    let model: Value = output.and_then(|(json, _)| serde_json::from_slice(&json).ok()).unwrap_or_default();
+    if model.is_null() {
+        warn(
+            "`config --no-interpolate` fails for this project, so all its variables, commands and names count as secrets",
+        );
+    }
+    let names = variables_in(&model);
+    let values = variables_of_compose(files, &Vec::from_iter(names.iter().map(String::as_str)))?;
+    Ok(Source { model, values })
+}
+
+/// The values of variables may be in `.env`, which only Compose reads. So a further file asks for them.
 fn variables_of_compose(files: &[PathBuf], names: &[&str]) -> Result<BTreeMap<String, String>, String> {
     const KEY: &str = "x-seaworthy-variables";
     // The sign tells an empty value from a missing one.
     let question = |name: &&str| ((*name).to_owned(), format!("${{{name}+=}}${{{name}-}}"));
-    let (json, _) = resolve(files, Some(&json!({KEY: BTreeMap::from_iter(names.iter().map(question))})))?;
+    let (json, _) =
+        resolve(files, &[], Some(&json!({KEY: BTreeMap::from_iter(names.iter().map(question))})))?;
     let answers = unescaped(serde_json::from_slice(&json).unwrap_or_default());
     let value =
         |name: &&str| Some(((*name).to_owned(), answers[KEY][name].as_str()?.strip_prefix('=')?.to_owned()));
@@ -81,7 +98,11 @@ fn content(path: &Path) -> io::Result<Vec<u8>> {
 }
 
 /// Returns the JSON and the warnings. `further` is the content of one more compose file.
-fn resolve(files: &[PathBuf], further: Option<&Value>) -> Result<(Vec<u8>, Vec<String>), String> {
+fn resolve(
+    files: &[PathBuf],
+    options: &[&str],
+    further: Option<&Value>,
+) -> Result<(Vec<u8>, Vec<String>), String> {
     // Docker may be installed without Compose.
     let is_installed = |(program, words): &(&str, &[&str])| {
         let help = Command::new(program).args(*words).args(["config", "--help"]).output();
@@ -93,7 +114,7 @@ fn resolve(files: &[PathBuf], further: Option<&Value>) -> Result<(Vec<u8>, Vec<S
     )?;
     let mut command = Command::new(program);
     command.args(words).args(files.iter().flat_map(|file| [Path::new("-f"), file]));
-    command.args(further.iter().flat_map(|_| ["-f", "-"])).args(["config", "--format", "json"]);
+    command.args(further.iter().flat_map(|_| ["-f", "-"])).args(["config", "--format", "json"]).args(options);
     let output = output_of(&mut command, &further.map(Value::to_string).unwrap_or_default())
         .map_err(|error| format!("cannot start {program}: {error}"))?;
     let lines = messages(&String::from_utf8_lossy(&output.stderr));

@@ -3,13 +3,12 @@
 use super::model::{Condition, Hook, Project, Service};
 use super::remarks::Remarks;
 use super::suite::Suite;
-use super::toml_text::{key, list, quoted, texts};
-use super::{faults, mounts};
+use super::toml_text::{Output, key, list, quoted, texts};
+use super::{faults, mounts, postgresql};
 use seaworthy_engine::base::time::Span;
 use seaworthy_terms::RestartPolicy;
 use seaworthy_wire::commands::memory_size;
 use std::collections::BTreeSet;
-use std::path::Path;
 
 /// With other values than those of the host, assertions would be lost.
 const HOST_VARIABLES: [&str; 3] =
@@ -21,12 +20,12 @@ const POSTGRESQL_CHECK: [&str; 3] = ["pg_isready", "-h", "127.0.0.1"];
 /// How long Compose waits for a service to stop, unless the service says otherwise.
 const STOP_GRACE_PERIOD: &str = "10s";
 
-/// Converts a service into its role's TOML table. `folder` is the system file's folder.
+/// Converts a service into its role's TOML table.
 pub(super) fn role(
     project: &Project,
     name: &str,
     suite: Option<&Suite>,
-    folder: &Path,
+    output: Output<'_>,
     remarks: &mut Remarks,
 ) -> String {
     let service = &project.services[name];
@@ -34,10 +33,11 @@ pub(super) fn role(
     let mut dependents = project.running().filter_map(|(_, other)| other.depends_on.get(name));
     let is_job = dependents.any(|dependency| dependency.condition == Condition::Completed);
     let mut addresses = service.networks.values().flatten().filter_map(|it| it.ipv4_address.as_deref());
-    let (aliases, mounts) = (aliases(project, name), mounts::mounts(project, name, folder, remarks));
+    let aliases = Vec::from_iter(aliases(project, name).into_iter().map(output.quote_name));
+    let mounts = mounts::mounts(project, name, output, remarks);
     // No fault ends the node of a suite anyway.
     let faults = if suite.is_some() { BTreeSet::new() } else { faults::of_role(name, service, remarks) };
-    let hooks = Vec::from_iter(service.post_start.iter().map(|it| hook(name, it, remarks)));
+    let hooks = Vec::from_iter(service.post_start.iter().map(|it| hook(name, it, output, remarks)));
     let role = project.role_name(name);
     if role != name {
         remarks.note(
@@ -53,19 +53,19 @@ pub(super) fn role(
     let keys = [
         ("name", Some(quoted(&role))),
         ("count", Some(service.count().to_string())),
-        ("image", Some(quoted(&project.saved_image(name)))),
+        ("image", Some((output.quote_name)(&project.saved_image(name)))),
         ("suite", suite.map(|_| "true".into())),
         ("start", suite.and_then(|it| it.script.as_deref()).map(quoted)),
         ("entrypoint", service.entrypoint.as_ref().map(texts)),
         ("command", service.command.as_ref().map(texts)),
-        ("user", text(&service.user)),
-        ("working_dir", text(&service.working_dir)),
-        ("stop_signal", text(&service.stop_signal)),
+        ("user", text(&service.user, output)),
+        ("working_dir", text(&service.working_dir, output)),
+        ("stop_signal", text(&service.stop_signal, output)),
         ("stop_grace_period", stop_grace_period(name, service, remarks).filter(|_| suite.is_none())),
         ("memory_limit", memory_limit(name, service, suite, remarks)),
         ("init", (service.init == Some(true)).then(|| "true".into())),
-        ("hostname", text(&service.hostname)),
-        ("aliases", (!aliases.is_empty()).then(|| texts(aliases))),
+        ("hostname", text(&service.hostname, output)),
+        ("aliases", (!aliases.is_empty()).then(|| list(&aliases))),
         ("address", addresses.next().map(quoted)),
         ("mounts", (!mounts.is_empty()).then(|| list(&mounts))),
         ("after", after(project, name, remarks)),
@@ -98,11 +98,11 @@ pub(super) fn role(
 }
 
 /// An empty one counts as missing.
-fn text(value: &Option<String>) -> Option<String> {
-    value.as_deref().filter(|text| !text.is_empty()).map(quoted)
+fn text(value: &Option<String>, output: Output<'_>) -> Option<String> {
+    value.as_deref().filter(|text| !text.is_empty()).map(output.quote_name)
 }
 
-fn hook(name: &str, hook: &Hook, remarks: &mut Remarks) -> String {
+fn hook(name: &str, hook: &Hook, output: Output<'_>, remarks: &mut Remarks) -> String {
     if hook.privileged {
         remarks.refuse(
             name,
@@ -111,7 +111,7 @@ fn hook(name: &str, hook: &Hook, remarks: &mut Remarks) -> String {
     }
     let mut keys = vec![format!("command = {}", texts(&hook.command))];
     for (key, value) in [("user", &hook.user), ("working_dir", &hook.working_dir)] {
-        keys.extend(text(value).map(|value| format!("{key} = {value}")));
+        keys.extend(text(value, output).map(|value| format!("{key} = {value}")));
     }
     for (variable, value) in &hook.environment {
         match value {
@@ -162,7 +162,10 @@ fn after(project: &Project, name: &str, remarks: &mut Remarks) -> Option<String>
         if project.running().any(|(running, _)| running == other) {
             entries.push(format!("{} = \"{milestone}\"", key(&project.role_name(other))));
             let awaited = &project.services[other];
-            if milestone == "ready" && awaited.healthcheck.test.is_empty() && !is_plain_postgresql(awaited) {
+            if milestone == "ready"
+                && awaited.healthcheck.test.is_empty()
+                && !postgresql::is_plain_server(awaited)
+            {
                 remarks.note(
                     other,
                     "another service waits until it is healthy, so its image needs a health check",
@@ -189,7 +192,7 @@ fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<Str
     match &test[..] {
         _ if service.healthcheck.disable => owned(&[]),
         ["NONE", ..] => owned(&[]),
-        [] if is_plain_postgresql(service) => owned(&ask_over_tcp()),
+        [] if postgresql::is_plain_server(service) => owned(&ask_over_tcp()),
         [] => None,
         // Of two hosts, the later one counts.
         ["CMD", "pg_isready", rest @ ..] => owned(&[&ask_over_tcp()[..], rest].concat()),
@@ -256,16 +259,4 @@ fn duration_text(time: Span) -> String {
     } else {
         quoted(&format!("{milliseconds}ms"))
     }
-}
-
-/// Whether the service runs the official PostgreSQL image, which has no health check of its own, as a server on the
-/// default port.
-fn is_plain_postgresql(service: &Service) -> bool {
-    let words = service.command.as_deref().unwrap_or_default();
-    service.is_postgresql()
-        && service.entrypoint.is_none()
-        && words.first().is_none_or(|first| first == "postgres" || first.starts_with('-'))
-        && !words
-            .iter()
-            .any(|word| word.starts_with("-p") || word.contains("port=") || word.contains("config"))
 }

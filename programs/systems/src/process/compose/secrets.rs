@@ -1,11 +1,13 @@
 //! Keeps the values that the compose files don't show out of the system file, which is meant to be committed.
 //!
-//! Compose fills in values from `.env`, `env_file` and the environment, and its output doesn't say which ones. So a value counts as a
-//! secret unless it appears in the text of a compose file.
+//! Compose fills in values from `.env`, `env_file` and the environment, and its output doesn't say which ones. So a text stays only as far
+//! as the compose files have it in the same place.
 
-use super::model::Project;
+use super::model::{Project, Service};
+use super::source::{HOLE, Source, filled_holes};
 use super::toml_text::{key, quoted};
 use seaworthy_search::files::{self, Readers};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -15,54 +17,54 @@ const VALUES: &str = "values.toml";
 /// How a reference to a secret begins in a system file.
 const REFERENCE_START: &str = "{{secret:";
 
+/// The keys of a service whose texts the conversion still has to interpret, so that they get their references only as they are written.
+const NAMING_KEYS: [&str; 8] =
+    ["image", "user", "working_dir", "hostname", "container_name", "networks", "volumes", "tmpfs"];
+
 /// The values that were moved out of a project, by their names.
 pub(super) struct Secrets {
-    /// The text of the compose files, without the characters that quote or escape. `None` if the user has only given us Compose's output.
-    source: Option<String>,
     /// The values of the variables that the project's `secrets` and `configs` come from.
     declared: Vec<String>,
     values: BTreeMap<String, String>,
 }
 
 impl Secrets {
-    /// Replaces each secret in the project with a reference.
+    /// Replaces each secret in the project's variables, commands and files with a reference.
     pub(super) fn extract(project: &mut Project) -> Self {
         let mut secrets = Self {
-            source: project.source.as_deref().map(unquoted),
             declared: project.variables.values().filter(|value| !value.is_empty()).cloned().collect(),
             values: BTreeMap::new(),
         };
         for (name, value) in &mut project.variables {
             *value = secrets.reference(name, value);
         }
+        let source = project.source.as_ref();
         for (name, service) in &mut project.services {
-            let hooks = service.post_start.iter_mut().map(|hook| (&mut hook.environment, &mut hook.command));
-            let (of_hooks, hook_commands): (Vec<_>, Vec<_>) = hooks.unzip();
-            for (variable, value) in [&mut service.environment].into_iter().chain(of_hooks).flatten() {
-                if let Some(value) = value.as_mut().filter(|value| secrets.is_secret_variable(value)) {
-                    *value = secrets.reference(&format!("{name}.{variable}"), value);
-                }
-            }
-            // The first word of a health check is CMD or CMD-SHELL, which Compose may have added.
-            let check = service.healthcheck.test.iter_mut().skip(1);
-            let commands =
-                [&mut service.entrypoint, &mut service.command].into_iter().flatten().chain(hook_commands);
-            for argument in commands.flatten().chain(check) {
-                *argument = secrets.without_secret_words(&format!("{name}.argument"), argument);
-            }
+            secrets.extract_from_service(name, service, source);
+            service.filled_in = source.map_or_else(Vec::new, |source| values_in_names(source, name));
         }
         for kind in ["secrets", "configs"] {
             let declared = project.resources.get_mut(kind).and_then(|all| all.as_object_mut());
             for (name, keys) in declared.into_iter().flatten() {
-                if let Some(serde_json::Value::String(content)) = keys.get_mut("content") {
-                    *content = match kind {
-                        "secrets" => secrets.reference(name, content),
-                        _ => secrets.without_secret_words(name, content),
+                if let Some(Value::String(content)) = keys.get_mut("content") {
+                    let template = match source {
+                        _ if kind == "secrets" => None,
+                        Some(source) => source.template(&source.model[kind][name]["content"]),
+                        None => Some(content.clone()),
                     };
+                    *content = secrets.with_references(name, content, template.as_deref());
                 }
             }
         }
         secrets
+    }
+
+    /// Formats a name or a path of a service as TOML, or a reference if it contains a value that Compose has filled in.
+    pub(super) fn quoted_name(&mut self, name: &str, service: &Service, text: &str) -> String {
+        match service.filled_in.iter().any(|value| text.contains(value)) {
+            true => quoted(&self.reference(&format!("{name}.name"), text)),
+            false => quoted(text),
+        }
     }
 
     /// The text of the file with the values; `None` if there are none.
@@ -71,32 +73,68 @@ impl Secrets {
         (!self.values.is_empty()).then(|| lines.collect())
     }
 
-    /// In Compose's output alone, any variable may have come from `.env`.
-    fn is_secret_variable(&self, value: &str) -> bool {
-        self.source.is_none() && !value.is_empty()
-            || self.contains_declared(value)
-            || value.split_whitespace().any(|word| self.is_secret_word(word))
+    fn extract_from_service(&mut self, name: &str, service: &mut Service, source: Option<&Source>) {
+        let written = source.map_or(&Value::Null, |source| &source.model["services"][name]);
+        let mut environments = vec![(&mut service.environment, &written["environment"])];
+        let mut commands = Vec::new();
+        for (position, hook) in service.post_start.iter_mut().enumerate() {
+            environments.push((&mut hook.environment, &written["post_start"][position]["environment"]));
+            commands.push((&mut hook.command[..], &written["post_start"][position]["command"]));
+        }
+        commands.extend(service.entrypoint.as_deref_mut().zip(Some(&written["entrypoint"])));
+        commands.extend(service.command.as_deref_mut().zip(Some(&written["command"])));
+        // The first word of a health check is CMD or CMD-SHELL, which Compose adds to a string.
+        let check = match &written["healthcheck"]["test"] {
+            Value::Array(words) => json!(words.get(1..)),
+            script => json!([script]),
+        };
+        commands.extend(service.healthcheck.test.get_mut(1..).zip(Some(&check)));
+        for (environment, written) in environments {
+            for (variable, value) in environment {
+                let Some(value) = value.as_mut().filter(|value| !value.is_empty()) else { continue };
+                let template = source.and_then(|source| source.variable(written, variable));
+                if template.as_ref() != Some(value) || self.is_secret_text(value) {
+                    *value = self.reference(&format!("{name}.{variable}"), value);
+                }
+            }
+        }
+        for (arguments, written) in commands {
+            let templates =
+                source.map_or_else(|| Some(arguments.to_vec()), |source| source.arguments(written));
+            let templates = aligned(templates.unwrap_or_default(), arguments.len());
+            for (argument, template) in arguments.iter_mut().zip(templates) {
+                *argument = self.with_references(&format!("{name}.argument"), argument, template.as_deref());
+            }
+        }
     }
 
-    fn is_secret_word(&self, word: &str) -> bool {
+    /// Replaces only what Compose has filled in, so that the rest of a script stays readable. A text that doesn't fit its template
+    /// is replaced as a whole.
+    fn with_references(&mut self, name: &str, text: &str, template: Option<&str>) -> String {
+        let Some((template, values)) = template.and_then(|it| Some((it, filled_holes(it, text)?))) else {
+            return self.reference(name, text);
+        };
+        let mut values = values.into_iter();
+        let mut result = String::new();
+        for literal in template.split(HOLE) {
+            result += &self.without_secret_words(name, literal);
+            result.extend(values.next().map(|value| self.reference(name, value)));
+        }
+        result
+    }
+
+    fn is_secret_text(&self, text: &str) -> bool {
         // Text that only looks like a reference must not be taken for one.
-        word.contains(REFERENCE_START)
-            || self.contains_declared(word)
-            || self.source.as_ref().is_some_and(|source| !source.contains(&unquoted(word)))
+        text.contains(REFERENCE_START) || self.declared.iter().any(|value| text.contains(value))
     }
 
-    fn contains_declared(&self, text: &str) -> bool {
-        self.declared.iter().any(|value| text.contains(value))
-    }
-
-    /// Replaces single words, so that the rest of a script stays readable.
     fn without_secret_words(&mut self, name: &str, text: &str) -> String {
         if self.declared.iter().any(|value| value.contains(char::is_whitespace) && text.contains(value)) {
             return self.reference(name, text);
         }
         let mut replace = |piece: &str| {
             let (word, space) = piece.split_at(piece.trim_end().len());
-            if self.is_secret_word(word) { self.reference(name, word) + space } else { piece.to_owned() }
+            if self.is_secret_text(word) { self.reference(name, word) + space } else { piece.to_owned() }
         };
         text.split_inclusive(char::is_whitespace).map(&mut replace).collect()
     }
@@ -112,9 +150,34 @@ impl Secrets {
     }
 }
 
-/// YAML, Compose and the shell each quote and escape in their own way, so texts are compared without those characters.
-fn unquoted(text: &str) -> String {
-    text.replace(['"', '\'', '\\', '$'], "")
+/// A template for each of `count` arguments. If a value has become several arguments, only those before and after all values have one.
+fn aligned(templates: Vec<String>, count: usize) -> Vec<Option<String>> {
+    if templates.len() == count {
+        return templates.into_iter().map(Some).collect();
+    }
+    let is_literal = |template: &&String| !template.contains(HOLE);
+    let mut known = Vec::from_iter(templates.iter().take_while(is_literal).cloned().map(Some));
+    known.resize(count, None);
+    for (place, template) in known.iter_mut().rev().zip(templates.iter().rev().take_while(is_literal)) {
+        place.get_or_insert_with(|| template.clone());
+    }
+    known
+}
+
+/// The values that Compose fills into the names and paths of a service.
+fn values_in_names(source: &Source, name: &str) -> Vec<String> {
+    let written = &source.model["services"][name];
+    if written.is_null() {
+        // Every text contains the empty one.
+        return vec![String::new()];
+    }
+    let hooks = written["post_start"].as_array().into_iter().flatten();
+    let of_hooks = hooks.flat_map(|hook| [&hook["user"], &hook["working_dir"]]);
+    let shared = [("services", "links"), ("secrets", "file"), ("configs", "file")].into_iter().flat_map(
+        |(table, key)| source.model[table].as_object().into_iter().flatten().map(move |(_, keys)| &keys[key]),
+    );
+    let parts = NAMING_KEYS.iter().map(|key| &written[key]).chain(of_hooks).chain(shared);
+    parts.flat_map(|part| source.values_in(part)).collect()
 }
 
 /// The file with the values, relative to the folder of the system file.

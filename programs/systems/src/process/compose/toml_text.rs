@@ -1,9 +1,19 @@
 //! Values as TOML, in the layout that a person would write.
 
+use std::path::Path;
 use toml_writer::{ToTomlKey, ToTomlValue, TomlStringBuilder};
 
 /// A longer list has one item per line.
 const LIST_WIDTH: usize = 100;
+
+/// How the names and paths of one service are written.
+#[derive(Clone, Copy)]
+pub(super) struct Output<'a> {
+    /// The folder of the system file.
+    pub(super) folder: &'a Path,
+    /// Like [`quoted`], but it keeps secrets out of the file.
+    pub(super) quote_name: &'a dyn Fn(&str) -> String,
+}
 
 /// Always one line, which the library's default is not.
 pub(super) fn quoted(text: &str) -> String {

@@ -1,0 +1,48 @@
+//! Recognizes a PostgreSQL server. Many images are built on the official one, so its configuration says more than its name.
+
+use super::model::Service;
+use std::path::Path;
+
+/// The official entrypoint refuses to create a database without one of these. Clients often get them too.
+const ACCESS_VARIABLES: [&str; 3] =
+    ["POSTGRES_PASSWORD", "POSTGRES_PASSWORD_FILE", "POSTGRES_HOST_AUTH_METHOD"];
+
+/// Where the official image keeps its data, and where its entrypoint looks for scripts.
+const FOLDERS: [&str; 2] = ["/var/lib/postgresql", "/docker-entrypoint-initdb.d"];
+
+pub(super) fn is_server(service: &Service) -> bool {
+    let repository =
+        service.image.as_ref().and_then(|image| image.rsplit('/').next()?.split([':', '@']).next());
+    let program = service.command.iter().flatten().next();
+    let check = service.healthcheck.test.get(1).and_then(|script| script.split(' ').next());
+    let has_data = service.environment.contains_key("PGDATA")
+        || service
+            .volumes
+            .iter()
+            .any(|it| FOLDERS.iter().any(|folder| Path::new(&it.target).starts_with(folder)));
+    repository == Some("postgres")
+        || program.is_some_and(|program| program == "postgres")
+        || is_set_up_like_server(service) && (has_data || check == Some("pg_isready"))
+}
+
+/// Whether nothing tells the service from a server, or from one of its clients.
+pub(super) fn may_be_server(service: &Service) -> bool {
+    is_set_up_like_server(service) && !is_server(service)
+}
+
+/// A client, a proxy or a backup job waits for the server.
+fn is_set_up_like_server(service: &Service) -> bool {
+    service.depends_on.is_empty()
+        && ACCESS_VARIABLES.iter().any(|name| service.environment.contains_key(*name))
+}
+
+/// Whether it is a server on the default port. The official image has no health check of its own.
+pub(super) fn is_plain_server(service: &Service) -> bool {
+    let words = service.command.as_deref().unwrap_or_default();
+    is_server(service)
+        && service.entrypoint.is_none()
+        && words.first().is_none_or(|first| first == "postgres" || first.starts_with('-'))
+        && !words
+            .iter()
+            .any(|word| word.starts_with("-p") || word.contains("port=") || word.contains("config"))
+}
