@@ -300,7 +300,7 @@ pub struct Commands {
     /// matches itself.
     ///
     /// Seaworthy cannot see logs that are written through `mmap`. If a pattern looks like a regular expression, or no node logs
-    /// anything in a whole sweep, the verdict is `UNCHECKED`.
+    /// any text in a run or a whole sweep, the verdict is `UNCHECKED`.
     #[schemars(extend("additionalProperties" = {"type": "string", "minLength": 1}))]
     #[schemars(extend("examples" = [{"no_damage": "checksum of * is wrong"}]))]
     pub forbidden_lines: BTreeMap<String, String>,

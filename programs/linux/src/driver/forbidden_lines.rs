@@ -83,8 +83,9 @@ impl ForbiddenLines {
         if !line.bytes.is_empty() {
             self.open_lines.insert(source, line);
         }
-        // An assertion counts as reached only if there has been something to search.
-        if !std::mem::replace(&mut self.has_seen_line, true) {
+        // An assertion counts as reached only if there has been text to search. A write-ahead log is often called *.log too.
+        if !self.has_seen_line && is_text(bytes) {
+            self.has_seen_line = true;
             let reached = |name: &String| Assertion { name: name.clone(), holds: true, text: String::new() };
             results.splice(..0, self.patterns.keys().map(reached));
         }
@@ -99,6 +100,10 @@ impl OpenLine {
         let found = patterns.iter().filter(|(_, pattern)| matches(pattern, &self.bytes));
         found.map(|(name, _)| Assertion { name: name.clone(), holds: false, text: text() }).collect()
     }
+}
+
+fn is_text(bytes: &[u8]) -> bool {
+    !bytes.trim_ascii().is_empty() && bytes.iter().all(|byte| b' ' <= *byte || b"\t\n\r\x1b".contains(byte))
 }
 
 /// Whether the whole text fits the pattern, in which `*` stands for any bytes.

@@ -143,6 +143,9 @@ excuses! {
     NoDeclaredWorkload = "the system file declares no workload for this operation",
         "An operation has the name of a workload's operation, but no checker judges its answers.",
         "Add the workload to `workloads`, or write `guarantee = \"none\"` if that is intended.";
+    NotForServers = "Seaworthy cannot check this promise for a server",
+        "A server declares `answers_every_request` or `recovers_answer_rate`, but its requests are only bytes on its sockets.",
+        "Remove `answers_every_request` and `recovers_answer_rate`, and check the promise with an assertion or a test command.";
 }
 
 impl Excuse {

@@ -110,7 +110,9 @@ impl Run<'_> {
             ShortRun | NoOccasion | Settings | NotApplicable => true,
             DiskFault | NotShown | NoFollowers | Undecided | NeedsLiveness | BrokenRule | SwitchedOff
             | Supervised | NoReadBack | UnknownTake | Standby | AwaitsOperator | Damage | WrongClock
-            | LastUpdatesLost | NothingLogged | RegularExpression | NoDeclaredWorkload => false,
+            | LastUpdatesLost | NothingLogged | RegularExpression | NoDeclaredWorkload | NotForServers => {
+                false
+            }
         }
     }
 }

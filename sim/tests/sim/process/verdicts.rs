@@ -89,11 +89,33 @@ fn a_forbidden_line_needs_output_to_search_and_a_pattern_that_can_match() {
     let logs_elsewhere = format!("{RUNS}; echo all is well >/data/server.txt");
     let forbidden = "forbidden_lines.damage = 'corrupt'";
     server(forbidden, &logs_elsewhere).run("sweep --runs 2").expect(4, "list that file in `log_files`");
+    let writes_data = format!(r"{logs_elsewhere}; printf '\0\1' >/data/000001.log");
+    run(&server(forbidden, &writes_data), "", "").expect(4, "list that file in `log_files`");
     server(&format!("{forbidden}\nlog_files = ['*.txt']"), &logs_elsewhere)
         .run("sweep --runs 2")
         .expect(0, "");
     run(&server("forbidden_lines.damage = 'page [0-9]+ is corrupt'", "echo page 7 is corrupt"), "", "")
         .expect(4, "\"damage\" was never checked: its pattern is written as a regular expression");
+}
+
+#[test]
+fn a_promise_that_nothing_checks_is_unchecked() {
+    require!(linux_host);
+    let writes = "operations.write = ': $KEY $VALUE'";
+    for (key, property) in
+        [("answers_every_request", "requests_answered"), ("recovers_answer_rate", "answer_rate")]
+    {
+        for clients in ["", writes] {
+            let directory = server(&format!("{key} = true\n{clients}"), RUNS);
+            run(&directory, "", "").expect(4, &format!("\"{property}\" was never checked"));
+            run(&directory, "", &format!("--without {property}")).expect(0, "");
+        }
+    }
+    server(writes, RUNS).run("sweep --runs 2").expect(4, "linearizability was never checked");
+    for (value, code, text) in [("false", 4, "`value` never succeeds"), ("echo 1", 0, "")] {
+        let keys = format!("cluster_sizes = [2]\nguarantee = 'convergence'\nvalue = '{value}'");
+        system(&format!("{keys}\nstart = '{RUNS}; exec sleep 1d'")).run("sweep --runs 2").expect(code, text);
+    }
 }
 
 #[test]

@@ -108,12 +108,12 @@ pub(super) struct HelloKeys {
     /// Whether a node may be rolled back to the old version after an upgrade.
     #[schemars(example = true)]
     downgrades: Option<bool>,
-    /// Whether every node promises to reply to every request. Without this promise, the `requests_answered` property requires
-    /// replies only from a stable leader.
+    /// Whether every node promises to reply to every request. Seaworthy cannot check this for a server, so it makes the
+    /// verdict `UNCHECKED`.
     #[schemars(example = true)]
     answers_every_request: Option<bool>,
-    /// Whether the system promises to return to roughly its earlier speed soon after the faults end. This enables the
-    /// `answer_rate` property.
+    /// Whether the system promises to return to roughly its earlier speed soon after the faults end. Seaworthy cannot
+    /// check this for a server, so it makes the verdict `UNCHECKED`.
     #[schemars(example = true)]
     recovers_answer_rate: Option<bool>,
     /// The names of deliberate bugs that the program can enable, so that you can test the checks. $BUGS lists the ones that a run

@@ -89,6 +89,7 @@ impl<R: Replica> Judge<R> {
         for row in TABLE.iter().filter(|row| run.declaration.has_all(row.needs)) {
             results.push((row.name, ending.built_in(row)));
         }
+        results.extend(ending.promises_without_clients());
         results.extend(ending.custom());
         results.extend(ending.last_requests.further.properties.iter().copied());
         let (property, rule) = match stop {
@@ -111,7 +112,11 @@ impl<R: Replica> Ending<'_, R> {
             return Err(Excuse::SwitchedOff);
         }
         self.by_checker(property).map_err(|excuse| match excuse {
-            Excuse::NotApplicable | Excuse::NotShown | Excuse::Settings | Excuse::NeedsLiveness => excuse,
+            Excuse::NotApplicable
+            | Excuse::NotShown
+            | Excuse::Settings
+            | Excuse::NeedsLiveness
+            | Excuse::NotForServers => excuse,
             _ if (row.judges_answers || row.needs_requests) && !self.judge.was_asked => Excuse::NoClients,
             _ if row.judges_answers && self.run.counts.operations.ok == 0 => Excuse::NoAnswer,
             _ => excuse,
@@ -143,7 +148,9 @@ impl<R: Replica> Ending<'_, R> {
             }
             // The requests to a server are bytes on its sockets.
             Property::REQUESTS_ANSWERED | Property::ANSWER_RATE if run.declaration.server.is_some() => {
-                Err(Excuse::NotShown)
+                let is_promised =
+                    property == Property::ANSWER_RATE || run.declaration.design.answers_every_request;
+                Err(if is_promised { Excuse::NotForServers } else { Excuse::NotShown })
             }
             Property::Liveness => self.liveness(),
             _ => self.by_nodes(property),
@@ -262,6 +269,20 @@ impl<R: Replica> Ending<'_, R> {
             results.extend(self.operators().map(|result| (rule::OPERATORS_ARE_OBEYED.name, result)));
         }
         results
+    }
+
+    /// A server without clients doesn't get these properties at all, but may still have asked for them.
+    fn promises_without_clients(&self) -> impl Iterator<Item = (&'static str, Judged)> {
+        let declaration = self.run.declaration;
+        let promises = [
+            (Property::REQUESTS_ANSWERED, declaration.design.answers_every_request),
+            (Property::ANSWER_RATE, declaration.design.recovers_answer_rate),
+        ];
+        let applies = declaration.server.is_some() && !declaration.has_clients;
+        let idle = promises.into_iter().filter(move |(property, is_promised)| {
+            applies && *is_promised && !declaration.unchecked.contains(*property)
+        });
+        idle.map(|(property, _)| (property.name(), Err(Excuse::NotForServers)))
     }
 
     fn custom(&self) -> impl Iterator<Item = (&'static str, Judged)> {

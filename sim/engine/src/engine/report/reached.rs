@@ -161,6 +161,10 @@ impl Reached {
         gaps.extend(self.not_judged.unexercised(extent));
         if let Extent::Search { runs } = extent {
             gaps.extend(self.activity.iter().flat_map(|activity| activity.unexercised(runs)));
+            // Only servers have an activity.
+            if gaps.is_empty() && self.activity.is_some() {
+                gaps.extend(self.not_judged.idle_guarantees());
+            }
             gaps.extend(self.sdk.iter().flat_map(|sdk| sdk.unexercised(runs)));
         }
         gaps

@@ -86,12 +86,35 @@ impl NotJudged {
         let is_search = extent != Extent::Selection;
         let mut groups = self.never_judged_by_reason();
         groups.retain(|(missing, excuse), _| match missing {
-            // A chosen scenario need not reach every assertion, or make the program log anything.
-            Missing::OwnCheck => is_search || !matches!(excuse, Excuse::NoOccasion | Excuse::NothingLogged),
+            // A chosen scenario need not reach every assertion.
+            Missing::OwnCheck => is_search || *excuse != Excuse::NoOccasion,
             Missing::AllAnswers => is_search && is_of_clients(*excuse),
             _ => false,
         });
         groups.iter().map(|((missing, excuse), names)| gap(*missing, *excuse, names)).collect()
+    }
+
+    /// The guarantees and workloads of a server for which a whole search has found nothing to judge.
+    pub(crate) fn idle_guarantees(&self) -> Vec<Gap> {
+        // Every convergent system gets `no_lost_updates`, without asking for it.
+        let of_answers = OF_ANSWERS.into_iter().filter(|property| *property != Property::NO_LOST_UPDATES);
+        let gap = |property: Property| {
+            let (name, excuse) = self.never().find(|(name, _)| *name == property.name())?;
+            let remedy = match excuse {
+                Excuse::NoOccasion if property == Property::CONVERGENCE => "Run at least two nodes.",
+                Excuse::NoOccasion => "Run more seeds, and let the clients both update and read.",
+                Excuse::NotShown if property == Property::CONVERGENCE => {
+                    "Use --trace to see why `value` never succeeds."
+                }
+                Excuse::NotShown => "Let the `client` include `versions` in its answers.",
+                _ => return None,
+            };
+            Some(Gap::new(format!("{name} was never checked: {}", excuse.words()), remedy))
+        };
+        of_answers
+            .chain([Property::CONVERGENCE, Property::READ_YOUR_WRITES, Property::MONOTONIC_READS])
+            .filter_map(gap)
+            .collect()
     }
 
     fn never_judged_by_reason(&self) -> SortedMap<(Missing, Excuse), Vec<String>> {
@@ -160,6 +183,7 @@ impl NotJudged {
         match (property, excuse) {
             // The verdict shows a limit, or the violation that has ended a run.
             (_, Excuse::Undecided | Excuse::ShortRun) => None,
+            (_, Excuse::NotForServers) => Some(Missing::OwnCheck),
             (Some(Property::Linearizability), _) if is_never_judged(Property::StaleReads) => {
                 Some(Missing::AllAnswers)
             }
