@@ -218,7 +218,8 @@ impl FailureJson {
             (FailureKind::Abort, None) => Some(templates_of_abort(&printed)),
         };
         // The last line before a bare abort may be about something else.
-        let of_abort = || lines.last().filter(|line| Reason::read(line).is_bug).map(ToString::to_string);
+        let of_abort =
+            || lines.last().filter(|line| Reason::read(line).is_assertion()).map(ToString::to_string);
         let reason = panic.as_ref().map(|panic| panic.reason.clone()).or_else(of_abort).unwrap_or_default();
         let (kind, text, place) = match (how, panic) {
             (FailureKind::Exit, None) => return None,

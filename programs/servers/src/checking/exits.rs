@@ -2,9 +2,9 @@
 //!
 //! An excuse covers what its fault explains. SIGTERM and the faults of a disk explain an exit or a panic, a supervisor only an
 //! exit, and nothing explains a crash. If a role has a supervisor of its own, a fault of the network may explain a panic too.
-//! An end that these rules allow is still a suspect if the program blames something other than the fault.
+//! An end that these rules allow is still a suspect unless one of the program's calls has just failed.
 
-use super::circumstances::REACTION_TIME;
+use super::circumstances::{Circumstances, REACTION_TIME};
 use super::{ServerJudge, ServerSituation};
 use crate::machine::process::Supervisor;
 use seaworthy_core::types::NodeId;
@@ -111,6 +111,18 @@ fn is_regular_exit<R: Replica>(run: &ServerSituation<'_, R>, node: NodeId, end: 
         && !(run.declaration.has_clients && roles.has_clients_at(node))
 }
 
+/// No call fails for a process that has slept through its lease, or that finds another service's work unfinished. The top-level
+/// `supervised` says that the server exits on purpose, whereas nearly every service has a `restart`.
+fn may_exit_without_failed_call<R: Replica>(
+    run: &ServerSituation<'_, R>,
+    node: NodeId,
+    excuse: EndExcuse,
+) -> bool {
+    excuse == EndExcuse::Supervised && run.declaration.roles.deployment_of(node).supervised.is_none()
+        || run.machines[position(node)].process.fault_times.was_paused_within(run.now, REACTION_TIME)
+        || run.is_other_starting(node)
+}
+
 fn violation_by<R: Replica>(
     run: &ServerSituation<'_, R>,
     end: &ProcessEnd,
@@ -135,10 +147,10 @@ fn violation_by<R: Replica>(
         .with_signature((*end.signature).clone())
 }
 
-/// What a program blames for its end. The errors that it printed just before may say more than its last message.
+/// What a program blames for its end. Without a message of its own, that is the last error that it printed.
 pub(super) fn reason_of(end: &ProcessEnd) -> Reason {
-    let earlier = end.templates.iter().flatten().rev();
-    Reason::read(earlier.fold(end.reason.clone(), |text, line| text + "\n" + line).trim_start())
+    let last_error = end.templates.iter().flatten().last().filter(|_| end.reason.trim().is_empty());
+    Reason::read(last_error.unwrap_or(&end.reason).trim_start())
 }
 
 /// What tells an end from others in the id of a suspect.
@@ -239,8 +251,8 @@ impl<R: Replica> ServerJudge<'_, R> {
             && self.circumstances(run, node).may_lack_peer
     }
 
-    /// Counts an end that is no violation. It is a suspect instead if it is a panic, or an exit that reports a bug, and no fault
-    /// explains its message.
+    /// Counts an end that is no violation. It is a suspect instead if it is a panic, or an exit with an error, that no failed call
+    /// explains.
     fn excuse_or_suspect(
         &mut self,
         run: &ServerSituation<'_, R>,
@@ -257,7 +269,11 @@ impl<R: Replica> ServerJudge<'_, R> {
         };
         let reason = reason_of(end);
         let reports_failure = match end.kind {
-            EndKind::Exit => end.code != Some(0) && reason.is_bug && excuse != EndExcuse::MembershipChange,
+            EndKind::Exit => {
+                end.code.is_some_and(|code| code != 0)
+                    && excuse != EndExcuse::MembershipChange
+                    && (reason.is_assertion() || !may_exit_without_failed_call(run, node, excuse))
+            }
             _ => end.kind == EndKind::Panic,
         };
         if !reports_failure || is_allowed_by_user || self.circumstances(run, node).excuse(&reason).is_some() {
@@ -265,7 +281,7 @@ impl<R: Replica> ServerJudge<'_, R> {
             return Ok(());
         }
         self.checks.logged_mistakes.note_judged_end(node, run.now, end);
-        let what = format!("{} ended for a reason that no fault explains", run.name_of(node.into()));
+        let what = format!("{} ended {}", run.name_of(node.into()), Circumstances::why_unexcused(&reason));
         let suspect = violation_by(run, end, Some(rule::LOGGED_EXCEPTION), node.into(), &what);
         self.common.suspect(run, suspect.with_templates(templates_of(end)))
     }

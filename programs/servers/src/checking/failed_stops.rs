@@ -44,7 +44,7 @@ impl<R: Replica> ServerJudge<'_, R> {
             _ => {
                 run.machine(host).process.is_ended_by_stop_signal
                     && end.code == Some(ABORTED)
-                    && !reason.is_bug
+                    && !reason.is_assertion()
             }
         };
         if is_clean {
@@ -56,8 +56,10 @@ impl<R: Replica> ServerJudge<'_, R> {
             circumstances.excuse(&reason).is_some() && self.is_disturbed(run, host, REACTION_TIME);
         let is_plausible =
             is_hindered(run, host) || end.kind == EndKind::Exit && circumstances.has_lost_connection;
-        // In `server | tee log`, the signal also ends the reader of the server's output.
-        let is_excused = reason.names_broken_pipe() || is_explained || is_plausible && !reason.is_bug;
+        // In `server | tee log`, the signal also ends the reader of the server's output. Pipes are not followed, so the
+        // message is the only sign of that.
+        let has_lost_output = reason.names("Broken pipe") || reason.names("EPIPE");
+        let is_excused = has_lost_output || is_explained || is_plausible && !reason.is_assertion();
         if is_excused || end.kind != EndKind::Exit {
             self.checks.exits.excused.count(EndExcuse::Stop, &end.place, 1);
         }

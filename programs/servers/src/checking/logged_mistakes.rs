@@ -76,7 +76,7 @@ impl LoggedMistakes {
         }
         for mistake in mistakes(&Vec::from_iter(lines.iter().map(String::as_str))) {
             let arrival = output.arrivals.partition_point(|(end, ..)| *end < ends[mistake.line]);
-            let (_, moment, circumstances) = output.arrivals[arrival];
+            let (_, moment, ref circumstances) = output.arrivals[arrival];
             let key = (node, templates_of(&mistake));
             let is_first = self.found.get(&key).is_none_or(|(known, _)| moment < *known);
             if self.has_ended_process(node, moment.at, &mistake) {
@@ -176,6 +176,18 @@ impl<R: Replica> ServerJudge<'_, R> {
         output.text += &excerpt.text;
         output.arrivals.push((output.text.len(), Moment { at: run.now, step: run.step }, circumstances));
         logged.unparsed.insert(key, output);
+    }
+
+    /// What a step has printed arrives before the news that one of its calls has failed.
+    pub(crate) fn on_failed_call(&mut self, run: &ServerSituation<'_, R>, node: NodeId) {
+        let current = self.circumstances(run, node);
+        let outputs =
+            self.checks.logged_mistakes.unparsed.iter_mut().filter(|((other, ..), _)| *other == node);
+        for (_, output) in outputs {
+            let of_step =
+                output.arrivals.iter_mut().rev().take_while(|(_, moment, _)| moment.step == run.step);
+            of_step.for_each(|(.., circumstances)| circumstances.clone_from(&current));
+        }
     }
 
     /// A process of this node has ended. If a mistake ended it, the rules for exits judge that mistake.

@@ -1,6 +1,7 @@
 //! The machine under one node: its process, the supervisor that restarts it, and its files.
 
 pub mod process;
+pub mod failed_calls;
 pub mod files;
 pub mod countdown;
 pub mod limits;

@@ -1,9 +1,11 @@
 //! The process of a server, as far as its operating system keeps it.
 
+use super::failed_calls::FailedCalls;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::storage::DiskFailure;
 use seaworthy_engine::scenarios::model::StartFault;
-use seaworthy_wire::host::HostEvent;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::{Call, HostEvent};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -34,8 +36,7 @@ pub(crate) struct Process {
     pub(crate) shared_endpoints: BTreeSet<u64>,
     /// When one of its connections was last refused, reset or timed out, or it has looked up a node that does not run.
     pub(crate) connection_failed_at: Option<Time>,
-    /// When the other side last closed one of its connections.
-    pub(crate) connection_ended_at: Option<Time>,
+    pub(crate) failed_calls: FailedCalls,
     /// Whether anything has arrived from another host.
     pub(crate) has_peers: bool,
     /// When another host last connected to it or sent it data.
@@ -56,16 +57,30 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Remembers what has happened to its connections, which may later explain a failure.
-    pub(crate) fn note_connection_event(&mut self, event: &HostEvent, now: Time) {
+    /// Remembers what has happened to its connections, which may later explain a failure. `is_gone` says whether a host is down or
+    /// stopping.
+    pub(crate) fn note_connection_event(
+        &mut self,
+        event: &HostEvent,
+        now: Time,
+        is_gone: &dyn Fn(HostId) -> bool,
+    ) {
+        if let Some(error) = self.failed_calls.on_event(event, now, is_gone) {
+            self.failed_calls.note(error, now, &self.fault_times);
+        }
         if matches!(event, HostEvent::Accepted { .. } | HostEvent::Received { .. }) {
             self.called_at = Some(now);
         }
         match event {
             HostEvent::Failed { .. } => self.connection_failed_at = Some(now),
-            HostEvent::Ended { .. } => self.connection_ended_at = Some(now),
             HostEvent::Connected { .. } | HostEvent::Received { .. } => self.has_peers = true,
             _ => {}
+        }
+    }
+
+    pub(crate) fn note_socket_call(&mut self, call: &Call, now: Time) {
+        if let Some(error) = self.failed_calls.on_call(call, now) {
+            self.failed_calls.note(error, now, &self.fault_times);
         }
     }
 }
@@ -129,7 +144,7 @@ impl FaultTimes {
         self.freed_space.map(|time| Span(self.running_time(now).0 - time.0))
     }
 
-    fn running_time(&self, now: Time) -> Span {
+    pub(super) fn running_time(&self, now: Time) -> Span {
         Span(self.paused_since.unwrap_or(now).0 - self.paused_for.0)
     }
 }

@@ -57,7 +57,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             Some(node) => {
                 self.show_event_to_tests(node, &event);
                 let process = &mut self.world.nodes.machines[position(node)].process;
-                process.note_connection_event(&event, self.world.now);
+                let is_gone = |peer: HostId| {
+                    let peer = peer.node().and_then(|peer| self.world.hosts.get(position(peer)));
+                    peer.is_some_and(|peer| peer.replica.is_none() || peer.is_stopping)
+                };
+                process.note_connection_event(&event, self.world.now, &is_gone);
                 &mut process.inbox
             }
             None => &mut self.servers().clients.get_mut(&host).expect("it has opened the socket").inbox,

@@ -2,6 +2,8 @@
 
 use super::calls::mistake;
 use crate::ServerRun;
+use crate::machine::failed_calls::CallError;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::position;
@@ -56,6 +58,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 if let Some(node) = host.node() {
                     let process = &mut self.world.nodes.machines[position(node)].process;
                     (process.connection_failed_at, process.has_had_effect) = (Some(self.world.now), true);
+                    self.note_failed_call(node, CallError::FailedLookup);
                 }
             }
             MachineChange::EndedByStopSignal => {
@@ -64,10 +67,15 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             MachineChange::MetFullDisk => {
                 if let Some(node) = host.node() {
                     self.meet_full_disk(position(node));
+                    self.show_failed_call(node);
                 }
             }
             MachineChange::FailedRead { file, offset, is_short } => {
-                self.meet_failed_read(node()?, file, offset, is_short)
+                self.meet_failed_read(node()?, file, offset, is_short);
+                // A short read has not failed. The program must read again to get the error.
+                if let Some(node) = host.node().filter(|_| !is_short) {
+                    self.note_failed_call(node, CallError::FailedRead);
+                }
             }
             MachineChange::SyncErrorReported => {
                 let times = &mut self.world.nodes.machines[node()?].process.fault_times;
@@ -76,6 +84,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     .ok_or_else(|| mistake(host, "no sync has failed".into()))?;
                 // The time in which the program may give up begins when it gets the error.
                 times.on_failed_sync(self.world.now);
+                self.show_failed_call(self.world.hosts[node()?].id);
             }
             MachineChange::LongTimer(seconds) => {
                 // The host may be any process, and the sum with a time must not overflow.
@@ -102,7 +111,19 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if let Some(id) = host.node().filter(|_| kind == FaultKind::InterruptedCalls) {
             let text = "the pause has interrupted a waiting system call";
             self.note_fault_of_host(id, HostFaultEvent::Other(text.into()));
+            self.note_failed_call(id, CallError::Interrupted);
         }
         Ok(())
+    }
+
+    fn note_failed_call(&mut self, node: NodeId, error: CallError) {
+        let process = &mut self.world.nodes.machines[position(node)].process;
+        process.failed_calls.note(error, self.world.now, &process.fault_times);
+        self.show_failed_call(node);
+    }
+
+    fn show_failed_call(&mut self, node: NodeId) {
+        let (mut judge, run) = self.judge();
+        judge.on_failed_call(&run, node);
     }
 }

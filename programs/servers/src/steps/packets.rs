@@ -37,6 +37,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         if let Some(node) = host.node() {
             self.show_call_to_tests(node, &call);
+            self.world.nodes.machines[position(node)].process.note_socket_call(&call, self.world.now);
             let is_datagram = matches!(call, Call::Datagram { to, .. } if to.node().is_some());
             self.note_for_survey(node, |_| SurveyEventKind::SocketCall { is_datagram });
             if matches!(call, Call::Listen { .. }) {

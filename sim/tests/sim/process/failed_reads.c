@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -19,6 +20,7 @@ int main(int argc, char **argv) {
     long count = pread(file, bytes, size - done, done);
     printf("read = %s\n", count < 0 ? strerror(errno) : count < size - done ? "short" : "rest"), fflush(stdout);
     done += count < 0 ? 0 : count;
+    if (done < size && IS("abort")) abort();
     if (count < 0 && IS("exit")) err(1, "read");
     if (count < 0 && IS("crash")) *(volatile int *)0 = 0;
     if (count < 0 && IS("exit-late")) sleep(11), errx(1, "bored");

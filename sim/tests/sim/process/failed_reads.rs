@@ -44,7 +44,7 @@ fn a_server_may_give_up_after_a_failed_read_but_neither_crash_nor_drop_data() {
     require!(linux_host);
     for (how, code, text) in [
         ("exit", 0, "after a failed read"),
-        ("assert", 0, "after a failed read"),
+        ("assert", 3, "with an assertion that names no error of a failed call"),
         ("crash", 1, "has crashed after a failed read"),
         ("exit-late", 1, "more than 10s after the fault of its disk"),
         ("drop", 1, "Without the fault `fail_read`"),
@@ -90,4 +90,15 @@ fn a_pause_interrupts_a_wait_unless_the_scenario_turns_that_off() {
     let failed = run(&directory, pause, "").expect(1, "wait: Interrupted system call");
     failed.expect(1, "Without the fault `interrupted_calls`");
     run(&directory, &format!(r#"{pause}, "without_host_faults": ["interrupted_calls"]"#), "").expect(0, "");
+}
+
+#[test]
+fn a_short_read_is_no_reason_to_give_up() {
+    require!(linux_host);
+    let directory = reader("abort", "");
+    let outcomes = BTreeSet::from_iter((0..8).map(|seed| {
+        let result = run(&directory, &failing_recovery(), &format!("--seed {seed}"));
+        (result.stdout.contains("read = short"), result.code)
+    }));
+    assert_eq!(outcomes, [(false, 0), (true, 3)].into());
 }

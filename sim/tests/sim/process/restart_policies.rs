@@ -7,6 +7,9 @@ use crate::amount::is_left_to_gate;
 /// A role that makes each run one that has checked something.
 const WITNESS: (&str, &str) = ("witness", "start = 'echo always true up >/proc/seaworthy; exec sleep 1000'");
 
+/// These services exit with an error although none of their calls has failed.
+const ANY_REASON: &str = "--without suspect.logged_exception";
+
 /// The keys of a role whose first three starts end in this way.
 fn ends_thrice(keys: &str, end: &str) -> String {
     format!(
@@ -32,7 +35,7 @@ fn a_policy_restarts_after_the_same_ends_as_a_container_engine() {
         ("restart = 'no'", "exit 3", 1, 1),
     ] {
         let directory = services("", &[("app", &ends_thrice(keys, end)), WITNESS]);
-        let result = run(&directory, &timeline(2, &[]), "").expect(code, "");
+        let result = run(&directory, &timeline(2, &[]), ANY_REASON).expect(code, "");
         let trace = result.stdout.split("VIOLATION").next().unwrap();
         assert_eq!(trace.matches("prints: = ").count(), starts, "{keys}, {end}: {trace}");
     }
@@ -44,7 +47,8 @@ fn the_start_by_an_operator_renews_the_restarts_of_a_node() {
     let app = "restart = 'on-failure:1'\nstart = 'sleep 2; echo >>/data/n; [ $(wc -l </data/n) = 3 ] && sleep 1000; exit 3'";
     let directory = services("", &[("app", app), WITNESS]);
     run(&directory, &timeline(2, &[]), "").expect(1, "app has used up the restarts of `on-failure:1`");
-    run(&directory, &timeline(2, &[(3, r#""kill": [1]"#), (4, r#""restart": [1]"#)]), "").expect(0, "");
+    run(&directory, &timeline(2, &[(3, r#""kill": [1]"#), (4, r#""restart": [1]"#)]), ANY_REASON)
+        .expect(0, "");
 }
 
 #[test]

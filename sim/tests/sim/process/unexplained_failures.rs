@@ -29,17 +29,16 @@ fn service(output: &str, end: &str) -> TestDirectory {
 }
 
 #[test]
-fn a_panic_is_a_suspect_unless_it_blames_something_that_happened() {
+fn a_panic_is_a_suspect_unless_a_call_has_just_failed_and_an_assertion_must_name_its_error() {
     require!(linux_host);
     for (message, actions, is_excused) in [
-        ("debits and credits differ", PAUSE, false),
-        ("the balance is negative", FULL_DISK, false),
+        ("the order is cancelled", PAUSE, false),
+        ("Connection reset by peer", PAUSE, false),
         ("No space left on device", PAUSE, false),
-        ("No space left on device", FULL_DISK, true),
-        ("the query timed out", PAUSE, true),
-        ("assertion failed: timeout <= limit", PAUSE, false),
-        ("Connection reset by peer", PAUSE, true),
-        ("unexpected EOF in the index", PAUSE, false),
+        ("the order cannot be kept", FULL_DISK, true),
+        ("assertion failed: balance >= 0", FULL_DISK, false),
+        ("assertion failed: Connection refused", FULL_DISK, false),
+        ("assertion failed: errno != ENOSPC", FULL_DISK, true),
     ] {
         let panic = format!("thread 'main' panicked at src/a.rs:3:5:\n{message}");
         for end in ["exit 101", "true"] {
@@ -48,19 +47,21 @@ fn a_panic_is_a_suspect_unless_it_blames_something_that_happened() {
             assert_eq!(headline.is_empty(), is_excused, "{message}, {end}: {headline}");
         }
     }
-    let timeout = service("thread 'a' panicked at src/a.rs:3:5:\nthe query timed out", "true");
-    assert!(suspect(&timeout, &timeline(2, &[])).starts_with("api survived a panic"));
 }
 
 #[test]
-fn an_exit_under_a_supervisor_is_a_suspect_only_if_it_reports_a_bug() {
+fn an_error_exit_under_a_supervisor_is_a_suspect_unless_a_call_has_just_failed() {
     require!(linux_host);
-    for (line, is_suspect) in [
-        ("fatal: debits and credits differ", true),
-        ("ERROR AssertionError: no", true),
-        ("lost the lease", false),
+    let refused = "bash -c \": </dev/tcp/10.0.0.1/9\" 2>/dev/null";
+    for (line, end, is_suspect) in [
+        ("the order is gone", "exit 1".to_owned(), true),
+        ("the order is gone", "exit 0".to_owned(), false),
+        ("the order is gone", format!("{refused} || exit 1"), false),
+        ("the order is gone", format!("{refused} || sleep 3; exit 1"), true),
+        ("Connection refused", format!("{refused} || sleep 3; exit 1"), false),
+        ("ERROR AssertionError: no", format!("{refused} || exit 1"), true),
     ] {
-        assert_eq!(!suspect(&service(line, "exit 1"), &timeline(2, &[])).is_empty(), is_suspect, "{line}");
+        assert_eq!(!suspect(&service(line, &end), &timeline(2, &[])).is_empty(), is_suspect, "{line}, {end}");
     }
 }
 

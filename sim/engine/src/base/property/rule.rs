@@ -442,7 +442,7 @@ rules! {
     HALF_DONE_REQUEST = Property::SUSPECT, "suspect.half_done_request",
         "Under faults, a request or a job makes the writes that it always makes without them: none is missing, takes effect twice, or is destroyed after a successful reply. A request that fails makes all of them or none.", or("stored data can stay inconsistent");
     LOGGED_EXCEPTION = Property::SUSPECT, "suspect.logged_exception",
-        "No program reports an exception that points to a mistake in its code, such as `KeyError`, or a panic or a failed assertion that no fault explains.", or("work can be dropped unnoticed");
+        "No program reports an exception that points to a mistake in its code, such as `KeyError`, or a panic, an error exit or a failed assertion that no failed call explains.", or("work can be dropped unnoticed");
     FAILED_STOP = Property::SUSPECT, "suspect.failed_stop",
         "After SIGTERM, a server soon exits without an error.", or("a routine restart can lose work");
     TWO_LEADERS_OF_TERM = Property::SUSPECT, "suspect.two_leaders",
