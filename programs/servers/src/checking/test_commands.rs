@@ -7,7 +7,7 @@ use seaworthy_engine::base::short_text::{first_items, printable};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_printed::cause::{
-    failed_assertion, failed_tests, templates_of_exit, templates_of_failed_tests,
+    failed_assertion, failed_tests, further_failed_tests, templates_of_exit, templates_of_failed_tests,
 };
 use seaworthy_printed::log_template::{DualTemplates, template};
 use seaworthy_printed::{TestTally, without_colors};
@@ -52,7 +52,7 @@ pub(crate) enum Shortfall {
     /// So many further tests are skipped, or have no result at all.
     Skipped(u64),
     Absent(u64),
-    /// The runner shows no skips, but this kind of request is missing.
+    /// The runner shows nothing wrong, but this kind of request is missing.
     Request(String),
 }
 
@@ -74,7 +74,7 @@ impl fmt::Display for TestFailure {
             Self::Short(Shortfall::Absent(count)) => write!(f, "gives no result for {}", tests(*count)),
             Self::Short(Shortfall::Request(kind)) => write!(
                 f,
-                "seems to skip a test (run it with -v to see which), because it no longer makes the request `{}`",
+                "seems to skip a test or to hide a failure, because it no longer makes the request `{}`",
                 printable(kind, NAME_CHARACTERS_MAX)
             ),
         }
@@ -170,7 +170,11 @@ impl<R: Replica> ServerJudge<'_, R> {
                 Some(test) => format!("{test}\nThe {history}.{}", list_of_tests(output)),
                 None => format!("the {history}{}{}", quoted(output), list_of_tests(output)),
             };
-            Violation { detail, ..with_output_of_suite(violation, output) }
+            let mut violation = Violation { detail, ..with_output_of_suite(violation, output) };
+            if let TestFailure::Short(Shortfall::Request(kind)) = failure {
+                violation.evidence.failed_tests.push(kind.clone());
+            }
+            violation
         })
     }
 
@@ -239,6 +243,7 @@ fn with_output_of_suite(violation: Violation, output: &str) -> Violation {
 
 fn with_output(mut violation: Violation, output: &str) -> Violation {
     violation.evidence.output = kept_lines(output);
+    violation.evidence.failed_tests = further_failed_tests(output);
     violation
 }
 

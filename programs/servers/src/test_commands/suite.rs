@@ -186,7 +186,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let tests = self.tests();
         let attempts = tests.suite.attempts;
         if failure.is_none() && !ended.is_killed && attempts.is_some() {
-            failure = tests.suite.trials.shortfall(tally, is_whole_output(output)).map(TestFailure::Short);
+            let trials = &mut tests.suite.trials;
+            let shortfall = trials.shortfall(tally, is_whole_output(output)).map(TestFailure::Short);
+            failure = trials.has_new_failure(tally, output).then_some(TestFailure::Reported).or(shortfall);
         }
         let has_passed = failure.is_none() && !ended.is_killed;
         tests.counts.commands.entry(SUITE.to_owned()).or_default().succeeded += u64::from(has_passed);
@@ -239,7 +241,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             let end = failure.as_ref().ok_or(ended.missed_limit.unwrap_or_default());
             return Err(self.undecided(ServerJudge::<R>::failed_trial(is_first, end, output)));
         }
-        tests.suite.trials.on_trial_end(tally);
+        tests.suite.trials.on_trial_end(tally, output);
         tests.suite.expects_crash |= ended.crash.is_some();
         tests.queue.suite_trials -= 1;
         match tests.queue.suite_trials {

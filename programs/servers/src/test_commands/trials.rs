@@ -2,6 +2,7 @@
 
 use crate::checking::Shortfall;
 use seaworthy_printed::TestTally;
+use seaworthy_printed::cause::failed_tests;
 use seaworthy_printed::log_template::template;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,6 +13,8 @@ const LINE_BYTES_MAX: usize = 200;
 #[derive(Debug, Default)]
 pub(super) struct Trials {
     tallies: Vec<TestTally>,
+    /// Whether a trial has named a failed test, although it passed. The names then mean nothing.
+    names_failures: bool,
     /// The kinds of requests that each trial has made, and no attempt so far. Polling or chance can change how often a suite makes a
     /// request, so only one that never comes again shows a skipped test.
     missing_requests: BTreeSet<String>,
@@ -44,12 +47,18 @@ impl Trials {
         }
     }
 
-    pub(super) fn on_trial_end(&mut self, tally: TestTally) {
+    pub(super) fn on_trial_end(&mut self, tally: TestTally, output: &str) {
+        self.names_failures |= !failed_tests(output).is_empty();
         match self.tallies.is_empty() {
             true => self.missing_requests = std::mem::take(&mut self.requests),
             false => self.missing_requests.retain(|kind| self.requests.contains(kind)),
         }
         self.tallies.push(tally);
+    }
+
+    /// Whether an attempt that has exited with 0 names a failed test. A quiet runner may print no summary that would say so.
+    pub(super) fn has_new_failure(&self, tally: TestTally, output: &str) -> bool {
+        !tally.has_summary && !self.names_failures && !failed_tests(output).is_empty()
     }
 
     /// What the attempt that has just exited with 0 has left out. `is_whole` is false if the tally lacks the start of the output.
@@ -66,7 +75,7 @@ impl Trials {
         } else if tally.passed < passed && is_constant {
             Some(Shortfall::Absent(passed - tally.passed))
         } else {
-            self.missing_requests.first().filter(|_| tally.hides_skips).cloned().map(Shortfall::Request)
+            self.missing_requests.first().cloned().map(Shortfall::Request)
         }
     }
 }
@@ -85,7 +94,7 @@ mod tests {
         let mut trials = Trials::default();
         for (output, requests) in outputs.into_iter().zip(requests) {
             execute(&mut trials, requests, "HTTP/1.1 200 OK");
-            trials.on_trial_end(TestTally::in_output(output));
+            trials.on_trial_end(TestTally::in_output(output), output);
         }
         trials
     }
@@ -132,7 +141,8 @@ mod tests {
             (&["POST /orders/3", "GET /poll"][..], "HTTP/1.1 201 Created", "PASS", false),
             (&["GET /poll"], "HTTP/1.1 200 OK", "PASS", true),
             (&["POST /orders/3", "GET /poll"], "HTTP/1.1 503 Unavailable", "PASS", true),
-            (&["GET /poll"], "HTTP/1.1 200 OK", "--- PASS: TestA (0.00s)\nPASS", false),
+            (&["GET /poll"], "HTTP/1.1 200 OK", "1 passed in 0.01s", true),
+            (&["GET /poll"], "HTTP/1.1 200 OK", "..", true),
         ] {
             let mut trials = after_trials([output; 2], before);
             execute(&mut trials, requests, answer);

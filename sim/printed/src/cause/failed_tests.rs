@@ -1,5 +1,6 @@
 //! Reads the names of the failed tests from the output of the usual test runners.
 
+use super::test_reports;
 use crate::log_template::{Context, DualTemplates, LogLine, Masks, SOURCE_EXTENSIONS, is_among};
 use crate::without_colors;
 use serde_json::Value;
@@ -60,6 +61,20 @@ const JEST_BROKEN_FILE: &str = "Test suite failed to run";
 
 /// In the order of the alphabet, since tests that run at once may fail in any order.
 pub fn failed_tests(output: &str) -> Vec<String> {
+    let names = tests_in_templates(output);
+    if names.is_empty() { further_failed_tests(output) } else { names }
+}
+
+/// The names that an id has besides its templates, which must stay as release 0.2.0 made them.
+pub fn further_failed_tests(output: &str) -> Vec<String> {
+    let mut names = test_reports::of_prove(output);
+    if tests_in_templates(output).is_empty() {
+        names.extend(test_reports::of_other_runners(output));
+    }
+    names.into_iter().collect()
+}
+
+fn tests_in_templates(output: &str) -> Vec<String> {
     let mut names = named_on_their_own(output);
     names.extend(top_level_tests_of_jest(&without_colors(output)));
     names.into_iter().collect()
@@ -81,7 +96,7 @@ pub fn templates_of_failed_tests(output: &str) -> DualTemplates {
         }
     };
     DualTemplates {
-        current: failed_tests(output).into_iter().map(without_place).collect(),
+        current: tests_in_templates(output).into_iter().map(without_place).collect(),
         released: named_on_their_own(output).iter().map(masked).collect(),
     }
 }

@@ -5,12 +5,13 @@
 
 pub mod entry;
 mod failing_code;
+mod test_reports;
 mod failed_tests;
 mod assertion;
 
 pub use assertion::failed_assertion;
 pub use entry::messages;
-pub use failed_tests::{failed_tests, templates_of_failed_tests};
+pub use failed_tests::{failed_tests, further_failed_tests, templates_of_failed_tests};
 
 use crate::Weight;
 use crate::log_template::DualTemplates;

@@ -9,6 +9,7 @@ use crate::base::property::{Evidence, Property};
 use crate::base::serialized_name::serialized_name;
 use crate::engine::report::suspect_id;
 use seaworthy_printed::signature::Signature;
+use seaworthy_terms::SUITE;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 use xxhash_rust::xxh3::xxh3_64;
@@ -50,6 +51,12 @@ impl Failure {
         let (name, mut parts) = parts_up_to_0_2_0(self.subject()?, evidence, evidence.has_exact_id.0);
         let read = evidence.unconfirmed_read.as_ref();
         parts.push(("unconfirmed_read", read.map(|read| serialized_name(read).to_string())));
+        parts.push((
+            "failed_tests",
+            (!evidence.failed_tests.is_empty()).then(|| evidence.failed_tests.join("\n")),
+        ));
+        let is_late_server = evidence.recovers_late && !is_late_suite(self.subject()?, evidence);
+        parts.push(("recovers_late", is_late_server.then(String::new)));
         Some(hashed(name, parts))
     }
 
@@ -96,10 +103,16 @@ impl Failure {
 
 fn parts_up_to_0_2_0(subject: Subject, evidence: &Evidence, is_exact: bool) -> (&'static str, Parts) {
     let (name, mut parts) = parts_of_id(subject, evidence);
-    let no_error = (is_exact && !evidence.recovers_late).then(String::new);
+    let recovers_late = is_late_suite(subject, evidence);
+    let no_error = (is_exact && !recovers_late).then(String::new);
     parts.push(("lasting_errors", evidence.lasting_cause().or(no_error)));
-    parts.push(("recovers_late", evidence.recovers_late.then(String::new)));
+    parts.push(("recovers_late", recovers_late.then(String::new)));
     (name, parts)
+}
+
+/// Up to 0.2.0, only a suite got a longer wait.
+fn is_late_suite(subject: Subject, evidence: &Evidence) -> bool {
+    evidence.recovers_late && matches!(subject, Subject::Violation(it) if it.custom_name() == Some(SUITE))
 }
 
 /// Everything but the lasting errors, which 0.1.6 did not know.

@@ -120,7 +120,12 @@ impl Failure {
             _ => self.cause_name(),
         };
         let lasting = evidence.lasting_cause().unwrap_or_default();
-        format!("{name}\n{}\n{:?}\n{lasting}", evidence.functions().join("\n"), evidence.circumstances())
+        let tests = String::from_iter(evidence.failed_tests.iter().map(|test| format!("\n{test}")));
+        format!(
+            "{name}\n{}\n{:?}\n{lasting}{tests}",
+            evidence.functions().join("\n"),
+            evidence.circumstances()
+        )
     }
 
     fn shared_with_its_group(&self) -> &'static str {

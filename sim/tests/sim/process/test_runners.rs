@@ -70,9 +70,40 @@ fn a_suite_fails_if_a_real_runner_reports_a_failure_or_a_new_skip() {
 #[test]
 fn a_missing_request_shows_a_skip_that_the_runner_hides() {
     require!(linux_host);
-    let suite = with_suite(&format!("if {ASK}; then echo order >/dev/tcp/10.0.0.1/7000; fi; echo PASS"));
+    for summary in ["PASS", "..", "1 passed in 0.01s"] {
+        let suite =
+            with_suite(&format!("if {ASK}; then echo order >/dev/tcp/10.0.0.1/7000; fi; echo {summary}"));
+        suite.scenario(&OUTAGE).expect(SWEEP, 0, &[]);
+        suite.expect(&format!("{SWEEP} --inject forgets"), 1, &["no longer makes the request `order`"]);
+    }
+}
+
+#[test]
+fn a_failed_test_counts_without_a_summary_or_an_exit_code() {
+    require!(linux_host);
+    let suite = with_suite(&format!("{ASK} || echo 'FAILED test_a.py::test_order - assert 0'"));
     suite.scenario(&OUTAGE).expect(SWEEP, 0, &[]);
-    suite.expect(&format!("{SWEEP} --inject forgets"), 1, &["no longer makes the request `order`"]);
+    suite.expect(&format!("{SWEEP} --inject forgets"), 1, &["test_a.py::test_order fails"]);
+}
+
+#[test]
+fn two_failed_tests_of_prove_are_two_causes_that_their_older_id_still_covers() {
+    require!(linux_host);
+    let suite = with_suite(&format!("{ASK} || {{ cat failed; exit 1; }}"));
+    if suite.0.shell("command -v prove").code != 0 {
+        return crate::skip::needs("prove");
+    }
+    suite.scenario(&OUTAGE);
+    let ids = ["order", "stock"].map(|name| {
+        std::fs::write(suite.0.path("a.t"), format!("use Test::More tests => 1; ok 0, '{name}'")).unwrap();
+        suite.0.shell("prove a.t >failed 2>&1");
+        let sweep = format!("{SWEEP} --inject forgets");
+        let report = suite.0.run(&sweep).expect(1, &format!("a.t: {name} fails")).stdout;
+        std::fs::write(suite.0.path("known.txt"), "suite-47e70b39 its id in 0.2.0").unwrap();
+        suite.expect(&format!("{sweep} --known known.txt"), 0, &["known cause"]);
+        report.split_once("Cause:").unwrap().1.split_whitespace().next().unwrap().to_owned()
+    });
+    assert_ne!(ids[0], ids[1]);
 }
 
 #[test]

@@ -87,7 +87,10 @@ pub struct Evidence {
     /// Whether no operation could have produced the wrong answer.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub never_written: bool,
-    /// Whether a failed suite passes again in a run with a much longer wait.
+    /// The failed tests that the `templates` don't name, or else the request that a suite no longer makes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub failed_tests: Vec<String>,
+    /// Whether a failed suite passes again, or a server recovers, in a run with a much longer wait.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub recovers_late: bool,
     /// The most severe disk fault before a server's wrong answer or a failed test command: `damage`, `lost_disk`,
@@ -226,6 +229,7 @@ impl Evidence {
         quotes_input: false,
         output: Vec::new(),
         never_written: false,
+        failed_tests: Vec::new(),
         recovers_late: false,
         disk_fault: None,
         unconfirmed_read: None,
