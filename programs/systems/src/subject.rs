@@ -18,13 +18,13 @@ use seaworthy_search::sweep::Controls;
 
 /// Programs with sockets and files. They are shrunk by few slow runs, and explained by the path of their data.
 pub(crate) struct Servers {
-    makes_suite_controls: bool,
+    makes_controls: bool,
 }
 
-pub(crate) static SERVERS: Servers = Servers { makes_suite_controls: true };
+pub(crate) static SERVERS: Servers = Servers { makes_controls: true };
 
 /// For a caller that only wants to know whether variants of a failed run fail too.
-static WITHOUT_SUITE_CONTROLS: Servers = Servers { makes_suite_controls: false };
+static WITHOUT_CONTROLS: Servers = Servers { makes_controls: false };
 
 /// Returns the subject for a system that may be either a server or a state machine.
 pub fn subject_of(declaration: &Declaration) -> &'static dyn Subject {
@@ -33,7 +33,7 @@ pub fn subject_of(declaration: &Declaration) -> &'static dyn Subject {
 
 impl Subject for Servers {
     fn run(&self, simulator: &Simulator, request: RunRequest<'_>) -> (RunReport, Recording) {
-        ServerRuns::new(simulator, self.makes_suite_controls).execute(request)
+        ServerRuns::new(simulator, self.makes_controls).execute(request)
     }
 
     fn share(&self, generator: &Generator, system: &SystemDescription) -> Option<u64> {
@@ -52,12 +52,7 @@ impl Subject for Servers {
         Some(Controls {
             are_slow: controls::are_slow,
             compare: |simulator, scenario, report, recording| {
-                controls::compare(
-                    &simulator.with_subject(&WITHOUT_SUITE_CONTROLS),
-                    scenario,
-                    report,
-                    recording,
-                )
+                controls::compare(&simulator.with_subject(&WITHOUT_CONTROLS), scenario, report, recording)
             },
         })
     }

@@ -324,7 +324,7 @@ impl DoubtedLoss {
         let name = &self.names[position(last.node)];
         let (read, current) = (self.reads[0].checked(), self.nodes(0, false));
         let mut sentences = vec![format!(
-            "{name} is stuck behind the other nodes: it still answered `{read}` with {} at {}",
+            "{name} is behind the other nodes: it still answered `{read}` with {} at {}",
             shown(&last.answer),
             seconds(last.at)
         )];

@@ -22,7 +22,7 @@ pub(crate) use lagging_nodes::DoubtedLoss;
 pub(crate) use livelocks::AtLimit;
 pub(crate) use logged_mistakes::Moment;
 pub(crate) use services::ServiceChecks;
-pub use suite_controls::judge_with_controls;
+pub use suite_controls::{judge_with_controls, judge_with_longer_wait};
 pub(crate) use test_commands::{FailedAttempts, Shortfall, TestChecks, TestFailure};
 
 use crate::counts::ServerCounts;

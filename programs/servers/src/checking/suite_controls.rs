@@ -1,6 +1,6 @@
-//! Corrects the verdict of a failed suite with what its [control runs](seaworthy_engine::base::suite_control) have shown.
+//! Corrects the verdict of a failed suite, or of a server that has not recovered, with what its [control runs](seaworthy_engine::base::suite_control) have shown.
 
-use seaworthy_engine::base::suite_control::SuiteControls;
+use seaworthy_engine::base::suite_control::{SuiteControls, SuiteCourse};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::{Cutoff, RunReport, Verdict};
 
@@ -29,11 +29,34 @@ pub fn judge_with_controls(mut failed: RunReport, controls: &SuiteControls) -> R
             failed.violation.iter_mut().for_each(|found| found.evidence.recovers_late = true);
             late_recovery(failure, recovery)
         }
-        (Some(failure), None) => {
-            format!("In a run with a longer wait, it still fails {}s after the faults.", seconds(failure))
-        }
+        (Some(failure), None) => lasting_failure(failure),
         (None, _) => return failed,
     };
+    with_sentence(failed, &sentence)
+}
+
+/// `failed` is the report of a run that has missed its time to recover.
+pub fn judge_with_longer_wait(mut failed: RunReport, longer_wait: &SuiteCourse) -> RunReport {
+    let sentence = match (longer_wait.recovery, longer_wait.last_failure) {
+        (Some(recovery), _) => {
+            failed.violation.iter_mut().for_each(|found| found.evidence.recovers_late = true);
+            format!(
+                "The system is only slow: in a run with a longer wait, it recovers and catches up within {}s of the last fault. {}",
+                seconds(recovery) + 1,
+                how_to_allow(recovery)
+            )
+        }
+        (None, Some(failure)) => lasting_failure(failure),
+        (None, None) => return failed,
+    };
+    with_sentence(failed, &sentence)
+}
+
+fn lasting_failure(waited: Span) -> String {
+    format!("In a run with a longer wait, it still fails {}s after the faults.", seconds(waited))
+}
+
+fn with_sentence(mut failed: RunReport, sentence: &str) -> RunReport {
     if let Some(found) = &mut failed.violation {
         found.detail = format!("{}\n{sentence}", found.detail);
     }
@@ -41,14 +64,21 @@ pub fn judge_with_controls(mut failed: RunReport, controls: &SuiteControls) -> R
 }
 
 fn late_recovery(last_failure: Span, recovery: Span) -> String {
+    format!(
+        "The application recovers after about {}s, which is too late: in a run with a longer wait, the suite last fails {}s after the \
+         faults, and then passes. {}",
+        about(seconds(last_failure), seconds(recovery)),
+        seconds(last_failure),
+        how_to_allow(recovery)
+    )
+}
+
+fn how_to_allow(recovery: Span) -> String {
     // The cause may have begun long before the faults ended in this run, and just before that in another.
     let allowed = (seconds(recovery) * 5 / 4).next_multiple_of(TIMEOUTS_TO_RECOVER);
     format!(
-        "The application recovers after about {}s, which is too late: in a run with a longer wait, the suite last fails {}s after the \
-         faults, and then passes. To allow that, set `election_timeout_max = \"{}s\"` in the `timeouts` of the system file, or \
-         `liveness.within` to \"{allowed}s\" in a scenario.",
-        about(seconds(last_failure), seconds(recovery)),
-        seconds(last_failure),
+        "To allow that, set `election_timeout_max = \"{}s\"` in the `timeouts` of the system file, or `liveness.within` to \
+         \"{allowed}s\" in a scenario.",
         allowed / TIMEOUTS_TO_RECOVER
     )
 }

@@ -1,21 +1,17 @@
 //! Makes the [control runs](seaworthy_engine::base::suite_control) for a suite that has failed after the faults.
 
 use super::ServerRuns;
+use super::longer_waits::longer_wait;
 use super::second_run::{Interrupted, first_or_second};
 use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::base::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
-use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::engine::world::{Options, Settings};
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Purpose;
 use seaworthy_servers::checking::judge_with_controls;
-
-/// The longer wait lasts an hour, or so many times the time to recover.
-const LONGER_WAIT: Span = Span::seconds(3_600);
-const WAIT_FACTOR: u64 = 10;
 
 /// An application that is busy while it waits gets less: the steps of the failed run times this factor, and some more.
 const STEPS_FACTOR: u64 = 20;
@@ -64,8 +60,7 @@ impl ServerRuns<'_> {
         report: RunReport,
     ) -> RunReport {
         let control = report.reached.suite_course.as_ref().and_then(|course| course.control);
-        let Some(control) = control.filter(|_| self.makes_suite_controls && report.violation.is_some())
-        else {
+        let Some(control) = control.filter(|_| self.makes_controls && report.violation.is_some()) else {
             return report;
         };
         let question = (report.fingerprint, scenario.to_string());
@@ -97,7 +92,7 @@ impl ServerRuns<'_> {
         if has_hung || has_passed || without_faults.failure_without_faults.is_some() {
             return Ok(SuiteControls { without_faults, longer_wait: SuiteCourse::default() });
         }
-        let wait = LONGER_WAIT.max(scenario.time_to_recover() * WAIT_FACTOR);
+        let wait = longer_wait(scenario);
         let mut longer_wait = run(SuiteControl::LongerWait { wait, watch_from: None })?;
         if longer_wait.recovery.is_some() {
             let watched = run(SuiteControl::LongerWait { wait, watch_from: longer_wait.last_failure })?;

@@ -61,7 +61,7 @@ static void *send_gossip(void *unused) {
 static void *receive_gossip(void *unused) {
     long theirs[26];
     for (int fd = bound(SOCK_DGRAM, GOSSIP); 0 < recv(fd, theirs, sizeof theirs, 0);) {
-        if (has_restarted && (has("deaf") || (has("slow") && time(NULL) < started + 30))) continue;
+        if (has_restarted && (has("deaf") || (has("slow") && time(NULL) < started + (has("slower") ? 90 : 30)))) continue;
         for (int key = has_restarted && has("skips_a"); key < 26; key++) {
             if (values[key] < theirs[key]) values[key] = theirs[key];
         }

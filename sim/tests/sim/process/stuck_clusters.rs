@@ -12,7 +12,7 @@ const SYSTEM: &str = r#"
 cluster_sizes = [3]
 start = "exec ./node $ID $IPS"
 max_value_size = 0
-bugs = ["deaf", "slow", "loops", "tidy", "leaks", "huge", "backup_job", "late_job", "twice", "skips_a"]
+bugs = ["deaf", "slow", "slower", "loops", "tidy", "leaks", "huge", "backup_job", "late_job", "twice", "skips_a"]
 workloads = { register.stale_reads = true, counter.stale_reads = true }
 [operations]
 read.redis = "GET $KEY"
@@ -124,15 +124,35 @@ fn a_node_that_never_catches_up_is_behind() {
         scenario(&directory, write(), &[node]);
         directory
             .run("run x.json --inject deaf")
-            .expect(1, &format!("n{node} is stuck behind the other nodes"))
+            .expect(1, &format!("n{node} is behind the other nodes"))
             .expect(1, "It lacks `write a 7654321` (operation 0), which began at 1s")
             .expect(1, "out of date since 4")
+            .expect(1, "with a longer wait, it still fails")
             .expect(1, "[register.behind]");
     }
     directory.run("replay").expect(1, "same violation, same fingerprint");
     directory.run("run x.json --inject slow").expect(0, "ok");
     scenario(&directory, add(), &[3]);
     directory.run("run x.json --inject deaf").expect(1, "n1 and n2 returned 2").expect(1, "[counter.behind]");
+}
+
+#[test]
+fn a_node_that_catches_up_too_late_is_only_slow_and_keeps_its_older_id() {
+    require!(linux_host);
+    let Some(directory) = cluster(write(), &[3]) else { return };
+    let report = directory.run("run x.json --inject slower").expect(1, "is only slow").stdout;
+    let [late, stuck] = ["slower", "deaf"].map(|bug| result(&directory, &format!("--inject {bug}")));
+    assert_ne!(late["cause_id"], stuck["cause_id"]);
+    std::fs::write(directory.path("known.txt"), format!("{} slow", stuck["cause_id"].as_str().unwrap()))
+        .unwrap();
+    directory.run("sweep x.json --seeds 1 --inject slower --known known.txt").expect(0, "known cause");
+    let allowed = report.split_once("`liveness.within` to ").unwrap().1.split(' ').next().unwrap();
+    directory.replace(
+        "x.json",
+        r#""duration""#,
+        &format!(r#""liveness": {{"within": {allowed}}}, "duration""#),
+    );
+    directory.run("run x.json --inject slower").expect(0, "ok");
 }
 
 #[test]
