@@ -219,11 +219,12 @@ table! {
     getpeername(fd, address, length) => setup_calls::getpeername,
     #[partly("`TCP_CORK`, `TCP_DEFER_ACCEPT`, `TCP_NOTSENT_LOWAT`", "They hold nothing back.")]
     #[partly("`SO_RCVLOWAT`", "It is at most 64 KiB.")]
-    #[partly("multicast", "The run ends undecided.")]
+    #[partly("multicast", "The call fails, as it would on a host without an interface for it.")]
     setsockopt(fd, level, name, value, length) => option_calls::setsockopt,
     #[partly("`TCP_INFO`", "It reports the state, the segment size and a congestion window of 10. Times and counters are 0.")]
     getsockopt(fd, level, name, value, length) => option_calls::getsockopt,
-    #[partly("multicast, broadcast, urgent data", "The run ends undecided.")]
+    #[partly("multicast, broadcast", "The call fails, as it would on a host without a route for it.")]
+    #[partly("urgent data", "The run ends undecided.")]
     #[partly("TCP Fast Open", "The call fails, as it would on a kernel without it.")]
     sendto(fd, buffer, count, flags, address, length) => message_calls::sendto,
     sendmsg(fd, message, flags) => message_calls::sendmsg,

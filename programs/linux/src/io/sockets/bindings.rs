@@ -10,7 +10,7 @@ use crate::io::files::inode::Body;
 use crate::io::files::paths::{Lookup, find, resolve};
 use crate::io::files::shared_volumes::report_endpoint;
 use crate::kernel::Kernel;
-use crate::outcome::{Errno, Result, unsupported};
+use crate::outcome::{Errno, Result};
 use crate::time::clock::SECOND;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
@@ -137,7 +137,7 @@ impl Socket {
 
     fn bind_port(&self, kernel: &mut Kernel, mut address: SocketAddr) -> Result<()> {
         if address.ip().is_multicast() {
-            return Err(unsupported("multicast"));
+            return Err(kernel.lacks("multicast", Errno::ADDRNOTAVAIL));
         }
         require(is_local(kernel, address.ip()) || self.has_option(BINDS_FREELY), Errno::ADDRNOTAVAIL)?;
         require(!self.is_bound(), Errno::INVAL)?;

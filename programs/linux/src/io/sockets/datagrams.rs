@@ -12,7 +12,7 @@ use crate::io::errors::require;
 use crate::io::files::mappings::report_mapped_writes;
 use crate::io::wait_queue::WRITABLE;
 use crate::kernel::Kernel;
-use crate::outcome::{Errno, Result, unsupported};
+use crate::outcome::{Errno, Result};
 use seaworthy_terms::host_with_number;
 use seaworthy_wire::host::Call;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -158,7 +158,8 @@ impl Socket {
             to.ip() == broadcast_of(kernel.machine.address()) || to.ip() == Ipv4Addr::BROADCAST;
         require(!is_broadcast || self.has_option(MAY_BROADCAST), Errno::ACCESS)?;
         if is_broadcast || to.ip().is_multicast() {
-            return Err(unsupported("multicast and broadcast"));
+            // A host without a route for them fails in the same way.
+            return Err(kernel.lacks(if is_broadcast { "broadcast" } else { "multicast" }, Errno::NETUNREACH));
         }
         let (from, to) = self.route_to(kernel, to)?;
         let bytes = buffers.take(kernel, UDP_SIZE_MAX)?;

@@ -36,7 +36,7 @@ fn missing(kernel: &mut Kernel, option @ (level, name): OptionName) -> Stop {
         _ if !(1..=NAME_MAX).contains(&name) => Errno::NOPROTOOPT.into(),
         (IPPROTO_IP, libc::IP_ADD_MEMBERSHIP | libc::IP_MULTICAST_IF | libc::MCAST_JOIN_GROUP)
         | (IPPROTO_IPV6, libc::IPV6_ADD_MEMBERSHIP | libc::IPV6_MULTICAST_IF | libc::MCAST_JOIN_GROUP) => {
-            unsupported("multicast")
+            kernel.lacks("multicast", Errno::NODEV)
         }
         _ if is_optional(option) => kernel.lacks(&what, Errno::NOPROTOOPT),
         _ => unsupported(what),
