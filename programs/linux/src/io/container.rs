@@ -175,7 +175,7 @@ fn add_mounts(kernel: &mut Kernel, container: &Container, host: &HostStart, owne
             }
             top
         } else if mount.tmpfs {
-            let top = Inode::top_of(&Volume::scratch(FIRST_TMPFS_DEVICE + number));
+            let top = Inode::top_of(&kernel.io.files_in_memory.new_volume(FIRST_TMPFS_DEVICE + number));
             top.mode.update(|mode| mode | 0o1777);
             top.owner.set(owner);
             top

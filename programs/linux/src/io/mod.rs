@@ -46,6 +46,7 @@ use crate::simulator::protocol::Start;
 use descriptors::Table;
 use files::disk;
 use files::failed_reads::FailingRead;
+use files::in_memory::FilesInMemory;
 use files::inode::Inode;
 use files::layers::Layers;
 use files::linker_names::LinkerNames;
@@ -90,6 +91,7 @@ pub(crate) struct Io {
     pub(crate) shared_volumes: SharedVolumes,
     wanted_in_tmp: Wanted,
     mappings: Mappings,
+    pub(crate) files_in_memory: FilesInMemory,
     syncs: Syncs,
     failing_read: Option<FailingRead>,
     locks: Locks,
@@ -161,8 +163,8 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> 
         root: pseudo_files::build(kernel, &top, kernel.boot.seed),
         data,
         first_file: start.host.next_file,
-        nameless: Volume::scratch(NAMELESS_DEVICE),
-        segments: Inode::top_of(&Volume::scratch(SEGMENTS_DEVICE)),
+        nameless: kernel.io.files_in_memory.new_volume(NAMELESS_DEVICE),
+        segments: Inode::top_of(&kernel.io.files_in_memory.new_volume(SEGMENTS_DEVICE)),
         unlocked: kernel.scheduler.new_channel(),
     });
     leftovers::load(kernel, &start.host)?;

@@ -1,4 +1,7 @@
 //! The key `memory_limit`. It counts no more than a cgroup would, so it never kills a server that fits into its container.
+//!
+//! The count has the [used pages](super::usage) of the server's processes, in which a page that a fork has
+//! [shared](super::forked_pages) counts once, and the files in memory.
 
 use super::SpaceId;
 use crate::kernel::Kernel;
@@ -19,15 +22,21 @@ impl Kernel {
     /// Kills the server's largest process if its processes use too much. Call it only at moments that are the same in each run.
     pub(crate) fn enforce_memory_limit(&mut self) {
         let Some(limit) = self.machine.memory_limit else { return };
-        // The real machine decides only whether a search is worth its time.
-        if self.found_memory().saturating_add(self.memory.most_unfound_bytes()) <= limit
-            || self.used_memory() <= limit
+        let now = self.clock.now();
+        // Copies matter only if the limit would not hold a copy of each page.
+        if self.memory.space_mut().layout.used.forked.is_comparison_due(now)
+            && self.exceeds(limit, Self::bytes_if_all_copied)
         {
+            self.memory.space_mut().layout.used.forked.compare();
+        }
+        if !self.exceeds(limit, Self::bytes_of_processes) {
             return;
         }
-        let largest =
-            self.server_spaces().into_iter().max_by_key(|(space, pid)| (self.memory.usage(*space).all, *pid));
-        let (_, pid) = largest.expect("some process uses the memory");
+        let largest = self
+            .server_spaces()
+            .into_iter()
+            .max_by_key(|(space, pid)| (self.memory.used_bytes(*space), *pid));
+        let Some((_, pid)) = largest else { return };
         let limit = memory_size::text(limit);
         self.kill_as_failure(
             pid,
@@ -37,16 +46,31 @@ impl Kernel {
 
     /// The bytes that count towards the limit.
     pub(crate) fn used_memory(&mut self) -> u64 {
-        self.memory.find_used_pages();
-        self.found_memory()
+        self.memory.space_mut().layout.used.forked.compare();
+        self.measure(Self::bytes_of_processes)
     }
 
-    /// Pages that a fork has shared count once, even if both sides have written them since.
-    fn found_memory(&self) -> u64 {
-        let usages = self.server_spaces().into_keys().map(|space| self.memory.usage(space));
-        let (added, largest) =
-            usages.fold((0, 0), |(added, largest), it| (added + it.added, it.all.max(largest)));
-        added.max(largest)
+    /// The real machine decides only whether a measurement is worth its time.
+    fn exceeds(&mut self, limit: u64, of_processes: fn(&Self) -> u64) -> bool {
+        let known = of_processes(self) + self.io.files_in_memory.most_bytes();
+        let unknown = self.memory.most_unfound_bytes().saturating_add(self.memory.unmeasured_bytes);
+        limit < known.saturating_add(unknown) && limit < self.measure(of_processes)
+    }
+
+    /// Adds the files in memory to what `of_processes` counts.
+    fn measure(&mut self, of_processes: fn(&Self) -> u64) -> u64 {
+        self.memory.find_used_pages();
+        self.memory.free_removed_segments();
+        self.memory.unmeasured_bytes = 0;
+        of_processes(self) + self.io.files_in_memory.measure()
+    }
+
+    fn bytes_of_processes(&self) -> u64 {
+        self.memory.used_bytes_together(self.server_spaces().keys().copied())
+    }
+
+    fn bytes_if_all_copied(&self) -> u64 {
+        self.server_spaces().into_keys().map(|space| self.memory.used_bytes(space)).sum()
     }
 
     /// Each with its first process. A process that is about to die has given its memory back.

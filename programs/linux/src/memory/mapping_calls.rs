@@ -104,7 +104,9 @@ pub(crate) fn mmap(
     }
     let offset = if file.is_some() { offset } else { 0 };
     if is_shared && file.is_none() {
-        file = Some(kernel.memory.new_anonymous_file("/dev/zero (deleted)", length)?);
+        let zeros = kernel.memory.new_anonymous_file("/dev/zero (deleted)", length)?;
+        kernel.io.files_in_memory.on_anonymous_mapping(&zeros);
+        file = Some(zeros);
     }
     kernel.map(
         start,

@@ -6,6 +6,7 @@ mod images;
 mod reuse;
 mod restarts;
 mod usage;
+mod forked_pages;
 mod limit;
 mod watching;
 mod breakpoints;
@@ -64,6 +65,8 @@ pub(crate) struct Memory {
     pub(crate) has_marked_code: bool,
     /// Whether the spaces keep their [used pages](usage).
     tracks_usage: bool,
+    /// The bytes of the page faults that searches have seen since the files in memory were measured. This depends on the real machine.
+    unmeasured_bytes: u64,
 }
 
 impl Memory {

@@ -21,6 +21,12 @@ pub(super) struct Segment {
 }
 
 impl Memory {
+    pub(super) fn free_removed_segments(&mut self) {
+        let mut segments = std::mem::take(&mut self.segments);
+        segments.retain(|_, segment| !segment.is_removed || self.attachments(segment) != 0);
+        self.segments = segments;
+    }
+
     fn attachments(&self, segment: &Segment) -> u64 {
         let files = self
             .spaces
@@ -32,9 +38,7 @@ impl Memory {
 }
 
 fn find(kernel: &mut Kernel, id: i32) -> Result<Segment> {
-    let mut segments = std::mem::take(&mut kernel.memory.segments);
-    segments.retain(|_, segment| !segment.is_removed || kernel.memory.attachments(segment) != 0);
-    kernel.memory.segments = segments;
+    kernel.memory.free_removed_segments();
     if let Some(segment) = kernel.memory.segments.get(&id) {
         return Ok(segment.clone());
     }

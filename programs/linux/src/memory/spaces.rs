@@ -116,6 +116,7 @@ impl Memory {
             anonymous_files: 0,
             has_marked_code: false,
             tracks_usage: false,
+            unmeasured_bytes: 0,
         }
     }
 
@@ -155,15 +156,14 @@ impl Memory {
     /// A copy of the current space, which must not change before the current call returns.
     pub(crate) fn copy_space(&mut self) -> SpaceId {
         self.find_used_pages();
+        self.space_mut().layout.used.share_with_child();
         self.copy_into_remains().unwrap_or_else(|| {
             let Space { layout, unprotected, generation, spare, .. } = self.space();
-            let (mut layout, unprotected, spare) = (layout.clone(), unprotected.clone(), spare.clone());
-            layout.used.begin_child();
             let id = self.add_space(Space {
-                layout,
-                unprotected,
+                layout: layout.clone(),
+                unprotected: unprotected.clone(),
                 generation: *generation,
-                spare,
+                spare: spare.clone(),
                 ..Space::empty(Turn::new(), 1)
             });
             self.unforked.push(id);

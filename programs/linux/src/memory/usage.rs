@@ -7,6 +7,7 @@
 //! - Only the current space can have pages that no search has found. Each of them has caused a real page fault.
 //! - Nothing but a program's write may give a real process a page, so it has no huge pages, and no remains of another program.
 
+use super::forked_pages::ForkedPages;
 use super::images::PageTable;
 use super::spaces::SpaceId;
 use super::{Address, Memory, PAGE};
@@ -21,16 +22,8 @@ const LARGEST_MAPPING: u64 = 128 << 30;
 pub(super) struct UsedPages {
     pages: RangeSet<Address>,
     bytes: u64,
-    /// The bytes that the space had from its parent when it was forked.
-    inherited: u64,
-}
-
-/// What a space uses, in bytes.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Usage {
-    pub(crate) all: u64,
-    /// The growth since its fork, which it cannot share with its parent.
-    pub(crate) added: u64,
+    /// Those of the `pages` that other spaces may have too.
+    pub(super) forked: ForkedPages,
 }
 
 impl UsedPages {
@@ -38,8 +31,13 @@ impl UsedPages {
         self.pages.contains(&page)
     }
 
+    pub(super) fn remove(&mut self, range: &Range<Address>) {
+        self.forked.remove(range);
+        self.take(range);
+    }
+
     /// Returns the parts of `range` that were used.
-    pub(super) fn remove(&mut self, range: &Range<Address>) -> Vec<Range<Address>> {
+    fn take(&mut self, range: &Range<Address>) -> Vec<Range<Address>> {
         let parts =
             self.pages.overlapping(range).map(|part| part.start.max(range.start)..part.end.min(range.end));
         let parts = Vec::from_iter(parts.filter(|part| !part.is_empty()));
@@ -52,15 +50,17 @@ impl UsedPages {
 
     /// Follows a mapping that moves, and may change its size.
     pub(super) fn relocate(&mut self, old: &Range<Address>, new: &Range<Address>) {
-        let parts = self.remove(old);
-        self.remove(new);
+        self.forked.relocate(old, new);
+        let parts = self.take(old);
+        self.take(new);
         for part in parts {
             self.add(part.start - old.start + new.start..(part.end - old.start + new.start).min(new.end));
         }
     }
 
-    pub(super) fn begin_child(&mut self) {
-        self.inherited = self.bytes;
+    /// Comes before the current space is copied.
+    pub(super) fn share_with_child(&mut self) {
+        self.forked.share(self.pages.iter().flat_map(|range| range.clone().step_by(PAGE as usize)));
     }
 
     fn add(&mut self, range: Range<Address>) {
@@ -80,9 +80,15 @@ impl Memory {
     }
 
     /// For the current space, this is exact only after [`find_used_pages`](Self::find_used_pages).
-    pub(crate) fn usage(&self, id: SpaceId) -> Usage {
-        let used = &self.spaces[&id].layout.used;
-        Usage { all: used.bytes, added: used.bytes.saturating_sub(used.inherited) }
+    pub(super) fn used_bytes(&self, id: SpaceId) -> u64 {
+        self.spaces[&id].layout.used.bytes
+    }
+
+    /// Like `used_bytes`, for several spaces. A page that they share counts once.
+    pub(super) fn used_bytes_together(&self, ids: impl Iterator<Item = SpaceId> + Clone) -> u64 {
+        let all = ids.map(|id| &self.spaces[&id].layout.used);
+        let own: u64 = all.clone().map(|used| used.bytes - used.forked.bytes()).sum();
+        own + ForkedPages::bytes_of_all(all.map(|used| &used.forked))
     }
 
     /// The most bytes that a search could add to the current space. This depends on the real machine.
@@ -91,7 +97,9 @@ impl Memory {
     }
 
     pub(crate) fn find_used_pages(&mut self) {
-        if self.tracks_usage && 0 < self.most_unfound_bytes() {
+        let unfound = if self.tracks_usage { self.most_unfound_bytes() } else { 0 };
+        if 0 < unfound {
+            self.unmeasured_bytes = self.unmeasured_bytes.saturating_add(unfound);
             self.find_used_pages_in(&(0..Address::MAX));
             self.space_mut().faults_at_search = Some(pages::fault_count());
         }

@@ -46,6 +46,7 @@ pub(in crate::io) fn map(
         is_read_only,
         marked: None,
     });
+    kernel.io.files_in_memory.on_mapping(&file, inode);
     if watches_writes {
         let (_, users) =
             kernel.io.mappings.0.entry(inode.id()).or_insert_with(|| (Rc::clone(inode), Vec::new()));

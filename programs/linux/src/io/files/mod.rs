@@ -22,6 +22,7 @@ pub(super) mod permissions;
 pub(super) mod layers;
 pub(super) mod linker_names;
 pub(super) mod mappings;
+pub(super) mod in_memory;
 pub(super) mod syncs;
 pub(super) mod failed_reads;
 pub(super) mod disk;

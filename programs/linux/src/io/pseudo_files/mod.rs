@@ -52,7 +52,8 @@ pub(super) fn build(kernel: &mut Kernel, top: &Rc<Inode>, seed: u64) -> Rc<Inode
     let dev = mount(kernel, DEV.path, Volume::new(VolumeKind::Inputs, DEV.device, 0), 0o755, empty());
     add_devices(kernel, &dev);
     mount(kernel, SDK_FOLDER, Volume::scratch(SDK_DEVICE), 0o1777, empty());
-    mount(kernel, SHARED_MEMORY.path, Volume::scratch(SHARED_MEMORY.device), 0o1777, empty());
+    let shared_memory = kernel.io.files_in_memory.new_volume(SHARED_MEMORY.device);
+    mount(kernel, SHARED_MEMORY.path, shared_memory, 0o1777, empty());
     if !is_writable || real_root == Path::new("/") {
         for place in [TMP, VAR_TMP] {
             let real = RealTmp::new(RealFolder::new(real_root.join(&place.path[1..]), &inputs));
