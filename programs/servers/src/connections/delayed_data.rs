@@ -2,7 +2,7 @@
 
 use super::packet::{EndId, Packet};
 use super::{Alarm, Output, Stall, State, Streams};
-use seaworthy_engine::base::time::Time;
+use seaworthy_engine::base::time::{Span, Time};
 
 impl Streams {
     /// The sender of a packet repeats it only at the time `until`, with all that it sends meanwhile.
@@ -11,6 +11,16 @@ impl Streams {
         self.ends[sender.0].stall = Some(Stall { since: now, retries: 0, is_waiting: true });
         self.outputs.push_back(Output::Wake(until, Alarm::Retry(sender)));
         self.held.push(sender);
+    }
+
+    /// The sender of a packet loses its connection instead, and its peer is not told.
+    ///
+    /// Keep-alive would reveal that, but by default only after two hours, which no run lasts. So a peer that has enabled it sends its
+    /// next probe after the time `probe_after` at the latest.
+    pub(crate) fn go_silent(&mut self, now: Time, packet: &Packet, probe_after: Span) {
+        let Some(sender) = packet.sender() else { return };
+        self.take_reset(sender);
+        self.hasten_keep_alive(now, sender.peer(), probe_after);
     }
 
     /// Lets all that is held back be repeated at once.

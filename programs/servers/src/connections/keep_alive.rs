@@ -34,6 +34,16 @@ impl Streams {
         self.await_probe(id, since + self.ends[id.0].keep_alive.idle);
     }
 
+    /// Shortens the idle time of an end to at most `idle`. That has no effect if its keep-alive is off.
+    pub(super) fn hasten_keep_alive(&mut self, now: Time, id: EndId, idle: Span) {
+        let keep_alive = &mut self.ends[id.0].keep_alive;
+        if Span::ZERO < idle && idle < keep_alive.idle {
+            keep_alive.idle = idle;
+            keep_alive.due = None;
+            self.await_keep_alive(id, now);
+        }
+    }
+
     fn await_probe(&mut self, id: EndId, at: Time) {
         let (end, may_advance) = (&mut self.ends[id.0], self.faults.contains(&HostFault::KeepAliveProbes));
         let is_needed = end.keep_alive.due.is_none_or(|due| may_advance && at < due);

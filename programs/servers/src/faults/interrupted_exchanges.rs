@@ -100,18 +100,20 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.servers().requests.on_interruption(connection);
         self.interrupt_exchange(packet, [caller, callee], fault, duration)?;
         // The host of a caller that was killed answers the packet with a reset.
-        Ok(fault != ExchangeFault::KillCaller)
+        Ok(!fault.ends_caller())
     }
 
     fn allows_in_exchange(&mut self, fault: ExchangeFault, caller: NodeId, callee: NodeId) -> bool {
-        !self.world.is_exempt(caller, fault.kind())
-            && match fault {
-                ExchangeFault::KillCaller => {
-                    self.world.is_up(caller)
-                        && !self.within_limit(vec![Action::Kill(vec![caller.into()])]).is_empty()
-                }
-                _ => !self.world.is_exempt(callee, fault.kind()),
-            }
+        fault.victims(caller, callee).into_iter().all(|node| !self.world.is_exempt(node, fault.kind()))
+            && (!fault.ends_caller() || self.may_end(caller, fault))
+    }
+
+    fn may_end(&mut self, caller: NodeId, fault: ExchangeFault) -> bool {
+        let has_had_signal =
+            fault == ExchangeFault::StopCaller && self.world.hosts[position(caller)].is_stopping;
+        self.world.is_up(caller)
+            && !has_had_signal
+            && !self.within_limit(vec![ending(caller, fault)]).is_empty()
     }
 
     fn interrupt_exchange(
@@ -142,14 +144,26 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 self.servers().streams.hold_back(now, packet, now + duration);
                 self.note_fault_for(callee, ActiveFault::SlowLink(callee, caller), duration);
             }
-            ExchangeFault::KillCaller => {
+            ExchangeFault::Hang => {
+                self.servers().streams.go_silent(now, packet, duration);
+                self.note_fault_for(callee, ActiveFault::SlowLink(callee, caller), duration);
+            }
+            ExchangeFault::KillCaller | ExchangeFault::StopCaller => {
                 let node = position(caller);
                 let incarnation = self.world.hosts[position(caller)].incarnation;
-                self.apply_resolved_action(Owner::Timeline, &Action::Kill(vec![caller.into()]))?;
+                self.apply_resolved_action(Owner::Timeline, &ending(caller, fault))?;
                 let end = ServerEvent::InterruptionOver { node, incarnation, pause: None };
                 self.world.queue.schedule_for_nodes(now + duration, end);
             }
         }
         self.follow_streams()
+    }
+}
+
+/// The action with which a fault ends the caller.
+fn ending(caller: NodeId, fault: ExchangeFault) -> Action {
+    match fault {
+        ExchangeFault::StopCaller => Action::Stop(caller.into()),
+        _ => Action::Kill(vec![caller.into()]),
     }
 }

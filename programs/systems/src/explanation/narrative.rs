@@ -133,6 +133,10 @@ impl Narrative<'_> {
                 format!("the connection breaks, and the reply never reaches {caller}")
             }
             ExchangeFault::KillCaller => format!("{caller} is killed before it reads the reply"),
+            ExchangeFault::StopCaller => format!("{caller} receives SIGTERM together with the reply"),
+            ExchangeFault::Hang => {
+                format!("the reply never reaches {caller}, and its connection stays open")
+            }
             ExchangeFault::DelayReply => format!("the reply is delayed on its way to {caller}"),
             ExchangeFault::LoseRequest => {
                 format!("the connection breaks, and the request never reaches {callee}")

@@ -1,5 +1,7 @@
 //! The obvious faults, with which the sweep of an application begins: each write is interrupted once in each way, the power fails
-//! just after accepted work, and the first start is killed after its writes.
+//! just after accepted work, and the first start is killed after its writes. The [`everyday`] faults of a deployment follow.
+
+mod everyday;
 
 use super::clients::{await_start_and_recovery, choose_final_checks};
 use super::parts::ServerRun;
@@ -39,7 +41,23 @@ const SUITE_PACKETS_MAX: usize = 8_000;
 /// The election timeouts for which services recover from a fault.
 const REST_TIMEOUTS: u64 = 2;
 
-/// The seeds go through a list of runs. In every second turn, services lose power instead of being killed.
+/// The most runs with streaks of failures in one turn.
+const RUNS_OF_STREAKS: usize = 3;
+
+/// The starts of drivers in one run, each with the position of its driver.
+type Starts = Vec<(usize, Vec<AimedFault>)>;
+
+/// What a run is about.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Topic {
+    Writes,
+    FirstStart,
+    Hangs,
+    Stops,
+    Streaks,
+}
+
+/// The seeds go through a list of runs. Each pass through it is a turn, which tries what the turns before had no room for.
 pub(crate) fn write(script: &mut Script<'_>) {
     let round = script.seed / script.runs_per_round;
     let first = start_of_short_runs(script.system, round * STARTS_PER_ROUND);
@@ -48,32 +66,67 @@ pub(crate) fn write(script: &mut Script<'_>) {
     let Some(ready) = start.survey.start.suite.as_ref().filter(|ready| !ready.drivers.is_empty()) else {
         return write_any_window(script);
     };
-    let of_start = faults_of_first_start(&start, ready);
-    let start_runs = of_start.len().min(RUNS_OF_FIRST_STARTS);
-    let write_runs =
-        faults_of_writes(&start, ready, 0).len().div_ceil(FAULTS_PER_RUN).clamp(1, RUNS_OF_WRITES);
-    let mut order =
-        Vec::from_iter((0..write_runs).map(|it| (it, false)).chain((0..start_runs).map(|it| (it, true))));
-    order.sort_shared();
+    let mut of_start = faults_of_first_start(&start, ready);
+    let write_runs = faults_of_writes(&start, ready, 0).len().div_ceil(FAULTS_PER_RUN);
+    let order = order_of_runs([
+        (Topic::Writes, write_runs.clamp(1, RUNS_OF_WRITES)),
+        (Topic::FirstStart, of_start.len().min(RUNS_OF_FIRST_STARTS)),
+        (Topic::Hangs, everyday::hangs(&start, ready, 0).len().min(1)),
+        (Topic::Stops, everyday::stops(&start, ready).len().min(1)),
+        (Topic::Streaks, everyday::streaks(&start, ready, 0).len().min(RUNS_OF_STREAKS)),
+    ]);
     let turn = script.seed / order.len() as u64;
-    let (number, is_of_start) = order[(script.seed % order.len() as u64) as usize];
+    let (topic, number, runs) = order[(script.seed % order.len() as u64) as usize];
+    let place_among = |count: usize| ((turn % count as u64) as usize * runs + number) % count;
     ServerRun::continuing(script, |run| {
-        if is_of_start {
-            let place = (turn % of_start.len() as u64) as usize * start_runs + number;
-            return interrupt_first_start(run, &start, of_start[place % of_start.len()].clone());
-        }
-        let all = faults_of_writes(&start, ready, turn);
-        let share = all.len().div_ceil(write_runs);
-        let mut starts =
-            share_starts(ready, all.into_iter().skip(number * share).take(share), most_suite_starts);
-        let repeatable =
-            ready.drivers.iter().enumerate().filter(|(_, (it, _))| it.kind != TestKind::SingletonDriver);
-        let last = repeatable.cycle().nth((run.seed % ready.drivers.len() as u64) as usize);
-        let last = last.filter(|_| start.allows(&POWER_LOSS) || starts.is_empty());
-        starts.extend(last.map(|(driver, _)| (driver, vec![AimedFault::PowerLossAfterwards])));
-        let rest = start.election_timeouts(REST_TIMEOUTS);
-        after_start(run, &start, true, |run| short_run(run, |run| run.start_drivers_with(starts, rest)));
+        let mut choices = match topic {
+            Topic::Writes => return interrupt_writes(run, &start, turn, number, runs),
+            Topic::FirstStart => {
+                return interrupt_first_start(run, &start, of_start.swap_remove(place_among(of_start.len())));
+            }
+            Topic::Hangs => everyday::hangs(&start, ready, turn),
+            Topic::Stops => everyday::stops(&start, ready),
+            Topic::Streaks => everyday::streaks(&start, ready, turn),
+        };
+        let starts = choices.swap_remove(place_among(choices.len()));
+        start_drivers(run, &start, starts);
+        run.scenario.change_time_to_recover(|time| time + everyday::LONGEST_TIMEOUT);
     });
+}
+
+/// Takes the number of runs of each topic. Returns each run's topic, its number among the runs of that topic, and their count.
+///
+/// Interrupted writes find the most, so the everyday faults begin after two runs of those.
+fn order_of_runs(counts: [(Topic, usize); 5]) -> Vec<(Topic, usize, usize)> {
+    let runs =
+        counts.into_iter().flat_map(|(topic, runs)| (0..runs).map(move |number| (topic, number, runs)));
+    let mut order = Vec::from_iter(runs);
+    order.sort_shared_by_key(|(topic, number, _)| match topic {
+        Topic::Writes => 2 * number,
+        Topic::FirstStart => 2 * number + 1,
+        Topic::Hangs | Topic::Stops | Topic::Streaks => 2 * number + 2,
+    });
+    order
+}
+
+fn start_drivers(run: &mut ServerRun<'_>, start: &ServerRun<'_>, starts: Starts) {
+    let rest = start.election_timeouts(REST_TIMEOUTS);
+    after_start(run, start, true, |run| short_run(run, |run| run.start_drivers_with(starts, rest)));
+}
+
+/// Writes the run with this `number` among the `runs` that share the writes. In every second turn, services lose power instead of
+/// being killed.
+fn interrupt_writes(run: &mut ServerRun<'_>, start: &ServerRun<'_>, turn: u64, number: usize, runs: usize) {
+    let ready = start.survey.start.suite.as_ref().expect("the faults come from its survey");
+    let all = faults_of_writes(start, ready, turn);
+    let share = all.len().div_ceil(runs);
+    let mut starts = share_starts(ready, all.into_iter().skip(number * share).take(share), most_suite_starts);
+    let repeatable =
+        ready.drivers.iter().enumerate().filter(|(_, (it, _))| it.kind != TestKind::SingletonDriver);
+    let last = repeatable.cycle().nth((run.seed % ready.drivers.len() as u64) as usize);
+    let last = last.filter(|_| start.allows(&POWER_LOSS) || starts.is_empty());
+    starts.extend(last.map(|(driver, _)| (driver, vec![AimedFault::PowerLossAfterwards])));
+    start_drivers(run, start, starts);
 }
 
 /// Each fault with the position of its driver. Ends come last, because a later repetition of a job could hide a lost one.
@@ -127,11 +180,15 @@ fn end_at(start: &ServerRun<'_>, moment: &Moment, preferred: FileFault) -> Optio
     Some(AimedFault::End(moment.clone(), fault))
 }
 
-/// How many starts of a suite a run can afford. Every end of a service gets its own, because a node can wait for only one file
-/// operation at a time.
+/// How many starts of a suite a run can afford.
+fn affordable_starts(pace: &Pace) -> usize {
+    (SUITE_PACKETS_MAX / pace.packets.len().max(1)).max(2)
+}
+
+/// Every end of a service gets its own start, because a node can wait for only one file operation at a time.
 fn most_suite_starts(pace: &Pace, fault: &AimedFault) -> usize {
     match fault {
-        AimedFault::Exchange(..) => (SUITE_PACKETS_MAX / pace.packets.len().max(1)).max(2),
+        AimedFault::Exchange(..) => affordable_starts(pace),
         _ => usize::MAX,
     }
 }

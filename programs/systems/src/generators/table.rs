@@ -30,16 +30,16 @@ enum Shape {
 }
 
 static ROWS: [Row; 9] = [
-    Row { generator: &FIRST_FAULTS, shares: [0, 0, 0, 8], write: first_faults::write },
+    Row { generator: &FIRST_FAULTS, shares: [0, 0, 0, 14], write: first_faults::write },
     Row { generator: &SERVERS, shares: [60, 3, 3, 3], write: long_runs::write_servers },
     Row { generator: &FILE_FAULTS, shares: [20, 5, 5, 5], write: long_runs::write_file_faults },
     Row { generator: &RETURNS, shares: [20, 2, 2, 2], write: long_runs::write_returns },
     Row { generator: &UPGRADES, shares: [0; 4], write: upgrades::write },
-    Row { generator: &WINDOWS, shares: [0, 45, 20, 41], write: short_runs::write_any_window },
-    Row { generator: &WALK, shares: [0, 45, 45, 41], write: short_runs::write_walk },
+    Row { generator: &WINDOWS, shares: [0, 45, 20, 38], write: short_runs::write_any_window },
+    Row { generator: &WALK, shares: [0, 45, 45, 38], write: short_runs::write_walk },
     Row { generator: &SITUATIONS, shares: [0, 0, 25, 0], write: short_runs::write_situations },
     // It is in no mix, and shares its starts with `windows`.
-    Row { generator: &EACH_EXCHANGE, shares: [0, 45, 20, 41], write: each_exchange::write },
+    Row { generator: &EACH_EXCHANGE, shares: [0, 45, 20, 38], write: each_exchange::write },
 ];
 
 /// See [`Subject::share`]. A generator for state machines runs on a server only if the user names it.

@@ -188,7 +188,7 @@ generators! {
     }
     FIRST_FAULTS {
         name: "first-faults",
-        description: "The obvious faults for an application with tests: each write is interrupted, and so is the first start.",
+        description: "The obvious faults for an application with tests: each write and the first start are interrupted, a dependency hangs or keeps failing, and SIGTERM arrives between two calls.",
     }
     SERVERS {
         name: "servers",

@@ -1,8 +1,9 @@
 //! Which runs a sweep of the command line makes, and which shard makes each.
 
-use super::turns::Turns;
+use super::turns::{FIRST_FAULTS_AT_ONCE, Turns};
 use super::{Batch, PlannedBatch, Seeds, Shard, Source};
 use crate::base::shared_sort::{SharedSort, tree_of};
+use crate::generators::FIRST_FAULTS;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -19,18 +20,22 @@ impl PlannedRuns {
         Self(requested.into_iter().map(planned).collect())
     }
 
-    /// Keeps at most so many runs. Each source gets one, the generators first, and they take turns at the rest. So a larger number
-    /// only adds runs. Returns the number of sources that get none.
+    /// Keeps at most so many runs. An application's first faults get their opening runs. Then each other source gets one, the
+    /// generators first, and all take turns at the rest. So a larger number only adds runs. Returns the number of sources that get none.
     pub fn limit(&mut self, runs: u64) -> u64 {
         let sources = self.0.len() as u64;
-        let further = Vec::from_iter(self.0.iter().map(|(_, batch)| batch.all_seeds().len() - 1));
+        let opens = |position: &usize| self.0[*position].0.is_of_generator(&FIRST_FAULTS);
+        let (opening, mut others): (Vec<_>, Vec<_>) = (0..self.0.len()).partition(opens);
+        let mut further = Vec::from_iter(self.0.iter().map(|(_, batch)| batch.all_seeds().len()));
+        let opening_runs: u64 =
+            opening.iter().map(|position| further[*position].min(FIRST_FAULTS_AT_ONCE)).sum();
+        others.iter().for_each(|position| further[*position] -= 1);
+        others
+            .sort_shared_by_key(|position| (matches!(self.0[*position].0, Source::Fixed { .. }), *position));
+        others.truncate(usize::try_from(runs.saturating_sub(opening_runs)).unwrap_or(usize::MAX));
         let turns = Turns::of(self.0.iter().map(|(source, _)| source)).within(&further);
-        let mut counts = turns.counts(runs.saturating_sub(sources), &further);
-        let mut order = Vec::from_iter(0..self.0.len());
-        order.sort_shared_by_key(|position| (matches!(self.0[*position].0, Source::Fixed { .. }), *position));
-        for (position, _) in order.into_iter().zip(0..runs) {
-            counts[position] += 1;
-        }
+        let mut counts = turns.counts(runs - others.len() as u64, &further);
+        others.iter().for_each(|position| counts[*position] += 1);
         for ((source, batch), count) in self.0.iter_mut().zip(counts) {
             batch.limit(count, source.listed_seeds());
         }

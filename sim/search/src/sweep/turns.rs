@@ -17,7 +17,7 @@ const FIRST_LONG_RUN: u64 = 4;
 const LONG_RUNS_APART: u64 = 2;
 
 /// The round of an application begins with so many runs of its first faults, and the others follow so far apart.
-const FIRST_FAULTS_AT_ONCE: u64 = 4;
+pub(super) const FIRST_FAULTS_AT_ONCE: u64 = 8;
 const FIRST_FAULTS_APART: u64 = 2;
 
 /// Random scenarios find more than fixed ones, so a round has a seed of their mix for so many of those.

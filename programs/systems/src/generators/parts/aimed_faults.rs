@@ -1,10 +1,12 @@
 //! Starts drivers one after another, each with faults that wait for a moment of its work.
 
 use super::ServerRun;
-use super::outages::{KILL, POWER_LOSS};
+use super::outages::{KILL, POWER_LOSS, STOP};
 use super::survey_results::{ExchangePoint, Moment, Pace, ReadySuite};
+use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, ExchangeFault, FileFault};
+use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_terms::TestKind;
 
@@ -13,10 +15,14 @@ const BEFORE_POWER_LOSS: Span = Span::millis(50);
 
 #[derive(Clone, Debug)]
 pub(crate) enum AimedFault {
-    /// A reply is held back for the given time.
+    /// A reply that is late or never comes is awaited for the given time.
     Exchange(ExchangePoint, ExchangeFault, Span),
+    /// So many exchanges in a row fail, which is expected to take the given time.
+    Streak(ExchangePoint, ExchangeFault, usize, Span),
     /// The service ends, by a kill or by a power loss.
     End(Moment, FileFault),
+    /// The service receives SIGTERM at the time of the moment.
+    Stop(Moment),
     /// All services lose power once the driver's work is done.
     PowerLossAfterwards,
 }
@@ -47,6 +53,21 @@ pub(crate) fn share_starts(
 }
 
 impl ServerRun<'_> {
+    pub(crate) fn can_interrupt(&self, point: &ExchangePoint, fault: ExchangeFault) -> bool {
+        let allows = |node: &Target, kind| self.system.supports(kind) && !self.is_exempt(*node, kind);
+        let caller = point.callers[0];
+        let callee = point.callees[0];
+        let has_moment = match fault {
+            // Only its reply tells a poll that finds work from the others.
+            ExchangeFault::LoseRequest => point.min_reply_bytes.is_none(),
+            _ => point.has_reply,
+        };
+        has_moment
+            && !(fault.ends_caller() && self.has_test_commands_at(caller))
+            && [caller, callee].iter().all(|node| allows(node, FaultKind::InterruptExchange))
+            && fault.victims(caller, callee).iter().all(|node| allows(node, fault.kind()))
+    }
+
     /// Each start has the position of its driver. The services get the time `rest` to recover from each fault.
     pub(crate) fn start_drivers_with(&mut self, starts: Vec<(usize, Vec<AimedFault>)>, rest: Span) {
         let Some(ready) = self.survey.start.suite.clone() else { return };
@@ -88,7 +109,8 @@ impl ServerRun<'_> {
             AimedFault::Exchange(point, fault, delay) => {
                 let ExchangePoint { callers, callees, request, previous, text, min_reply_bytes, nth, .. } =
                     point;
-                let duration = if fault == ExchangeFault::DelayReply { delay } else { outage };
+                let is_awaited = matches!(fault, ExchangeFault::DelayReply | ExchangeFault::Hang);
+                let duration = if is_awaited { delay } else { outage };
                 self.act(Action::InterruptExchange {
                     callers,
                     callees,
@@ -101,6 +123,13 @@ impl ServerRun<'_> {
                     duration,
                 });
                 return duration;
+            }
+            AimedFault::Streak(point, fault, count, time) => {
+                // An exchange uses up one of the actions that wait for it, and leaves the others to the next exchanges.
+                for _ in 0..count {
+                    self.aim(AimedFault::Exchange(point.clone(), fault, Span::ZERO), length);
+                }
+                return time;
             }
             AimedFault::End(Moment { nodes, file_operation: Some(nth), delay, .. }, fault) => {
                 for node in &nodes {
@@ -120,6 +149,10 @@ impl ServerRun<'_> {
             AimedFault::End(Moment { nodes, delay, .. }, fault) => {
                 self.wait(whole_micros(delay));
                 self.begin_for(if fault == FileFault::Kill { &KILL } else { &POWER_LOSS }, &nodes, outage);
+            }
+            AimedFault::Stop(Moment { nodes, delay, .. }) => {
+                self.wait(whole_micros(delay));
+                self.begin_for(&STOP, &nodes, outage);
             }
             AimedFault::PowerLossAfterwards => {
                 self.wait(length + BEFORE_POWER_LOSS);

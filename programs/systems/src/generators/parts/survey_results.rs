@@ -79,6 +79,8 @@ pub(crate) struct ReadySuite {
     pub(crate) exchanges: Vec<ExchangePoint>,
     /// How many more exchanges did not fit into that list.
     pub(crate) unlisted_exchanges: usize,
+    /// What the services also exchange while no test runs. The `delay` of each is the time between two of its kind.
+    pub(crate) polls: Vec<ExchangePoint>,
     pub(crate) moments: Vec<Moment>,
     pub(crate) first_start: FirstStart,
 }
@@ -95,7 +97,8 @@ pub(crate) struct Moment {
     pub(crate) delay: Span,
 }
 
-/// The writes that services make before the first test, such as migrations. They are counted from the beginning of the run.
+/// The writes that services make before the first test, such as migrations. They are counted from the beginning of the run,
+/// and listed in the order in which to interrupt them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FirstStart {
     pub(crate) length: Span,
@@ -126,6 +129,14 @@ pub(crate) struct ExchangePoint {
     pub(crate) precedes_write: bool,
     /// How many listed writes the same kind of request makes before it.
     pub(crate) depth: usize,
+}
+
+impl ExchangePoint {
+    /// Whether both are the same call, perhaps at different times.
+    pub(crate) fn is_same_call(&self, other: &Self) -> bool {
+        (&self.callers, &self.callees) == (&other.callers, &other.callees)
+            && (&self.request, &self.previous, &self.text) == (&other.request, &other.previous, &other.text)
+    }
 }
 
 /// How soon an exchange is interrupted, from first to last.

@@ -1,7 +1,8 @@
 //! Lists the exchanges between services that each driver causes.
 //!
 //! A driver runs twice, and the words that both runs have in common name an exchange, whatever its ids. What the services also
-//! exchange while they are idle is left out, unless its reply is longer, as when a poll finds work.
+//! exchange while they are idle is listed apart, as their polls. A poll also counts for the driver if its reply is longer, as
+//! when it finds work.
 
 use super::exchange_names::{Name, Names};
 use super::moments::moments_of_driver;
@@ -45,7 +46,7 @@ struct Watch {
     idle: Range<Span>,
 }
 
-/// Fills in the exchanges and the moments of `ready`. `of_start` includes the trial of an ordinary suite.
+/// Fills in the exchanges, the polls and the moments of `ready`. `of_start` includes the trial of an ordinary suite.
 pub(super) fn list_exchanges(
     run: &ServerRun<'_>,
     surveyor: &Surveyor,
@@ -64,6 +65,9 @@ pub(super) fn list_exchanges(
         points.sort_shared_by_key(|point| point.urgency);
         points.truncate(POINTS_MAX);
         ready.exchanges.extend(points);
+        if ready.polls.is_empty() {
+            ready.polls = polls_of(run, driver, &watch);
+        }
         ready.moments.extend(moments_of_driver(run, driver, &watch.events, &watch.own));
     }
 }
@@ -214,6 +218,40 @@ fn points_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> (Vec<Exchange
     (listed.into_iter().map(|(_, point)| point).collect(), unlisted)
 }
 
+/// One point for each call that the services still make once the work of a driver is done.
+fn polls_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> Vec<ExchangePoint> {
+    let mut idle = between(&watch.events, watch.own.end..);
+    idle.retain(|it| it.replied.is_some() && !run.has_test_commands_at(it.caller.into()));
+    let names = Names::new(&idle, &between(&watch.events, ..watch.own.end), &[]);
+    let mut polls = Vec::<(ExchangePoint, Vec<Span>)>::new();
+    for exchange in &idle {
+        let is_rival = |it: &Exchange| (it.caller, it.callee) == (exchange.caller, exchange.callee);
+        let Name { request, previous, text } = names.of(exchange, &[], is_rival);
+        let point = ExchangePoint {
+            driver,
+            callers: run.service_of(exchange.caller.into()),
+            callees: run.service_of(exchange.callee.into()),
+            request,
+            previous,
+            text,
+            nth: 1,
+            has_reply: true,
+            is_background_work: true,
+            urgency: Urgency::Other,
+            ..ExchangePoint::default()
+        };
+        match polls.iter_mut().find(|(known, _)| known.is_same_call(&point)) {
+            Some((_, times)) => times.push(time_of(exchange)),
+            None => polls.push((point, vec![time_of(exchange)])),
+        }
+    }
+    let with_interval = |(point, times): (ExchangePoint, Vec<Span>)| {
+        let longest = times.array_windows().map(|[one, next]| *next - *one).max();
+        ExchangePoint { delay: longest.unwrap_or(run.election_timeouts(QUIET_TIMEOUTS)), ..point }
+    };
+    polls.into_iter().map(with_interval).collect()
+}
+
 enum Novelty {
     New,
     Repeated,
@@ -231,9 +269,7 @@ fn novelty(
         return Novelty::New;
     }
     let is_same = |(other, it): &&(&Exchange, ExchangePoint)| {
-        (&it.callers, &it.callees) == (&point.callers, &point.callees)
-            && (&it.request, &it.previous, &it.text) == (&point.request, &point.previous, &point.text)
-            && kind_of(other) == kind_of(exchange)
+        it.is_same_call(point) && kind_of(other) == kind_of(exchange)
     };
     let same = Vec::from_iter(listed.iter().filter(is_same).map(|(it, _)| cause_of(it)));
     let calls = same.iter().filter(|cause| **cause == cause_of(exchange)).count();

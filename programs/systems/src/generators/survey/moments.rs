@@ -4,6 +4,7 @@
 use crate::generators::parts::ServerRun;
 use crate::generators::parts::survey_results::{ExchangePoint, FirstStart, Moment};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::exchange::{Effect, Exchange, words};
 use seaworthy_engine::scenarios::model::{CrashPoint, FileFault};
@@ -11,11 +12,14 @@ use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use seaworthy_printed::log_template::is_among;
 use seaworthy_servers::machine::countdown::Countdown;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// The most statements of a first start. Later ones usually load sample data.
+/// The most statements of a first start.
 const STATEMENTS_MAX: usize = 240;
+
+/// A statement that a first start repeats usually loads data, so all but this many of its repetitions come after the other statements.
+const EARLY_REPETITIONS: usize = 2;
 
 /// A kill at a fixed time is likely to hit a gap of this length.
 const GAP_MIN: Span = Span::millis(20);
@@ -38,7 +42,7 @@ pub(super) fn moments_of_driver(
     for node in storing_nodes(events.iter().copied()) {
         let own = events.iter().copied().filter(|it| it.node == node);
         let in_memory = gaps_before_writes(run, node, &events).into_iter().map(|at| (None, at));
-        let at_files = around_writes(own).into_iter().map(|(nth, at)| (Some(nth), at));
+        let at_files = around_writes(own).concat().into_iter().map(|(nth, at)| (Some(nth), at));
         moments.extend(in_memory.chain(at_files).map(|(file_operation, at)| Moment {
             driver,
             nodes: run.service_of(node.into()),
@@ -49,7 +53,8 @@ pub(super) fn moments_of_driver(
     moments
 }
 
-/// `events` are those of a start, whose setup ends when its first test begins.
+/// `events` are those of a start, whose setup ends when its first test begins. The latest writes come first, because the newest
+/// migration is the only one that has not run in production yet.
 pub(super) fn first_start(run: &ServerRun<'_>, events: &[SurveyEvent]) -> FirstStart {
     let setup = &events[..events.iter().position(|it| it.kind == SurveyEventKind::TestBegan).unwrap_or(0)];
     let exchanges = Vec::from_iter(setup.iter().filter_map(exchange_in).filter(|it| it.is_decoded));
@@ -63,7 +68,7 @@ pub(super) fn first_start(run: &ServerRun<'_>, events: &[SurveyEvent]) -> FirstS
     for node in storing_nodes(setup).into_iter().filter(|node| !is_database(*node)) {
         let installed = setup.iter().rposition(|it| it.node == node && it.kind == SurveyEventKind::Installed);
         let own = setup[installed.unwrap_or(0)..].iter().filter(|it| it.node == node);
-        start.moments.extend(around_writes(own).into_iter().map(|(nth, delay)| Moment {
+        start.moments.extend(latest_first(around_writes(own)).into_iter().map(|(nth, delay)| Moment {
             driver: 0,
             nodes: vec![node.into()],
             file_operation: Some(nth),
@@ -74,11 +79,18 @@ pub(super) fn first_start(run: &ServerRun<'_>, events: &[SurveyEvent]) -> FirstS
         let verb = String::from_utf8_lossy(words(&it.text).next().unwrap_or_default()).into_owned();
         it.effect == Effect::Write || is_among(&verb, MIGRATION_VERBS)
     };
-    for (position, exchange) in
-        exchanges.iter().enumerate().filter(|(_, it)| is_migration(it)).take(STATEMENTS_MAX)
-    {
+    let mut repetitions = BTreeMap::<String, usize>::new();
+    let mut statements = Vec::new();
+    for (position, exchange) in exchanges.iter().enumerate().rev().filter(|(_, it)| is_migration(it)) {
         let name = Vec::from_iter(words(&exchange.text).take(NAME_WORDS)).join(&b' ');
         let text = String::from_utf8_lossy(&name).into_owned();
+        let count = repetitions.entry(text.clone()).or_default();
+        *count += 1;
+        statements.push((EARLY_REPETITIONS < *count, position, text));
+    }
+    statements.sort_shared_by_key(|(is_repetition, ..)| *is_repetition);
+    for (_, position, text) in statements.into_iter().take(STATEMENTS_MAX) {
+        let exchange = exchanges[position];
         let is_alike = |it: &&&Exchange| it.caller == exchange.caller && it.has_words("", "", &text);
         start.exchanges.push(ExchangePoint {
             callers: run.service_of(exchange.caller.into()),
@@ -104,8 +116,16 @@ fn storing_nodes<'a>(events: impl IntoIterator<Item = &'a SurveyEvent>) -> BTree
     events.into_iter().filter(|it| is_write(it)).map(|it| it.node).collect()
 }
 
-/// The numbers by which a `file_fault` finds the end of each write of one node, and then the beginning, each with its time.
-fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> Vec<(u32, Span)> {
+/// The number by which a `file_fault` finds a file operation, and its time.
+type FileOperation = (u32, Span);
+
+/// The end of the last write comes after all others, because a start that ends there has left nothing half done.
+fn latest_first([ends, last_end, beginnings]: [Vec<FileOperation>; 3]) -> Vec<FileOperation> {
+    ends.into_iter().rev().chain(beginnings.into_iter().rev()).chain(last_end).collect()
+}
+
+/// The ends of all writes of one node but the last, the end of the last one, and the beginnings of all.
+fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> [Vec<FileOperation>; 3] {
     let mut countdown = Countdown::new(FileFault::Kill, u32::MAX, true);
     let mut ends = Vec::new();
     let mut beginnings = Vec::new();
@@ -129,9 +149,11 @@ fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> Vec<(u32,
     }
     // A write without a sync ends where the next one begins, and the last one may have no point after it.
     let mut known = BTreeSet::new();
-    ends.extend(beginnings);
-    ends.retain(|(nth, _)| *nth <= countdown.count && known.insert(*nth));
-    ends
+    let last_end = Vec::from_iter(ends.pop());
+    [ends, last_end, beginnings].map(|mut operations| {
+        operations.retain(|(nth, _)| *nth <= countdown.count && known.insert(*nth));
+        operations
+    })
 }
 
 /// The middle of each pause between a node's answer to a test's write and the node's own next write.

@@ -50,6 +50,7 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
         drivers: Vec::new(),
         exchanges: Vec::new(),
         unlisted_exchanges: 0,
+        polls: Vec::new(),
         moments: Vec::new(),
         first_start: FirstStart::default(),
     };

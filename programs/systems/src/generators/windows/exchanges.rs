@@ -5,11 +5,9 @@ use crate::generators::parts::aimed_faults::{AimedFault, share_starts};
 use crate::generators::parts::survey_results::{ExchangePoint, Pace, Urgency};
 use crate::generators::parts::times::BEYOND_LEASES;
 use ExchangeFault::*;
-use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::ExchangeFault;
-use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_terms::TestKind;
 
 /// Several interruptions share the cost of one run and its final check.
@@ -34,9 +32,9 @@ enum Tier {
 
 fn tier(point: &ExchangePoint, fault: ExchangeFault) -> Tier {
     let splits_request = match fault {
-        KillCaller => point.precedes_write,
+        KillCaller | StopCaller => point.precedes_write,
         LoseRequest => point.follows_write,
-        LoseReply | DelayReply => false,
+        LoseReply | DelayReply | Hang => false,
     };
     match point.urgency {
         Urgency::Write if splits_request => Tier::BetweenWrites,
@@ -48,25 +46,13 @@ fn tier(point: &ExchangePoint, fault: ExchangeFault) -> Tier {
 /// Each exchange with each fault that it can have, the most promising first.
 pub(crate) fn interruptions(run: &ServerRun<'_>) -> Vec<Interruption> {
     let Some(ready) = &run.survey.start.suite else { return Vec::new() };
-    let allows = |nodes: &[Target], kind| run.system.supports(kind) && !run.is_exempt(nodes[0], kind);
-    let is_possible = |(point, fault): &(&ExchangePoint, ExchangeFault)| {
-        let ends = [&point.callers, &point.callees];
-        let is_from_tests = run.has_test_commands_at(point.callers[0]);
-        ends.iter().all(|nodes| allows(nodes, FaultKind::InterruptExchange))
-            && match fault {
-                KillCaller => point.has_reply && !is_from_tests && allows(&point.callers, fault.kind()),
-                // Only its reply tells a poll that finds work from the others.
-                LoseRequest if point.min_reply_bytes.is_some() => false,
-                _ => {
-                    (point.has_reply || *fault == LoseRequest)
-                        && ends.iter().all(|nodes| allows(nodes, fault.kind()))
-                }
-            }
-    };
     let all = [KillCaller, LoseReply, LoseRequest, DelayReply]
         .into_iter()
         .flat_map(|fault| ready.exchanges.iter().map(move |point| (point, fault)));
-    let mut all = Vec::from_iter(all.filter(is_possible).map(|(point, fault)| (point.clone(), fault)));
+    let mut all = Vec::from_iter(
+        all.filter(|(point, fault)| run.can_interrupt(point, *fault))
+            .map(|(point, fault)| (point.clone(), fault)),
+    );
     // Each kind of request is split once before any is split twice. A kill comes first, because no retry can hide it.
     all.sort_shared_by_key(|(point, fault)| match tier(point, *fault) {
         Tier::BetweenWrites => (Tier::BetweenWrites, point.urgency, *fault != KillCaller, point.depth),

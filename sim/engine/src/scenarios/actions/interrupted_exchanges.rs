@@ -30,6 +30,11 @@ pub enum ExchangeFault {
     DelayReply,
     /// The connection is reset before the request arrives.
     LoseRequest,
+    /// The request takes effect, and the caller receives SIGTERM together with the reply.
+    StopCaller,
+    /// The request takes effect, but the callee forgets the connection without a reply or a reset, as if it had lost power. The
+    /// caller waits until its own timeout, or its next keep-alive probe.
+    Hang,
 }
 
 #[doc(hidden)]
@@ -40,6 +45,22 @@ impl ExchangeFault {
             Self::LoseReply | Self::LoseRequest => FaultKind::ResetConnection,
             Self::KillCaller => FaultKind::Kill,
             Self::DelayReply => FaultKind::Latency,
+            Self::StopCaller => FaultKind::Stop,
+            Self::Hang => FaultKind::Crash,
+        }
+    }
+
+    /// Whether the fault ends the caller's process, rather than breaking its connection.
+    pub const fn ends_caller(self) -> bool {
+        matches!(self, Self::KillCaller | Self::StopCaller)
+    }
+
+    /// The ends of an exchange that must support the fault's [kind](Self::kind).
+    pub fn victims<T>(self, caller: T, callee: T) -> Vec<T> {
+        match self {
+            Self::KillCaller | Self::StopCaller => vec![caller],
+            Self::Hang => vec![callee],
+            Self::LoseReply | Self::LoseRequest | Self::DelayReply => vec![caller, callee],
         }
     }
 }

@@ -356,7 +356,8 @@ pub enum Action {
         /// Which of the matching exchanges to interrupt, counting from 1.
         #[schemars(range(min = 1))]
         nth: u32,
-        /// How long the reply is delayed, or how long the caller stays down. A reset is instant.
+        /// How long the reply is delayed, or how long after the fault the caller is restarted. With `hang`, a caller that has enabled
+        /// keep-alive sends its next probe after this time at the latest. A reset is instant.
         #[serde(rename = "for")]
         duration: Span,
     },

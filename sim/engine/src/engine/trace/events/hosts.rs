@@ -108,7 +108,12 @@ impl fmt::Display for HostFaultEvent {
             }
             Self::ExchangeInterrupted { fault, callee, duration } => match fault {
                 ExchangeFault::LoseReply => write!(f, "a reset takes the place of a reply from {callee}"),
-                ExchangeFault::KillCaller => write!(f, "it is about to get a reply from {callee}"),
+                ExchangeFault::KillCaller | ExchangeFault::StopCaller => {
+                    write!(f, "it is about to get a reply from {callee}")
+                }
+                ExchangeFault::Hang => {
+                    write!(f, "{callee} never replies, and forgets the connection without a reset")
+                }
                 ExchangeFault::DelayReply => write!(f, "a reply from {callee} is held back for {duration}"),
                 ExchangeFault::LoseRequest => write!(f, "a reset takes the place of its request to {callee}"),
             },
