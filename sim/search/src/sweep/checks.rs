@@ -26,6 +26,9 @@ pub struct Checks {
     pub(crate) missing: Vec<MissingChecks>,
     #[serde(default, skip_serializing_if = "RuledOutFaults::is_empty")]
     pub(super) ruled_out: RuledOutFaults,
+    /// Whether the system is a server without `posix_names`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) keeps_order_of_names: bool,
     /// The runs that `late-messages` needs to try all its pairs; `None` if the sweep does not use that generator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) late_message_pairs: Option<u64>,
@@ -75,6 +78,11 @@ impl Checks {
             expected_violations: BTreeMap::new(),
             missing,
             ruled_out: RuledOutFaults::of(&system.declaration),
+            keeps_order_of_names: system
+                .declaration
+                .server
+                .as_ref()
+                .is_some_and(|server| !server.posix_names),
             late_message_pairs: None,
             may_miss_message_kinds: false,
             situations: None,

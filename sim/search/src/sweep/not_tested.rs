@@ -4,12 +4,13 @@
 //! never happened. Every output format prints this one list.
 
 use super::Summary;
+use super::turns::FIRST_FAULTS_AT_ONCE;
 use crate::base::counted_faults::{CountedAs, injected_faults};
 use crate::base::fault::FaultKind;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::short_text::{first_items, grouped, printable};
 use crate::engine::report::{ExchangeChoice, Gap};
-use crate::generators::{EACH_EXCHANGE, Generator, LATE_MESSAGES};
+use crate::generators::{EACH_EXCHANGE, FIRST_FAULTS, Generator, LATE_MESSAGES};
 use seaworthy_terms::{ADVICE_ON_MARKS, STALL_POINTS};
 use std::collections::BTreeMap;
 
@@ -93,6 +94,7 @@ impl Summary {
         let mut gaps = self.reached.routine_gaps();
         gaps.extend(self.ruled_out_faults());
         gaps.extend(self.untested_faults(lists));
+        gaps.extend(self.names_kept_in_order());
         gaps.extend(self.later_work());
         gaps.extend(self.untried_late_messages());
         gaps.extend(self.unreached_situations(lists));
@@ -175,6 +177,17 @@ impl Summary {
         })
     }
 
+    /// Only a program that changes names shortly before a power loss can depend on their order.
+    fn names_kept_in_order(&self) -> Option<Gap> {
+        let has_lost_name = self.tally.faults.get(FaultKind::LostName.name()).is_some_and(|count| 0 < *count);
+        (has_lost_name && self.checks.as_ref()?.keeps_order_of_names).then(|| {
+            Gap::new(
+                "no power loss kept a later creation, rename or removal of a file while it lost an earlier one".to_owned(),
+                "Like ext4, the simulated disk keeps these in order, but POSIX doesn't promise that. To reorder them, set `posix_names`.",
+            )
+        })
+    }
+
     /// The author of a written scenario knows when its faults begin, and the walks that wait for timers may belong to another shard.
     fn later_work(&self) -> Option<Gap> {
         let is_whole_search = self.has_random_scenarios() && self.shard.is_none();
@@ -252,9 +265,13 @@ impl Summary {
         });
         let beyond_runs = (0 < self.scenarios_beyond_runs).then(|| {
             let count = grouped(self.scenarios_beyond_runs);
+            let opening = self.scenarios.iter().find(|figures| figures.scenario == FIRST_FAULTS.name);
+            let before_others =
+                opening.map_or(0, |figures| FIRST_FAULTS_AT_ONCE.saturating_sub(figures.tally.runs));
+            let missing = grouped(self.scenarios_beyond_runs + before_others);
             Gap::new(
                 format!("--runs left out {count} of the scenarios and generators"),
-                &format!("Add at least {count} to --runs, so that each of them gets a run."),
+                &format!("Add at least {missing} to --runs, so that each of them gets a run."),
             )
         });
         [idle, beyond_runs].into_iter().flatten()
