@@ -1,11 +1,13 @@
 // Uses memory in the way that its first argument names.
 #define _GNU_SOURCE
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/shm.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,6 +20,35 @@ static char *reserve(long mebibytes) {
 }
 
 static char *use(long mebibytes) { return memset(reserve(mebibytes), 0, mebibytes * MIB); }
+
+// `file` is -1 for memory without a file.
+static char *map_shared(int file, long mebibytes) {
+  char *bytes = mmap(NULL, mebibytes * MIB, PROT_READ | PROT_WRITE, MAP_SHARED | (file < 0 ? MAP_ANONYMOUS : 0), file, 0);
+  if (bytes == MAP_FAILED) abort();
+  return bytes;
+}
+
+static int fill(const char *path, long mebibytes) {
+  int file = open(path, O_RDWR | O_CREAT, 0600);
+  char *bytes = memset(reserve(1), 1, MIB);
+  while (mebibytes--)
+    if (write(file, bytes, MIB) != MIB) abort();
+  return file;
+}
+
+// The segment is already removed, so it lasts only while it is attached.
+static char *use_segment(long mebibytes) {
+  int id = shmget(IPC_PRIVATE, mebibytes * MIB, 0600);
+  char *bytes = shmat(id, NULL, 0);
+  shmctl(id, IPC_RMID, NULL);
+  return memset(bytes, 1, mebibytes * MIB);
+}
+
+// Like a server that saves in the background, the parent changes a part of its 12 MiB while a child reads them.
+static void change_after_fork(long mebibytes) {
+  char *bytes = use(12);
+  if (fork()) memset(bytes, 1, mebibytes * MIB);
+}
 
 static void look_at(volatile char *bytes, long mebibytes) {
   for (long offset = 0; offset < mebibytes * MIB; offset += 4096) (void)bytes[offset];
@@ -69,11 +100,30 @@ int main(int argc, char **argv) {
   if (IS("spike")) munmap(use(24), 24 * MIB);
   if (IS("workers")) fork(), fork(), use(6);
   if (IS("child") && !fork()) use(24);
+  if (IS("snapshot")) change_after_fork(4);
+  if (IS("copies")) change_after_fork(12);
+  if (IS("shared")) memset(map_shared(-1, 24), 1, 24 * MIB);
+  if (IS("shm")) fill("/dev/shm/file", 24);
+  if (IS("tmp")) fill("/tmp/file", 24);
+  if (IS("segment")) use_segment(24);
+  if (IS("shared_once")) {
+    char *of_file = map_shared(fill("/dev/shm/file", 8), 8);
+    char *anonymous = map_shared(-1, 128);
+    fork(), fork(), memset(of_file, 2, 8 * MIB), memset(anonymous, 2, 8 * MIB);
+  }
+  if (IS("shared_freed")) {
+    munmap(memset(map_shared(-1, 12), 1, 12 * MIB), 12 * MIB);
+    close(fill("/dev/shm/file", 12)), unlink("/dev/shm/file");
+    shmdt(use_segment(12)), use(12);
+  }
   // A checkpoint has images of these processes. Each reading of the count goes into the fingerprint.
   if (IS("grow")) {
     char *bytes = reserve(4);
-    look_at(bytes, 4), use(1), fork(), fork();
-    for (long page = 0; page < 1024; page++) bytes[page * 4096] = 0, used(0), usleep(50000);
+    char *forked = use(4);
+    char *shared = map_shared(-1, 4);
+    look_at(bytes, 4), fork(), fork();
+    for (long offset = 0; offset < 4 * MIB; offset += 4096)
+      bytes[offset] = 0, forked[offset] = 1, shared[offset] = 0, used(0), usleep(50000);
   }
   idle(NULL);
 }

@@ -35,7 +35,10 @@ fn the_count_follows_the_anonymous_memory_on_linux() {
 fn only_a_node_that_uses_too_much_is_killed_and_a_supervisor_is_no_excuse() {
     require!(linux_host);
     let directory = with_program();
-    for (cases, code, text) in [("reserve recycle share", 0, ""), ("leak spike workers child", 1, KILL)] {
+    for (cases, code, text) in [
+        ("reserve recycle share snapshot shared_once shared_freed tmp", 0, ""),
+        ("leak spike workers child copies shared shm segment", 1, KILL),
+    ] {
         for case in cases.split(' ') {
             write_system(&directory, &format!("exec ./use {case}"));
             write_scenario(&directory, r#""duration": "3s""#);

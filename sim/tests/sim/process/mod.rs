@@ -8,6 +8,7 @@ mod declarations;
 mod raft_reads;
 mod scenario_defaults;
 mod ends;
+mod everyday_faults;
 mod exchanges;
 mod facts_and_properties;
 mod conformance;

@@ -84,3 +84,27 @@ fn the_scenarios_beyond_the_number_of_runs_are_counted() {
     has(&gaps(&directory, "sweep x.json message-orders --runs 1"), "--runs left out 1 of the scenarios");
     assert!(!gaps(&directory, "sweep x.json message-orders --runs 2").contains("--runs left out"));
 }
+
+#[test]
+fn a_sweep_in_which_power_losses_undid_names_says_that_they_kept_their_order() {
+    require!(linux_host);
+    let start = "start = 'echo always true up >/proc/seaworthy; touch /data/a /data/b; exec sleep 1000'";
+    let crash = r#""timeline": [{"at": "1s", "do": {"crash": [1]}}]"#;
+    for (keys, fields, is_named) in [("", crash, true), ("posix_names = true", crash, false), ("", "", false)]
+    {
+        let directory = system(&format!("{keys}\n{start}"));
+        write_scenario(&directory, fields);
+        let text = gaps(&directory, "sweep x.json --seeds 8");
+        assert_eq!(text.contains("To reorder them, set `posix_names`"), is_named, "{text}");
+    }
+}
+
+#[test]
+fn a_program_goes_on_without_multicast_and_the_sweep_says_so() {
+    require!(linux_host);
+    let send =
+        r#"bash -c "echo here >/dev/udp/239.1.2.3/4000" || echo always true it goes on >/proc/seaworthy"#;
+    let directory = system(&format!("assertions = ['it goes on']\nstart = '{send}; exec sleep 1000'"));
+    write_scenario(&directory, "");
+    has(&gaps(&directory, "sweep x.json --seeds 1"), "a program did without multicast");
+}
