@@ -66,29 +66,34 @@ pub(crate) fn write(script: &mut Script<'_>) {
     let Some(ready) = start.survey.start.suite.as_ref().filter(|ready| !ready.drivers.is_empty()) else {
         return write_any_window(script);
     };
-    let mut of_start = faults_of_first_start(&start, ready);
+    let of_start = faults_of_first_start(&start, ready);
     let write_runs = faults_of_writes(&start, ready, 0).len().div_ceil(FAULTS_PER_RUN);
     let order = order_of_runs([
         (Topic::Writes, write_runs.clamp(1, RUNS_OF_WRITES)),
         (Topic::FirstStart, of_start.len().min(RUNS_OF_FIRST_STARTS)),
         (Topic::Hangs, everyday::hangs(&start, ready, 0).len().min(1)),
-        (Topic::Stops, everyday::stops(&start, ready).len().min(1)),
+        (Topic::Stops, everyday::stops(&start, ready, 0).len().min(1)),
         (Topic::Streaks, everyday::streaks(&start, ready, 0).len().min(RUNS_OF_STREAKS)),
     ]);
     let turn = script.seed / order.len() as u64;
     let (topic, number, runs) = order[(script.seed % order.len() as u64) as usize];
-    let place_among = |count: usize| ((turn % count as u64) as usize * runs + number) % count;
+    let place = turn.saturating_mul(runs as u64).saturating_add(number as u64);
     ServerRun::continuing(script, |run| {
-        let mut choices = match topic {
+        let list = match topic {
             Topic::Writes => return interrupt_writes(run, &start, turn, number, runs),
             Topic::FirstStart => {
-                return interrupt_first_start(run, &start, of_start.swap_remove(place_among(of_start.len())));
+                return interrupt_first_start(
+                    run,
+                    &start,
+                    of_start[(place % of_start.len() as u64) as usize].clone(),
+                );
             }
-            Topic::Hangs => everyday::hangs(&start, ready, turn),
-            Topic::Stops => everyday::stops(&start, ready),
-            Topic::Streaks => everyday::streaks(&start, ready, turn),
+            Topic::Hangs => everyday::hangs,
+            Topic::Stops => everyday::stops,
+            Topic::Streaks => everyday::streaks,
         };
-        let starts = choices.swap_remove(place_among(choices.len()));
+        let count = list(&start, ready, 0).len() as u64;
+        let starts = list(&start, ready, place / count).swap_remove((place % count) as usize);
         start_drivers(run, &start, starts);
         run.scenario.change_time_to_recover(|time| time + everyday::LONGEST_TIMEOUT);
     });

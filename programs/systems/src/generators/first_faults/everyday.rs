@@ -1,7 +1,8 @@
 //! The faults that every deployed application meets: a dependency hangs or fails many times in a row, and a service receives
 //! SIGTERM between two calls. Unlike an interrupted write, they also matter for reads and polls.
 //!
-//! Each function returns the runs that together try all of its faults, the most promising first.
+//! Each function returns the runs that together try all of its faults, the most promising first. `pass` says how often a sweep has
+//! been through those runs, and doesn't change their number.
 
 use super::{Starts, affordable_starts, most_suite_starts};
 use crate::generators::parts::ServerRun;
@@ -35,10 +36,10 @@ const STARTS_PER_STREAK: usize = 12;
 /// A streak of failed polls ends after this time at the latest.
 const STREAK_TIME_MAX: Span = Span::seconds(60);
 
-/// A reply never comes. In every second turn, and if the callee can't lose power, it is only late.
-pub(super) fn hangs(start: &ServerRun<'_>, ready: &ReadySuite, turn: u64) -> Vec<Starts> {
+/// A reply never comes. In every second pass, and if the callee can't lose power, it is only late.
+pub(super) fn hangs(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> Vec<Starts> {
     let hang = |point: &ExchangePoint| {
-        let fault = first_possible(start, point, [Hang, DelayReply], turn)?;
+        let fault = first_possible(start, point, [Hang, DelayReply], pass)?;
         let time = if fault == Hang { start.long_time() } else { BEYOND_LEASES };
         Some((point.driver, AimedFault::Exchange(point.clone(), fault, time + interval_of(ready, point))))
     };
@@ -60,7 +61,7 @@ pub(super) fn hangs(start: &ServerRun<'_>, ready: &ReadySuite, turn: u64) -> Vec
 }
 
 /// SIGTERM arrives with a reply, or while a service holds accepted work only in memory.
-pub(super) fn stops(start: &ServerRun<'_>, ready: &ReadySuite) -> Vec<Starts> {
+pub(super) fn stops(start: &ServerRun<'_>, ready: &ReadySuite, _pass: u64) -> Vec<Starts> {
     let mut calls = different_calls(start, ready);
     calls.retain(|point| start.can_interrupt(point, StopCaller));
     // A web server usually finishes its requests by itself, whereas a worker needs code of its own for that.
@@ -79,14 +80,14 @@ pub(super) fn stops(start: &ServerRun<'_>, ready: &ReadySuite) -> Vec<Starts> {
         .collect()
 }
 
-/// The same calls fail again and again, while new connections succeed. In every second turn, they take effect first.
+/// The same calls fail again and again, while new connections succeed. In every second pass, they take effect first.
 ///
 /// A failed call hides the later ones of its test, so each dependency gets its own runs. The requests that only read get further
 /// ones, because a test usually has to write something first.
-pub(super) fn streaks(start: &ServerRun<'_>, ready: &ReadySuite, turn: u64) -> Vec<Starts> {
+pub(super) fn streaks(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> Vec<Starts> {
     let streak = |point: &ExchangePoint| {
         let point = ExchangePoint { nth: 1, ..point.clone() };
-        let fault = first_possible(start, &point, [LoseRequest, LoseReply], turn)?;
+        let fault = first_possible(start, &point, [LoseRequest, LoseReply], pass)?;
         let time = (interval_of(ready, &point) * STREAK as u64).min(STREAK_TIME_MAX / CALLS_PER_RUN as u64);
         Some((point.driver, AimedFault::Streak(point, fault, STREAK, time)))
     };
@@ -122,14 +123,14 @@ pub(super) fn streaks(start: &ServerRun<'_>, ready: &ReadySuite, turn: u64) -> V
     runs
 }
 
-/// The first of two faults that a call can have. In every second turn, the other one is preferred.
+/// The first of two faults that a call can have. In every second pass, the other one is preferred.
 fn first_possible(
     start: &ServerRun<'_>,
     point: &ExchangePoint,
     mut faults: [ExchangeFault; 2],
-    turn: u64,
+    pass: u64,
 ) -> Option<ExchangeFault> {
-    faults.rotate_left((turn % 2) as usize);
+    faults.rotate_left((pass % 2) as usize);
     faults.into_iter().find(|fault| start.can_interrupt(point, *fault))
 }
 
