@@ -32,7 +32,9 @@ def serve(handle: Callable[[str], object]) -> None:
     listener = socket.create_server(("", 80))
     while True:
         with listener.accept()[0] as connection, contextlib.suppress(OSError, IndexError):
-            body = handle(connection.recv(200).decode().split()[1])
+            with connection.makefile() as lines:
+                head = "".join(itertools.takewhile(str.strip, lines))
+            body = handle(head.split()[1])
             connection.sendall(f"HTTP/1.0 200 OK\r\n\r\n{body}".encode())
 
 
@@ -80,7 +82,7 @@ def work() -> None:
             if call("POST /take"):
                 time.sleep(0.1)
                 call("POST /done")
-        STOPPING.wait(1)
+        STOPPING.wait(4)
     os._exit(0)
 
 

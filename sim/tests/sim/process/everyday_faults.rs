@@ -77,7 +77,7 @@ fn a_read_fails_often_enough_to_drain_a_pool_that_leaks() {
 #[test]
 fn a_worker_receives_sigterm_between_two_calls() {
     require!(linux_host);
-    let suite = "ask provider 'POST /added'; sleep 3; [[ $(ask provider 'GET /open') == 0 ]]";
+    let suite = "ask provider 'POST /added'; sleep 5; [[ $(ask provider 'GET /open') == 0 ]]";
     let worker = Application("work", suite, "'kill', 'crash', 'reset_connections', 'latency'");
     worker.expect(2, "", 1, &["api receives SIGTERM together with the reply"]);
     worker.expect(2, "yes", 0, &[]);
