@@ -86,6 +86,8 @@ fn a_service_that_keeps_failing_is_a_violation_however_slowly() {
         return;
     }
     require!(linux_host);
+    // An exit that is no loop is still a suspect, because none of the worker's calls has failed.
+    const SUSPECT: &str = "suspect.logged_exception";
     let worker = |script: &str| {
         services("", &[("worker", &format!("supervised = true\nstart = '{script}'")), ASSERTS])
     };
@@ -93,13 +95,13 @@ fn a_service_that_keeps_failing_is_a_violation_however_slowly() {
     for seconds in [11, 50] {
         let failing = worker(&format!("sleep {seconds}; echo giving up; exit 1"));
         run(&failing, &minute, "").expect(1, "a supervisor keeps starting a node again");
-        run(&failing, &minute, "--without no_panic.exit_loop").expect(0, "");
+        run(&failing, &minute, "--without no_panic.exit_loop").expect(3, SUSPECT);
     }
     let thrice =
         "echo >>/data/starts; [ $(wc -l </data/starts) -gt 4 ] && exec sleep 100000; sleep 12; exit 1";
-    run(&worker(thrice), &minute, "").expect(0, "");
+    run(&worker(thrice), &minute, "").expect(3, SUSPECT);
     let fails_once = "sleep 11; [ -e /data/failed ] || { : >/data/failed; exit 1; }";
-    run(&worker(fails_once), &minute, "").expect(0, "");
+    run(&worker(fails_once), &minute, "").expect(3, SUSPECT);
 }
 
 #[test]

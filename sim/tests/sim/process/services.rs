@@ -139,10 +139,10 @@ fn only_a_supervised_role_may_panic_and_only_during_a_fault() {
         (supervised, "supervised = false", "TERM", pause, 1),
     ] {
         let directory = services(of_file, &[("db", ""), ("app", &format!("{of_role}\n{}", dies_of(signal)))]);
-        run(&directory, &timeline(2, actions), "")
+        run(&directory, &timeline(2, actions), "--without suspect.logged_exception")
             .expect(code, if code == 0 { "under its supervisor" } else { "no_panic" });
         if (signal, code) == ("ABRT", 0) {
-            directory.run("sweep x.json --seeds 1 --all-rows").expect(0, "by an exception during a fault");
+            directory.run("run x.json").expect(3, "no fault was seen to make one of its calls fail");
         }
     }
 }
