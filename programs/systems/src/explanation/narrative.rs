@@ -89,6 +89,20 @@ pub(super) fn strikes(trace: &[TraceLine], at: Time) -> impl Iterator<Item = usi
     lines.filter(move |line| is_strike(&trace[*line]))
 }
 
+/// What a node last did to its files, if it was stopped in the middle of that. The `earlier` lines precede its `end`.
+fn last_file_calls<'a>(earlier: &'a [TraceLine], end: &TraceLine) -> Vec<&'a TraceLine> {
+    let own = earlier.iter().rev().filter(|line| line.node == end.node);
+    let is_stop = |line: &TraceLine| matches!(line.record, Some(Record::DiskFailed { .. }));
+    if !own.clone().take_while(|line| line.at == end.at).any(is_stop) {
+        return Vec::new();
+    }
+    let of_this_start = own.take_while(|line| !matches!(line.record, Some(Record::Booted { .. })));
+    let calls = of_this_start.filter(|line| matches!(line.event(), Some(TraceEvent::File(_))));
+    let mut calls = Vec::from_iter(calls.take(CALLS_MAX));
+    calls.reverse();
+    calls
+}
+
 impl Narrative<'_> {
     fn add(&mut self, at: Time, rank: Rank, text: &str) {
         self.steps.push((at, rank, printable(text, TEXT_MAX)));
@@ -159,6 +173,11 @@ impl Narrative<'_> {
         }
         if FAULT_STEPS_MAX < texts.len() {
             texts = vec![texts.join("; ")];
+        }
+        for line in
+            lines.first().map(|line| last_file_calls(&trace[..*line], &trace[*line])).unwrap_or_default()
+        {
+            self.add(line.at, Rank::Consequence, &line_with_names(line, &line.text, names));
         }
         texts.iter().for_each(|text| self.add(at, Rank::Essential, text));
         let crashes = lines.into_iter().filter(|line| tells_losses && is_lossy_crash(trace, *line));

@@ -7,7 +7,7 @@
 use super::{Failure, FailureCause};
 use crate::base::property::{Evidence, Property};
 use crate::base::serialized_name::serialized_name;
-use crate::engine::report::suspect_id;
+use crate::engine::report::{former_suspect_id, suspect_id};
 use seaworthy_printed::signature::Signature;
 use seaworthy_terms::SUITE;
 use std::collections::BTreeSet;
@@ -64,6 +64,9 @@ impl Failure {
     /// comes first.
     pub(crate) fn older_ids(&self) -> Vec<String> {
         let evidence = self.evidence();
+        if let Some(rule) = evidence.rule.filter(|rule| rule.property == Property::SUSPECT) {
+            return Vec::from_iter(former_suspect_id(rule, evidence));
+        }
         let Some(subject) = self.subject() else { return Vec::new() };
         let [in_0_2_0, in_0_1_7] = [evidence.has_exact_id.0, false].map(|is_exact| {
             let (name, parts) = parts_up_to_0_2_0(subject, evidence, is_exact);

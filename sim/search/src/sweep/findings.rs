@@ -22,16 +22,23 @@ impl Summary {
     /// Stores in `report` what a command that asked for this run has found. The known causes only apply to its suspects, because a
     /// user who asks for a failing run wants to see it fail.
     pub fn conclude(&self, source: &Source, report: &mut RunReport) {
+        let alone = self.of_one_run(source, report);
+        for (suspect, marked) in report.reached.suspects.ranked.iter_mut().zip(alone.suspects()) {
+            suspect.known.clone_from(&marked.known);
+            suspect.is_known_by_former_id = marked.is_known_by_former_id;
+        }
+        report.reached.findings_of_command = Some(Box::new(alone.findings()));
+    }
+
+    /// The summary of a command with the same options that had made only this run.
+    pub fn of_one_run(&self, source: &Source, report: &RunReport) -> Self {
         let mut alone = Self::of(&[Batch { source: source.clone(), seeds: Seeds::only(report.seed) }]);
         alone.checks = self.checks.clone().map(|checks| Checks { expected_violations: [].into(), ..checks });
         alone.known_causes.clone_from(&self.known_causes);
         alone.fail_on_suspects = self.fail_on_suspects;
         alone.count_report(0, source.argument(), report);
         alone.mark_known_suspects();
-        for (suspect, marked) in report.reached.suspects.ranked.iter_mut().zip(alone.suspects()) {
-            suspect.known.clone_from(&marked.known);
-        }
-        report.reached.findings_of_command = Some(Box::new(alone.findings()));
+        alone
     }
 
     pub fn findings(&self) -> Findings {
@@ -46,6 +53,7 @@ impl Summary {
         if extent == Extent::Selection && self.has_accepted_violation() {
             findings.unexercised.clear();
         }
+        findings.doubts.extend(self.doubts_of_coarse_ids());
         findings.doubts.extend(self.doubt_of_changed_files());
         if self.tally.runs < self.planned && self.interrupted {
             findings

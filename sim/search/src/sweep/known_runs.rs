@@ -7,7 +7,7 @@ use super::checks::violated_names;
 use super::known_cause::{Form, KnownCause, KnownRun};
 use super::{Failure, KnownFile, Outcome, Source, Summary, Tally};
 use crate::base::short_text::listed;
-use crate::engine::report::{HiddenFailure, RunReport};
+use crate::engine::report::{Gap, HiddenFailure, RunReport};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -163,6 +163,24 @@ impl Summary {
         all.filter(|(id, hidden)| {
             let older = Vec::from_iter(hidden.older_ids.iter().chain(&hidden.former_id).cloned());
             listed_id(&self.known_causes, id, &older).is_none()
+        })
+    }
+
+    /// A listed id that covers several of today's ids may be hiding a bug that the user has never seen.
+    pub(super) fn doubts_of_coarse_ids(&self) -> impl Iterator<Item = Gap> {
+        let of_failures = self
+            .known_causes
+            .iter()
+            .flat_map(|(id, cause)| cause.forms.iter().map(move |form| (id, &form.id)));
+        let of_suspects =
+            self.suspects().iter().filter_map(|suspect| Some((suspect.outdated_id()?, &suspect.id)));
+        let mut covered = BTreeMap::<_, BTreeSet<_>>::new();
+        for (id, current) in of_failures.chain(of_suspects) {
+            covered.entry(id).or_default().insert(current.clone());
+        }
+        covered.into_iter().filter(|(_, ids)| 1 < ids.len()).map(|(id, ids)| Gap {
+            what: format!("the known cause {id} covers {} different ones", ids.len()),
+            remedy: format!("Replace it with the ids of those that you know, among {}.", listed(ids)),
         })
     }
 

@@ -260,9 +260,17 @@ impl Summary {
     fn scenarios_left_out(&self, lists: Lists) -> impl Iterator<Item = Gap> {
         // Other shards run what this one leaves out.
         let idle = self.scenarios.iter().filter(|figures| figures.tally.runs == 0 && self.shard.is_none());
-        let idle = lists.of(idle.map(|figures| shown(&figures.argument))).map(|names| {
-            Gap::new(format!("the sweep ended before any run of {names}"), self.remedy_for_early_end())
-        });
+        // The names of generators mean nothing to most users, so only the full report has them.
+        let is_counted = |argument: &&String| lists != Lists::Whole && Generator::named(argument).is_some();
+        let (generators, named): (Vec<_>, Vec<_>) =
+            idle.map(|figures| &figures.argument).partition(is_counted);
+        let kinds = (!generators.is_empty())
+            .then(|| format!("{} of its kinds of random scenarios", generators.len()));
+        let idle = lists.of(kinds.into_iter().chain(named.into_iter().map(|argument| shown(argument)))).map(
+            |names| {
+                Gap::new(format!("the sweep ended before any run of {names}"), self.remedy_for_early_end())
+            },
+        );
         let beyond_runs = (0 < self.scenarios_beyond_runs).then(|| {
             let count = grouped(self.scenarios_beyond_runs);
             let opening = self.scenarios.iter().find(|figures| figures.scenario == FIRST_FAULTS.name);

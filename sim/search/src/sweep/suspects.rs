@@ -16,7 +16,7 @@ use crate::output::artifact::{self, SUSPECTS};
 use crate::output::explanation::{Brief, Explanation};
 use crate::scenarios::journal;
 use crate::simulator::{RunRequest, Simulator};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 impl Summary {
@@ -41,14 +41,24 @@ impl Summary {
 
     /// Marks the suspects that are listed as known causes. Their ids leave that list, which would say that they did not appear.
     pub fn mark_known_suspects(&mut self) {
+        let mut listed = BTreeSet::new();
         for suspect in &mut self.reached.suspects.ranked {
-            let Some(id) = listed_id(&self.known_causes, &suspect.id, &[]) else { continue };
-            let cause = &self.known_causes[&id];
-            suspect.known = Some(cause.reason.clone());
-            if cause.runs == 0 {
-                self.known_causes.remove(&id);
-            }
+            let Some(id) = listed_id(&self.known_causes, &suspect.id, suspect.former_id.as_slice()) else {
+                continue;
+            };
+            suspect.known = Some(self.known_causes[&id].reason.clone());
+            suspect.is_known_by_former_id = suspect.former_id.as_ref() == Some(&id);
+            listed.insert(id);
         }
+        self.known_causes.retain(|id, cause| 0 < cause.runs || !listed.contains(id));
+    }
+
+    /// The suspects of a run that this summary has not counted yet, and that the user has not listed.
+    pub fn unseen_suspects<'r>(&self, report: &'r RunReport) -> impl Iterator<Item = &'r Suspect> {
+        report.reached.suspects.ranked.iter().filter(|suspect| {
+            self.suspects().iter().all(|seen| seen.id != suspect.id)
+                && listed_id(&self.known_causes, &suspect.id, suspect.former_id.as_slice()).is_none()
+        })
     }
 }
 
@@ -91,15 +101,34 @@ impl SuspectText<'_> {
     }
 }
 
-/// The scenarios of the runs that showed suspects, by their arguments.
+/// Saves the runs that show suspects.
 #[derive(Default)]
-pub struct SuspectSources(BTreeMap<String, Source>);
+pub struct SuspectSources {
+    /// The scenarios of those runs, by their arguments.
+    sources: BTreeMap<String, Source>,
+    /// The runs that were saved during the sweep, by the id of the suspect, the argument and the seed.
+    saved_early: BTreeMap<(String, String, u64), (String, Brief)>,
+}
 
 impl SuspectSources {
     pub fn note(&mut self, source: &Source, report: &RunReport) {
-        if !report.reached.suspects.ranked.is_empty() && !self.0.contains_key(source.argument()) {
-            self.0.insert(source.argument().to_owned(), source.clone());
+        if !report.reached.suspects.ranked.is_empty() && !self.sources.contains_key(source.argument()) {
+            self.sources.insert(source.argument().to_owned(), source.clone());
         }
+    }
+
+    /// Saves a noted run before the sweep ends, and returns its folder. [`save`](Self::save) tries again if that fails.
+    pub fn save_early(
+        &mut self,
+        simulator: &Simulator,
+        suspect: &Suspect,
+        (argument, seed): (&str, u64),
+        out: &Path,
+    ) -> Option<String> {
+        let (folder, brief) =
+            self.save_one(simulator, suspect, (argument, seed), &out.join(SUSPECTS), &|| false).ok()?;
+        self.saved_early.insert((suspect.id.clone(), argument.to_owned(), seed), (folder.clone(), brief));
+        Some(folder)
     }
 
     /// The sources of the suspects in a resumed `summary`; `None` if one of this version belongs to none of the batches.
@@ -109,7 +138,7 @@ impl SuspectSources {
             summary.suspects().iter().filter_map(|suspect| suspect.argument.as_ref().zip(suspect.seed));
         for (argument, seed) in examples {
             if let Some(source) = super::source_in(batches, argument) {
-                sources.0.insert(argument.clone(), source.clone());
+                sources.sources.insert(argument.clone(), source.clone());
             } else if summary.earlier_version_of(argument, seed).is_none() {
                 return None;
             }
@@ -129,7 +158,7 @@ impl SuspectSources {
         let out = out.join(SUSPECTS);
         for position in 0..summary.suspects().len() {
             let suspect = &summary.suspects()[position];
-            if suspect.known.is_some() || must_stop() {
+            if suspect.known.is_some() {
                 continue;
             }
             let (argument, seed) =
@@ -137,7 +166,11 @@ impl SuspectSources {
             // Control runs are slow, and only the suspect that ends a sweep's output has room for their result.
             let is_told = summary.failures.is_empty() && summary.briefs_of_suspects.is_empty();
             let wants_controls = || is_told && !must_stop();
-            let mut saved = self.save_one(simulator, suspect, (argument, seed), &out, &wants_controls);
+            let mut saved = match self.saved_early.get(&(suspect.id.clone(), argument.clone(), seed)) {
+                Some(saved) if !wants_controls() => Ok(saved.clone()),
+                None if must_stop() => continue,
+                _ => self.save_one(simulator, suspect, (argument, seed), &out, &wants_controls),
+            };
             if let (Err(_), Some(version)) = (&saved, summary.earlier_version_of(argument, seed)) {
                 saved =
                     find_saved(simulator, suspect, &out).map(|folder| (folder, Brief::default())).ok_or_else(
@@ -163,7 +196,7 @@ impl SuspectSources {
         out: &Path,
         wants_controls: &dyn Fn() -> bool,
     ) -> Result<(String, Brief), String> {
-        let source = self.0.get(argument).ok_or("its scenario no longer exists")?;
+        let source = self.sources.get(argument).ok_or("its scenario no longer exists")?;
         let _noted = journal::begin_named(source.argument(), seed);
         let mut scenario = source.scenario(seed).into_owned();
         scenario.fail_on_suspects.push(suspect.id.clone());
@@ -188,7 +221,7 @@ impl SuspectSources {
     }
 }
 
-/// The folder in `out` that has the suspect's run. The progress does not name it, because a sweep saves its suspects last.
+/// The folder in `out` that has the suspect's run. The progress of a sweep does not name it.
 fn find_saved(simulator: &Simulator, suspect: &Suspect, out: &Path) -> Option<String> {
     let has_run = |folder: &PathBuf| {
         artifact::read(folder, simulator.system()).is_ok_and(|saved| {

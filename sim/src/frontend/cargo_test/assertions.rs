@@ -80,6 +80,9 @@ pub(super) fn check(
     for (id, cause) in summary.known_causes.iter().filter(|(_, cause)| first.is_none() || 0 < cause.runs) {
         print_now(&format!("{test}{}", cause.text(id)));
     }
+    for advice in summary.suspects().iter().filter_map(|suspect| suspect.replacement()) {
+        print_once(format!("warning: {test}{advice}"));
+    }
     let failure = first.as_ref().and_then(|(source, seed, outcome)| Failure::of_run(source, *seed, outcome));
     known.warnings(failure.as_slice()).iter().for_each(|text| print_once(format!("warning: {test}{text}")));
     if first.is_none() {

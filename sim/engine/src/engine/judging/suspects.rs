@@ -3,7 +3,7 @@
 use super::{Judge, Situation};
 use crate::base::property::{About, Property, Violation, rule};
 use crate::base::short_text::printable;
-use crate::engine::report::{Suspect, Suspects, suspect_id};
+use crate::engine::report::{Suspect, Suspects, former_suspect_id, suspect_id};
 use crate::interface::replica::Replica;
 
 /// The most characters in a suspect's headline.
@@ -21,11 +21,15 @@ impl<R: Replica> Judge<R> {
             return Ok(());
         }
         let id = suspect_id(rule, &violation.evidence);
-        if run.scenario.fail_on_suspects.iter().any(|name| *name == id || name == rule.name) {
+        let former_id = former_suspect_id(rule, &violation.evidence);
+        let is_named = |name: &String| *name == id || name == rule.name || Some(name) == former_id.as_ref();
+        if run.scenario.fail_on_suspects.iter().any(is_named) {
             return Err(violation);
         }
         self.suspects.note(Suspect {
             id,
+            former_id,
+            is_known_by_former_id: false,
             rule,
             headline: printable(violation.detail.lines().next().unwrap_or_default(), HEADLINE_MAX),
             runs: 1,

@@ -13,6 +13,12 @@ const SUSPECTS_MAX: usize = 100;
 pub struct Suspect {
     /// The suspect's id, such as `suspect.failed_stop-3fa91c07`.
     pub id: String,
+    /// The coarser id that an earlier release gave it. Listing that one accepts it too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former_id: Option<String>,
+    /// Whether the file of known causes lists only its `former_id`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_known_by_former_id: bool,
     /// The suspect's rule.
     pub rule: &'static PropertyRule,
     /// What happened in the example run, in one line.
@@ -54,7 +60,28 @@ pub fn suspect_id(rule: &PropertyRule, evidence: &Evidence) -> String {
     format!("{}-{hash:08x}", rule.name)
 }
 
+/// `None` unless an earlier release gave this suspect another id.
+pub fn former_suspect_id(rule: &PropertyRule, evidence: &Evidence) -> Option<String> {
+    evidence.former.0.as_ref().map(|former| suspect_id(rule, &former.evidence))
+}
+
 impl Suspect {
+    /// The id in the file of known causes that its own id should replace.
+    #[doc(hidden)]
+    pub fn outdated_id(&self) -> Option<&String> {
+        self.former_id.as_ref().filter(|_| self.is_known_by_former_id)
+    }
+
+    /// Advises the user to replace its outdated id, if it has one.
+    #[doc(hidden)]
+    pub fn replacement(&self) -> Option<String> {
+        let outdated = self.outdated_id()?;
+        Some(format!(
+            "The id {outdated} is too coarse: it may cover several bugs. Replace it with {}",
+            self.id
+        ))
+    }
+
     /// Orders two examples of one suspect, whatever the order in which their runs were counted.
     fn example(&self) -> (u64, &Option<String>, Option<u64>) {
         (self.step, &self.argument, self.seed)
@@ -86,9 +113,11 @@ impl Suspects {
                 Some(sum) => {
                     let runs = sum.runs.saturating_add(suspect.runs);
                     let reason = sum.known.take().max(suspect.known.clone());
+                    let is_known_by_former_id = sum.is_known_by_former_id || suspect.is_known_by_former_id;
                     if suspect.example() < sum.example() {
                         sum.clone_from(suspect);
                     }
+                    sum.is_known_by_former_id = is_known_by_former_id;
                     sum.runs = runs;
                     sum.known = reason;
                 }
@@ -152,6 +181,8 @@ mod tests {
         for (rule, name) in suspects {
             all.note(Suspect {
                 id: format!("{}-{name}", rule.name),
+                former_id: None,
+                is_known_by_former_id: false,
                 rule,
                 headline: format!("{name} in seed {seed}"),
                 runs: 1,

@@ -84,7 +84,7 @@ pub(crate) struct SweepArguments {
     /// named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds, conflicts_with = "no_swarm")]
     pub(crate) swarm_seeds: Option<Range<u64>>,
-    /// Stop after this many failures
+    /// Stop after this many failures. The first run with each new suspect counts as one
     #[arg(long, value_name = "N", default_value = "10", value_parser = positive::<NonZeroU64>)]
     #[arg(default_value_if("test_defaults", "true", "1"))]
     pub(crate) max_failures: NonZeroU64,

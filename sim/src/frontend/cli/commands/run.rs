@@ -6,17 +6,19 @@ use crate::base::time::Time;
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{
-    announce_controls, announce_failure, complete, print, save, save_first, warn_of_unused,
+    announce_controls, announce_failure, complete, print, save, save_first, save_suspects, warn_of_unused,
 };
 use crate::frontend::cli::formats::kept_tests::note_single_run;
+use crate::frontend::cli::formats::suspects_output;
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_line, is_long};
 use crate::scenarios::Scenario;
-use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
+use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, SuspectSources, run_seed};
 use crate::simulator::{RunRequest, Simulator};
+use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
@@ -144,8 +146,13 @@ fn run_one(
         }
     }
     save(&mut run, &arguments.outcome.out);
+    output.flush()?;
+    let suspects = save_suspects_of(&mut run, summary, &arguments.outcome.out);
     summary.count(position, seed, &run.outcome);
     report_with_controls(&mut run, arguments, SingleRun { is_traced, wall }, output)?;
+    if let Some(suspects) = suspects.filter(|_| format.reporter().explains_causes()) {
+        suspects_output::print_saved(output, &suspects)?;
+    }
     write_page(&run, whole.as_ref().or(run.recording.as_ref()), &arguments.trace)?;
     if let Outcome::Finished(report) = &run.outcome {
         output.flush()?;
@@ -153,6 +160,22 @@ fn run_one(
     }
     summary.failures.extend(run.failure().cloned());
     Ok(())
+}
+
+/// Saves a run for each new suspect of a run that has not failed, and notes the folders in its report. Returns the run's own summary.
+fn save_suspects_of(run: &mut ExaminedRun<'_>, all: &Summary, out: &Path) -> Option<Summary> {
+    let Outcome::Finished(report) = &mut run.outcome else { return None };
+    if report.violation.is_some() || report.reached.suspects.ranked.is_empty() {
+        return None;
+    }
+    let mut summary = all.of_one_run(run.source, report);
+    let mut sources = SuspectSources::default();
+    sources.note(run.source, report);
+    save_suspects(&sources, run.simulator, &mut summary, out);
+    for (suspect, saved) in report.reached.suspects.ranked.iter_mut().zip(summary.suspects()) {
+        suspect.artifact.clone_from(&saved.artifact);
+    }
+    Some(summary)
 }
 
 /// Gives the verdict of a long run before its recording. Returns whether the reporter has printed it.

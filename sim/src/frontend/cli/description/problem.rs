@@ -80,11 +80,15 @@ impl Problem {
 
     /// `None` unless `--known` lists the suspect.
     pub(super) fn of_known_suspect(suspect: &Suspect, summary: &Summary, program: &str) -> Option<Self> {
-        let (reason, runs) = (suspect.known.as_ref()?, counted(suspect.runs, "run"));
+        let reason = suspect.known.as_ref()?;
+        let runs = counted(suspect.runs, "run");
+        let text = SuspectText { suspect, program, runs: summary.tally.runs };
+        let headline =
+            format!("known suspect {}, {runs}: {reason}", suspect.outdated_id().unwrap_or(&suspect.id));
         Some(Self {
-            commands: Self::of_suspect(suspect, summary, program).commands,
-            notes: vec![suspect.headline.clone()],
-            ..Self::new(Tone::Unsure, "", format!("known suspect {}, {runs}: {reason}", suspect.id))
+            commands: text.commands(),
+            notes: suspect.replacement().into_iter().chain([suspect.headline.clone()]).collect(),
+            ..Self::new(Tone::Unsure, "", headline)
         })
     }
 

@@ -63,7 +63,13 @@ impl VerdictLine {
             Conclusion::Ok if 0 < tally.known() => (Tone::Unsure, "no new failure".to_owned()),
             Conclusion::Ok => (Tone::Good, conclusion.word().to_owned()),
         };
-        let ok = if word == "ok" { String::new() } else { format!(", {} ok", grouped(tally.ok)) };
+        // A run with a suspect counts as ok, so "1 run, 1 ok" would read as a pass.
+        let has_only_suspects = tally.ok == tally.runs && summary.new_suspects().next().is_some();
+        let ok = if word == "ok" || has_only_suspects {
+            String::new()
+        } else {
+            format!(", {} ok", grouped(tally.ok))
+        };
         let known =
             if tally.known() == 0 { String::new() } else { format!(", {} known", grouped(tally.known())) };
         let missing = match summary.planned.saturating_sub(tally.runs) {

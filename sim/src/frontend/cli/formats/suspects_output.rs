@@ -1,10 +1,13 @@
 //! The "Suspects" section for people.
 
 use super::text::style_of;
+use crate::base::program::program;
 use crate::engine::report::RunReport;
 use crate::frontend::cli::description::sections::problems::{MEANING_OF_SUSPECTS, SUSPECTS};
 use crate::frontend::cli::description::{Description, counted};
-use crate::frontend::cli::terminal::output::{Output, UNSURE};
+use crate::frontend::cli::terminal::output::{Output, UNSURE, is_quiet};
+use crate::output::explanation::Explanation;
+use crate::search::sweep::{Summary, SuspectText};
 use std::io;
 
 /// Prints the suspects of a single run, below its figures.
@@ -17,6 +20,22 @@ pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<(
         output.line(format_args!("  - {}", suspect.headline))?;
         output.line(format_args!("    Suspect: {}", suspect.id))?;
         suspect.known.iter().try_for_each(|reason| output.line(format_args!("    Known:   {reason}")))?;
+        suspect.replacement().iter().try_for_each(|advice| output.line(format_args!("    {advice}")))?;
+    }
+    Ok(())
+}
+
+/// Prints what has happened in each suspect of a single run, and the commands for its saved run.
+pub(crate) fn print_saved(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    for suspect in summary.new_suspects().filter(|suspect| suspect.artifact.is_some()) {
+        output.line("")?;
+        output.line(format_args!("Suspect: {}", suspect.id))?;
+        let notes = summary.brief_of(suspect).filter(|_| !is_quiet()).map(|brief| brief.lead.clone());
+        let lead = Explanation { notes: notes.unwrap_or_default(), ..Explanation::default() };
+        lead.text_lines().iter().try_for_each(|line| output.line(line))?;
+        for (label, command) in (SuspectText { suspect, program: program(), runs: 1 }).commands() {
+            output.line(format_args!("{label:8} {command}"))?;
+        }
     }
     Ok(())
 }

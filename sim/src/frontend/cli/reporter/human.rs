@@ -131,7 +131,7 @@ impl Reporter for Human {
         let mut remarks = human_output::undecided(description).concat();
         remarks.extend(summary.early_stop().map(|text| format!("{UNSURE}{text}{UNSURE:#}")));
         remarks.extend(human_output::known_causes(description).concat());
-        remarks.extend(human_output::known_suspects(description));
+        remarks.extend(human_output::known_suspects(description).concat());
         remarks.iter().try_for_each(|line| output.line(line))?;
         layout.print(output, &problems::hidden_failures(description))?;
         if !is_quiet() {

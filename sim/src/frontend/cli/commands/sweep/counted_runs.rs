@@ -18,7 +18,7 @@ pub(super) struct CountedRuns<'a> {
     pub(super) failures: FailuresByCause<'a>,
     pub(super) suspects: SuspectSources,
     pub(super) observation: Observation<'a>,
-    /// The runs that count towards `--max-failures`. Unlike the summary, this ignores what their repetitions showed.
+    /// The runs that have failed or shown a new suspect, for `--max-failures`. Unlike the summary, this ignores what their repetitions showed.
     pub(super) failed: u64,
     /// The real time that the sweep took before it was resumed.
     pub(super) earlier_time: Duration,

@@ -1,18 +1,19 @@
-//! What a sweep prints to stderr as its runs end, in any order: the progress, and the first failure of each cause.
+//! What a sweep prints to stderr as its runs end, in any order: the progress, the first failure of each cause, and each new suspect.
 
 use super::length_notice;
 use crate::base::declaration::Declaration;
 use crate::base::safe_text::path_argument;
 use crate::base::sorted_map::SortedMap;
-use crate::engine::report::headline;
+use crate::engine::report::{Suspect, headline};
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::Progress;
-use crate::frontend::cli::terminal::output::{BAD, note};
+use crate::frontend::cli::terminal::output::{BAD, UNSURE, note};
 use crate::frontend::cli::terminal::screen_size::{SCREEN_COLUMNS, clipped};
 use crate::frontend::cli::threads;
 use crate::output::explanation::{Explanation, LEAD};
-use crate::search::sweep::{ExaminedRun, Failure, Outcome, Summary, UndecidedRun};
+use crate::search::sweep::{ExaminedRun, Failure, Outcome, Source, Summary, UndecidedRun};
+use std::path::Path;
 
 pub(super) struct LiveOutput {
     progress: Progress,
@@ -110,8 +111,7 @@ impl LiveOutput {
         let (true, Some(explained), Some(folder)) = (self.is_watched, run.explained(), run.folder()) else {
             return;
         };
-        let (name, seed) = (run.source.argument(), run.seed);
-        self.progress.print(&format!("{name} seed {seed} is saved in {}", path_argument(folder)));
+        self.announce_folder(&format!("{} seed {}", run.source.argument(), run.seed), folder);
         if self.fits_screen {
             return;
         }
@@ -120,6 +120,18 @@ impl LiveOutput {
             .text_lines()
             .iter()
             .for_each(|line| self.progress.print(line));
+    }
+
+    pub(super) fn announce_suspect(&self, suspect: &Suspect, source: &Source, seed: u64) {
+        let line =
+            format!("{} seed {seed}: {UNSURE}suspect:{UNSURE:#} {}", source.argument(), suspect.headline);
+        self.progress.print(&if self.fits_screen { clipped(&line, 2 * SCREEN_COLUMNS) } else { line });
+    }
+
+    pub(super) fn announce_folder(&self, what: &str, folder: &Path) {
+        if self.is_watched {
+            self.progress.print(&format!("{what} is saved in {}", path_argument(folder)));
+        }
     }
 
     /// A run has failed that may be left out, so it is not named. The sweep fails either way, and an earlier run may take long.
@@ -131,19 +143,20 @@ impl LiveOutput {
 
     /// Removes the progress bar. Says so if its lines have shown runs that `summary` does not count.
     pub(super) fn finish(self, summary: &Summary) {
-        // Only undecided runs or a changed file can end a sweep before a failure that was announced.
-        if summary.early_stop().is_some() {
-            for failure in self
-                .announced
-                .values()
-                .filter(|shown| !summary.undecided.iter().any(|run| is_run(run, shown)))
-            {
+        // Undecided runs, a changed file or a suspect can end a sweep before a failure that was announced.
+        let is_counted = |shown: &Failure| {
+            summary.undecided.iter().any(|run| is_run(run, shown))
+                || summary.failures.iter().any(|it| it.argument == shown.argument && it.seed == shown.seed)
+        };
+        if summary.early_stop().is_some() || summary.new_suspects().next().is_some() {
+            for failure in self.announced.values().filter(|shown| !is_counted(shown)) {
                 self.progress.print(&format!(
                     "not counted, because the sweep stopped early: {}",
                     failure.replay_command()
                 ));
             }
-        } else if summary.tally.runs < self.progress.logged() {
+        }
+        if summary.early_stop().is_none() && summary.tally.runs < self.progress.logged() {
             let runs = counted(summary.tally.runs, "run");
             note(format_args!("--max-failures is reached in the first {runs}; later runs are not counted"));
         }

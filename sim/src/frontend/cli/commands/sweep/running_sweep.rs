@@ -6,7 +6,7 @@ use super::live_output::LiveOutput;
 use super::observation::{RunFeatures, collecting, take_features};
 use super::progress::{Ending, ProgressKeeper};
 use crate::base::interruption::{end_started_runs, has_ended_a_run};
-use crate::engine::report::{Reached, RunReport};
+use crate::engine::report::{Reached, RunReport, Suspect};
 use crate::engine::world::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{
@@ -27,6 +27,7 @@ use crate::simulator::{RunRequest, Simulator};
 use std::io;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::ControlFlow;
+use std::path::Path;
 use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -136,7 +137,9 @@ impl<'a> RunningSweep<'a> {
                 keeper.save_last(Ending::Stopped, &|| stored(counted));
             }
             written = self.add(run, counted, further, output);
-            if written.is_err() || counted.summary.stop_if_undecided() {
+            // The limits count only failures, because it takes the earlier runs to know whether a suspect is new.
+            let has_enough = arguments.max_failures.get() <= counted.failed && !arguments.count_failures;
+            if written.is_err() || has_enough || counted.summary.stop_if_undecided() {
                 return ControlFlow::Break(());
             }
             // A resumed sweep with no runs left would skip the check in a further process, so the last save waits for that.
@@ -188,16 +191,44 @@ impl<'a> RunningSweep<'a> {
         further: &mut FurtherProcesses,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let (source, seed) = (&self.batches[run.position].source, run.seed);
+        let source = &self.batches[run.position].source;
+        let seed = run.seed;
         counted.observation.add_run(source.argument(), seed, &run.features);
+        counted.failed += u64::from(run.failure.is_some());
         if let Outcome::Finished(report) = &run.outcome {
             counted.note_report(source, seed, report);
+            let suspects = Vec::from_iter(counted.summary.unseen_suspects(report));
+            counted.failed += u64::from(run.failure.is_none() && !suspects.is_empty());
+            self.announce_suspects(&suspects, (source, seed), counted);
         }
-        counted.failed += u64::from(run.failure.is_some());
         let can_use_checkpoints = further.note_run(source, seed, &run.outcome);
         let recording = if can_use_checkpoints { ProcessUse::Any } else { ProcessUse::NewToRecord };
         self.count(run, recording, &mut counted.summary, &mut counted.failures, output)?;
         self.check_further_process(further, counted, false)
+    }
+
+    /// Prints and saves new suspects at once, unless the report follows now.
+    fn announce_suspects(
+        &self,
+        suspects: &[&Suspect],
+        (source, seed): (&Source, u64),
+        counted: &mut CountedRuns<'a>,
+    ) {
+        let is_last = self.arguments.max_failures.get() <= counted.failed
+            || self.planned_runs <= counted.summary.tally.runs + 1;
+        if is_last || self.arguments.count_failures {
+            return;
+        }
+        for suspect in suspects {
+            self.live().announce_suspect(suspect, source, seed);
+        }
+        for suspect in suspects.iter().filter(|_| self.can_repeat()) {
+            let out = &self.arguments.outcome.out;
+            let folder = counted.suspects.save_early(self.simulator, suspect, (source.argument(), seed), out);
+            if let Some(folder) = folder.filter(|_| has_slow_runs(self.simulator)) {
+                self.live().announce_folder(&suspect.id, Path::new(&folder));
+            }
+        }
     }
 
     fn check_further_process(

@@ -1,5 +1,6 @@
 //! The faults that were injected, and those that never happened.
 
+use crate::base::fault::FaultKind;
 use crate::frontend::cli::description::{Block, Description, Notation, Section};
 use crate::search::sweep::{CountedAs, fault_name_for};
 use std::collections::BTreeMap;
@@ -29,6 +30,14 @@ pub(super) fn injected(all: &BTreeMap<&'static str, u64>, is_raft: bool) -> [Blo
 }
 
 fn counts(faults: impl IntoIterator<Item = (&'static str, u64)>, is_raft: bool) -> Block {
-    let named = faults.into_iter().map(|(name, count)| (fault_name_for(name, is_raft), count));
+    // No key or option has this name, so a reader has never met it.
+    let shown = |name| {
+        if name == FaultKind::LostName.name() {
+            "undone changes of file names"
+        } else {
+            fault_name_for(name, is_raft)
+        }
+    };
+    let named = faults.into_iter().map(|(name, count)| (shown(name), count));
     Block::counts(Notation::Plain, named)
 }

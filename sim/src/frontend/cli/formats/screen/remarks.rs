@@ -44,7 +44,7 @@ fn all(description: &Description<'_>) -> Vec<Vec<String>> {
     let mut known = human_output::known_causes(description);
     known.sort_by_key(|lines| std::cmp::Reverse(lines.len().min(3)));
     remarks.extend(known);
-    remarks.extend(human_output::known_suspects(description).map(|line| vec![line]));
+    remarks.extend(human_output::known_suspects(description));
     remarks
 }
 
