@@ -66,7 +66,7 @@ use seaworthy_wire::host::HostEvent;
 use seaworthy_wire::host::machine::MachineChange;
 use seaworthy_wire::inputs::Lookup;
 use sockets::socket::Network;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 #[derive(Default)]
@@ -94,6 +94,8 @@ pub(crate) struct Io {
     pub(crate) files_in_memory: FilesInMemory,
     syncs: Syncs,
     failing_read: Option<FailingRead>,
+    /// The files of disks that programs have read, by the simulator's numbers.
+    read_files: BTreeSet<u64>,
     locks: Locks,
     watches: Watches,
     network: Network,

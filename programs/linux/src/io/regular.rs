@@ -7,6 +7,7 @@ use super::files::changes::{self, PART_SIZE};
 use super::files::failed_reads::readable_length;
 use super::files::inode::Body;
 use super::files::mappings::report_mapped_writes;
+use super::files::reports::report_read;
 use super::files::status::SECTOR;
 use super::files::syncs::{self, Scope};
 use super::files::volume::VolumeKind;
@@ -73,6 +74,7 @@ pub(super) fn read(
     if offset < description.inode.size() {
         check_alignment(description, buffers, offset)?;
     }
+    report_read(kernel, &description.inode);
     let length = readable_length(kernel, description, offset, buffers.left())?;
     let count = in_parts(buffers, |buffers| {
         let most = (length - buffers.done()).min(PART_SIZE);

@@ -1,17 +1,19 @@
 //! Describes work that has had other effects than usual as a suspect.
 
 use super::{ServerJudge, ServerSituation};
-use crate::requests::deviations::{Deviation, Effect, Failure, WriteCount};
+use crate::requests::deviations::{Deviation, Effect, Failure, Setback, WriteCount};
 use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
 use seaworthy_engine::base::short_text::{listed, printable};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_printed::log_template::DualTemplates;
+use std::collections::BTreeSet;
 
 /// The most characters in the name of a request or a write.
 const NAME_MAX: usize = 100;
 
 impl<R: Replica> ServerJudge<'_, R> {
-    /// Wherever one kind of work was interrupted, the bug is the same. So its templates are only that kind and what went wrong.
+    /// Its templates name the work, what went wrong and each write, so that a listed id accepts no other deviation.
     ///
     /// `waited` is the time that the application has had for a repair.
     pub(crate) fn deviation(
@@ -21,64 +23,101 @@ impl<R: Replica> ServerJudge<'_, R> {
     ) -> Violation {
         let name = run.name_of(deviation.host);
         let work = printable(&deviation.work, NAME_MAX);
+        let (template, account, details) = Self::describe(run, deviation, &work);
+        let setback = deviation.setback.as_ref().map(|it| setback_text(it, &name)).unwrap_or_default();
+        let wait =
+            waited.map(|time| format!(" Nothing repaired that in another {}.", time.in_whole_millis()));
+        let node = deviation.host.node().expect("only services do work");
+        let detail = format!("{name} {account}.{setback}{} {details}", wait.unwrap_or_default());
+        let mut violation =
+            rule::HALF_DONE_REQUEST.violation(node, detail.about(&[&node, &Quoted(&account)]));
+        violation.evidence.role = Some(deviation.service.clone());
+        let released = Vec::from_iter([work].into_iter().chain(template.map(str::to_owned)));
+        let current = released.iter().cloned().chain(write_templates(deviation)).collect();
+        violation.with_dual_templates(DualTemplates { current, released })
+    }
+
+    /// The word for the effect in an id, the rest of a sentence that begins with the service, and a further sentence.
+    fn describe(
+        run: &ServerSituation<'_, R>,
+        deviation: &Deviation,
+        work: &str,
+    ) -> (Option<&'static str>, String, String) {
+        let name = run.name_of(deviation.host);
         let writes = writes_text(&deviation.writes);
-        let time = deviation.began_at - Time::ZERO;
+        let time = time_text(deviation.began_at);
         let arrival = format!("The request arrived at {time}");
-        let (template, account, details) = match &deviation.effect {
-            Effect::HalfDone { failure, made, possible } => {
-                let account = format!(
-                    "left `{work}` half done: it made {}",
-                    part_text(made, possible, &deviation.writes)
-                );
-                (None, account, format!("{arrival}, and {name} {}", failure_text(*failure)))
-            }
+        match &deviation.effect {
+            Effect::HalfDone { failure, made, possible } => (
+                None,
+                format!("left `{work}` half done: it made {}", part_text(made, possible, &deviation.writes)),
+                format!("{arrival}, and {name} {}", failure_text(*failure)),
+            ),
             Effect::Missing => (
                 Some("missing"),
-                format!("answered `{work}` with success, but never made {writes}"),
+                format!("answered `{work}` with success, but {writes} never took effect"),
                 format!("{arrival}, and a fault kept it from reaching another service"),
             ),
             Effect::Doubled => (
                 Some("doubled"),
                 format!(
-                    "did the work of `{work}` again: it caused {writes}, which is more than it does without faults"
+                    "repeated a call for `{work}`, which caused {writes}. That is more than without faults"
                 ),
-                format!(
-                    "{arrival}, and {name} repeated a call that had taken effect without a successful reply"
-                ),
+                format!("{arrival}, and the first call had taken effect without a successful reply"),
             ),
             Effect::Destroyed { at, store } => {
                 let store = run.name_of(*store);
                 let details = format!(
                     "{arrival}, and {store} lost power at {} without having synced the write. If {store} may lose its latest writes, \
                      add `lost_writes` to its `unsupported_faults`",
-                    *at - Time::ZERO
+                    time_text(*at)
                 );
-                (
-                    Some("destroyed"),
-                    format!("answered `{work}` with success, and a power loss then destroyed {writes}"),
-                    details,
-                )
+                let account =
+                    format!("answered `{work}` with success, and a power loss then destroyed {writes}");
+                (Some("destroyed"), account, details)
             }
             Effect::UnfinishedJob => (
                 Some("unfinished job"),
-                format!("never finished a job: without faults, each `{work}` is followed by {writes}"),
-                format!("That work has been behind since {time}"),
+                format!("left out work of a job: without faults, each `{work}` is followed by {writes}"),
+                format!("The first `{work}` that lacks it was at {time}"),
             ),
             Effect::RepeatedJob => (
                 Some("repeated job"),
-                format!("did a job twice: it made {writes} more often than `{work}` causes without faults"),
+                format!(
+                    "repeated work of a job: it made {writes} more often than `{work}` causes without faults"
+                ),
                 format!("The first extra write was at {time}"),
             ),
-        };
-        let wait =
-            waited.map(|time| format!(". Nothing repaired that in another {time}")).unwrap_or_default();
-        let account = format!("{account}{wait}");
-        let node = deviation.host.node().expect("only services do work");
-        let detail = format!("{name} {account}. {details}").about(&[&node, &Quoted(&account)]);
-        let mut violation = rule::HALF_DONE_REQUEST.violation(node, detail);
-        violation.evidence.role = Some(deviation.service.clone());
-        violation.with_templates([work].into_iter().chain(template.map(str::to_owned)).collect())
+        }
     }
+}
+
+/// One for each write that the deviation is about, and for each that a half-done request has made or may have made.
+fn write_templates(deviation: &Deviation) -> BTreeSet<String> {
+    let template = |verb: &str, write: &WriteCount| format!("{verb} {} in {}", write.label, write.callee);
+    let mut templates = BTreeSet::from_iter(deviation.writes.iter().map(|write| template("about", write)));
+    if let Effect::HalfDone { made, possible, .. } = &deviation.effect {
+        templates.extend(made.iter().chain(possible).map(|write| template("made", write)));
+    }
+    templates
+}
+
+/// A sentence with a space before it.
+fn setback_text(setback: &Setback, service: &str) -> String {
+    let quoted = |label: &str| format!("`{}`", printable(label, NAME_MAX));
+    match setback {
+        Setback::Lost { command, store } => {
+            format!(" Its {} never reached {}.", quoted(command), printable(store, NAME_MAX))
+        }
+        Setback::WentDown { at, after } => {
+            let after = after.as_ref().map(|label| format!(", after its {}", quoted(label)));
+            format!(" {service} went down at {}{}.", time_text(*at), after.unwrap_or_default())
+        }
+    }
+}
+
+fn time_text(time: Time) -> Span {
+    time.since_start().in_whole_millis()
 }
 
 fn failure_text(failure: Failure) -> &'static str {

@@ -12,7 +12,7 @@ const IDLE_MIN: Span = Span::seconds(2);
 const IDLE_PER_DELAY: u64 = 10;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// When a node's timer may fire next. Only databases and replicas are held back, because other services may count their ticks.
+    /// When a node's timer may fire next. Only PostgreSQL and Redis are held back, because other services may count their ticks.
     pub(crate) fn earliest_timer(&self, node: usize) -> Time {
         let now = self.world.now;
         let servers = &self.world.nodes;
@@ -20,7 +20,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             matches!(self.world.declaration.suite_control, Some(SuiteControl::LongerWait { .. }));
         let is_long_wait =
             servers.last_checks.repairs.is_some() || is_longer_wait && self.makes_last_checks();
-        if !is_long_wait || !servers.requests.is_store(self.world.hosts[node].id.into()) {
+        if !is_long_wait || !servers.requests.is_database(self.world.hosts[node].id.into()) {
             return now;
         }
         let process = &servers.machines[node].process;

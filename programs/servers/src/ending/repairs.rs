@@ -45,7 +45,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             return waited < limit;
         }
         wait.next_look = now + waited / 4;
-        !servers.requests.deviations(now, true).0.is_empty()
+        let findings = servers.requests.compare(now, Some(wait.began_at));
+        !findings.deviations.is_empty() || findings.has_doubtful_repair
     }
 
     fn judges_work(&self) -> bool {
@@ -70,10 +71,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         let now = self.world.now;
         let servers = self.servers();
-        let waited = servers.last_checks.repairs.map(|wait| now - wait.began_at);
-        let (deviations, counts) = servers.requests.deviations(now, waited.is_some());
-        servers.requests.counts = counts;
-        for deviation in deviations {
+        let wait_began_at = servers.last_checks.repairs.map(|wait| wait.began_at);
+        let waited = wait_began_at.map(|at| now - at);
+        let findings = servers.requests.compare(now, wait_began_at);
+        servers.requests.counts = findings.counts;
+        for deviation in findings.deviations {
             let (judge, run) = self.judge();
             judge.common.suspect(&run, ServerJudge::deviation(&run, &deviation, waited))?;
         }

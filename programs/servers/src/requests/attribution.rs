@@ -17,6 +17,8 @@ const SLEEP_MAX: Span = Span::seconds(40);
 pub(super) struct Step {
     /// The owner of each packet that the step has received. `None` stands for background work.
     causes: Vec<Option<Owner>>,
+    /// The connections on which it has received a request.
+    pub(super) received_links: Vec<usize>,
     /// The connections on which it has received a reply.
     replied_links: Vec<usize>,
     /// The connections on which a request has begun to wait in this step.

@@ -2,6 +2,7 @@
 //!
 //! A write to a file knows its own changes of the disk. A write to a database owns the changes that the database makes between
 //! receiving it and replying, unless a sync follows them. A database that syncs before it replies therefore never loses one here.
+//! PostgreSQL keeps all data on its disk, so a commit that it answers before any change is lost unless a later change survives.
 
 use super::Requests;
 use super::protocols::Outcome;
@@ -25,6 +26,8 @@ impl Requests {
             let write = &mut self.writes[*number];
             if write.store == store && write.outcome == Outcome::Possible {
                 write.stored_by.push(change);
+            } else if write.store == store {
+                write.stored_later_by.iter_mut().for_each(|changes| changes.push(change));
             }
         }
     }
@@ -46,7 +49,9 @@ impl Requests {
             if write.outcome != Outcome::Done {
                 continue;
             }
-            if write.stored_by.iter().any(is_undone) {
+            let was_never_stored =
+                is_on_host && write.stored_later_by.as_ref().is_some_and(|it| it.iter().all(is_undone));
+            if was_never_stored || write.stored_by.iter().any(is_undone) {
                 write.destroyed_at.get_or_insert(now);
             } else if write.committed_by.as_ref().is_some_and(is_undone) {
                 // SQLite's default settings sync all its bytes, but not the removal of the journal, so it may roll the commit back.

@@ -2,7 +2,7 @@
 
 use super::Owner;
 use super::protocols::plain_text::{Answer, RequestText, read_reply, read_request};
-use super::protocols::{Database, Decoded, Outcome};
+use super::protocols::{Change, Database, Decoded, Nature, Outcome};
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::scenarios::exchange::{Effect, REQUEST_GAP, TEXT_BYTES};
 use seaworthy_terms::HostId;
@@ -10,6 +10,9 @@ use std::rc::Rc;
 
 /// How much of a reply is searched for an error.
 const REPLY_BYTES: usize = 1_024;
+
+/// The label of each write in a protocol that has no decoder.
+const UNDECODED_WRITE: &str = "undecoded write";
 
 /// One end of a connection.
 #[derive(Clone, Debug)]
@@ -57,9 +60,13 @@ pub(super) struct Turn {
     pub(super) request_text: Option<RequestText>,
     /// The position of the request that this is for the callee, once the callee has received it.
     pub(super) request: Option<usize>,
-    /// The number of the write that an HTTP request is.
+    /// How many syncs the callee had completed when this arrived.
+    pub(super) earlier_syncs: u64,
+    /// Whether the callee has begun a sync in a step that this has caused.
+    pub(super) has_caused_sync: bool,
+    /// The number of the write that this is, unless the callee is a database.
     write: Option<usize>,
-    sent_at: Option<Time>,
+    pub(super) sent_at: Option<Time>,
     reply: Vec<u8>,
     pub(super) answer: Option<Answer>,
 }
@@ -89,15 +96,14 @@ impl Link {
 
     /// Whether the caller announces with this data that it is closing the connection. PostgreSQL's `Terminate` gets no reply.
     pub(super) fn is_goodbye(&self, data: &[u8]) -> bool {
-        matches!(self.protocol, Protocol::Database(Database::Postgres(_))) && data == b"X\0\0\0\x04"
+        self.is_to_postgres() && data == b"X\0\0\0\x04"
     }
 
-    /// Whether the callee speaks the protocol of a database, or one that is not text.
-    pub(super) fn is_to_store(&self) -> bool {
-        matches!(self.protocol, Protocol::Database(_) | Protocol::Unreadable)
+    pub(super) fn is_to_postgres(&self) -> bool {
+        matches!(self.protocol, Protocol::Database(Database::Postgres(_)))
     }
 
-    /// Whether a write on this connection would go unnoticed.
+    /// Whether the bytes on this connection don't tell a write from a read.
     pub(super) fn hides_writes(&self) -> bool {
         !self.is_to_database() && !self.turn.request_text.as_ref().is_some_and(|text| text.is_http)
     }
@@ -144,7 +150,10 @@ impl Link {
                     self.protocol = Protocol::Unreadable;
                 }
             }
-            Protocol::Unreadable => turn.answer = Some(Answer::Success),
+            Protocol::Unreadable => {
+                turn.answer = Some(Answer::Success);
+                decoded.settle(turn.write.take(), Outcome::Done);
+            }
             Protocol::Text if REPLY_BYTES <= turn.reply.len() => {}
             Protocol::Text => {
                 turn.reply.extend_from_slice(&data[..data.len().min(REPLY_BYTES - turn.reply.len())]);
@@ -162,17 +171,9 @@ impl Link {
 }
 
 impl Turn {
-    /// Counts a request that was taken for a read as a write, if it has succeeded and the callee has created something for it.
-    /// `has_written` says whether the callee has made a write of its own.
-    pub(super) fn correct_read(&mut self, has_written: impl FnOnce() -> bool, decoded: &mut Decoded) {
-        let doubted = self.request_text.as_mut().filter(|_| self.answer == Some(Answer::Success));
-        let is_created = self.reply.split(|byte| *byte == b' ').nth(1) == Some(b"201");
-        if let Some(change) =
-            doubted.and_then(|text| text.doubted_change.take()).filter(|_| is_created || has_written())
-        {
-            self.write = Some(decoded.add(change));
-            decoded.settle(self.write, Outcome::Done);
-        }
+    /// Whether the status of the reply says that something was created, accepted or done, rather than that here is a result.
+    pub(super) fn is_acknowledged(&self) -> bool {
+        matches!(self.reply.split(|byte| *byte == b' ').nth(1), Some(b"201" | b"202" | b"204"))
     }
 
     fn add_text(&mut self, text: &[u8]) {
@@ -198,12 +199,19 @@ impl Turn {
         let text = self.request_text.as_ref();
         self.label = Some(text.map(|text| text.kind.clone()).unwrap_or_default());
         decoded.settle(self.write.take(), Outcome::Superseded);
-        self.write = text.and_then(|text| text.change.clone()).map(|change| decoded.add(change));
-        decoded.committing.extend(self.write);
-        self.effect = match (self.write, text.is_some_and(|text| text.is_http)) {
-            (Some(_), _) => Effect::Write,
-            (None, true) => Effect::Read,
-            (None, false) => Effect::Unknown,
+        let undecoded = || Change {
+            label: UNDECODED_WRITE.into(),
+            nature: Nature::Call,
+            needs_proof: true,
+            ..Change::default()
         };
+        let (effect, change) = match text.filter(|text| text.is_http).map(|text| text.change.clone()) {
+            Some(Some(change)) => (Effect::Write, Some(change)),
+            Some(None) => (Effect::Read, None),
+            None => (Effect::Unknown, Some(undecoded())),
+        };
+        self.effect = effect;
+        self.write = change.map(|change| decoded.add(change));
+        decoded.committing.extend(self.write);
     }
 }

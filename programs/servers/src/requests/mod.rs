@@ -6,6 +6,9 @@
 mod attribution;
 mod link;
 mod protocols;
+mod keys;
+mod write;
+mod stores;
 mod exchange_names;
 mod files;
 mod durability;
@@ -14,7 +17,6 @@ pub(crate) mod deviations;
 #[cfg(test)]
 mod tests;
 
-use crate::machine::files::FileChange;
 use attribution::Step;
 pub(crate) use files::FileCall;
 use files::FileUse;
@@ -22,15 +24,16 @@ use link::Link;
 pub(crate) use link::Party;
 use protocols::plain_text::Answer;
 pub(crate) use protocols::wording;
-use protocols::{Change, Decoded, Outcome};
+use protocols::{Decoded, Outcome};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::report::ExchangeCounts;
-use seaworthy_engine::engine::trace::FingerprintHasher;
 use seaworthy_engine::scenarios::exchange::{Cause, Exchange};
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::HostEvent;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
+use stores::Stores;
+use write::Write;
 
 /// How long an application gets to repair what a fault has left behind. That is enough for a timer of five minutes.
 pub(crate) const REPAIR_TIME: Span = Span::seconds(360);
@@ -57,10 +60,13 @@ pub(crate) struct Requests {
     rounds: Vec<usize>,
     /// What the run had seen when its first fault struck.
     calm: Option<Calm>,
-    /// The longest lifetime of the keys of each pattern in each store, if they expire.
+    /// The latest lifetime of each key that expires, by its store and its name.
     lifetimes: BTreeMap<(Rc<str>, String), Span>,
     /// The nodes of services that have ended since the first test, and have not started again.
     down: BTreeMap<HostId, Rc<str>>,
+    /// When services have ended since the first test, in order.
+    ends: Vec<(Time, Rc<str>)>,
+    stores: Stores,
     files: FileUse,
     /// The writes that a power loss may still destroy.
     at_risk: VecDeque<usize>,
@@ -86,8 +92,10 @@ struct Request {
     /// Such as `POST /orders`. `None` if it is not text.
     kind: Option<String>,
     is_read: bool,
-    /// A hash of its content, which a retry shares.
-    content: u64,
+    /// See [`Turn::is_acknowledged`](link::Turn::is_acknowledged).
+    is_acknowledged: bool,
+    /// Its text without the headers, which a retry shares.
+    content: String,
     round: usize,
     began_at: Time,
     /// When the service last sent or received something for it.
@@ -120,64 +128,14 @@ struct Owner {
     is_guess: bool,
 }
 
-#[derive(Debug)]
-struct Write {
-    change: Change,
-    at: Time,
-    /// The service that makes it, which is empty for a test, and its host.
-    caller: Rc<str>,
-    host: HostId,
-    /// The service, the disk or the database file that receives it, and its host.
-    callee: Rc<str>,
-    store: HostId,
-    /// `None` for background work.
-    owner: Option<Owner>,
-    outcome: Outcome,
-    /// Whether its reply has reached the caller.
-    is_confirmed: bool,
-    /// For an HTTP request, the position of the request that it is for the callee.
-    handled_by: Option<usize>,
-    /// The changes of files that store it, as long as a power loss may undo them.
-    stored_by: Vec<FileChange>,
-    /// For a write to SQLite, the removal of the journal that commits it.
-    committed_by: Option<FileChange>,
-    /// When a power loss has destroyed it.
-    destroyed_at: Option<Time>,
-}
-
-impl Write {
-    /// A write that has not reached its store yet.
-    fn new(now: Time, change: Change, [caller, callee]: [&Party; 2], owner: Option<Owner>) -> Self {
-        Self {
-            change,
-            at: now,
-            caller: caller.service.clone().unwrap_or_default(),
-            host: caller.host,
-            callee: callee.service.clone().unwrap_or_default(),
-            store: callee.host,
-            owner,
-            outcome: Outcome::Sent,
-            is_confirmed: false,
-            handled_by: None,
-            stored_by: Vec::new(),
-            committed_by: None,
-            destroyed_at: None,
-        }
-    }
-
-    /// Whether it has taken effect, and no power loss has destroyed it.
-    fn is_kept(&self) -> bool {
-        self.outcome == Outcome::Done && self.destroyed_at.is_none()
-    }
-
-    fn is_to_own_disk(&self) -> bool {
-        self.host == self.store
-    }
-}
-
 impl Requests {
     pub(crate) fn begin_round(&mut self) {
         self.rounds.push(self.writes.len());
+    }
+
+    /// Whether a host answers the protocol of PostgreSQL or Redis.
+    pub(crate) fn is_database(&self, host: HostId) -> bool {
+        self.stores.databases.contains(&host)
     }
 
     pub(crate) fn is_calm(&self) -> bool {
@@ -204,9 +162,6 @@ impl Requests {
     pub(crate) fn on_connect(&mut self, now: Time, link: usize, stream: u64, ends: [Party; 2], port: u16) {
         let [caller, callee] = ends;
         self.streams.insert((caller.host, stream), link);
-        if self.rounds.is_empty() {
-            self.files.on_connection_in_setup(&caller, &callee);
-        }
         let owner = self.attribute_call(now, caller.host, link);
         self.links.insert(link, Link::new(caller, callee, port, owner));
     }
@@ -267,18 +222,13 @@ impl Requests {
             link.owner = owner;
             link.read_request(now, data, &mut decoded);
             self.recognize_background_work(now, number);
-            self.note_writes(now, number, decoded);
+            self.note_writes(now, number, decoded, data);
             return;
         }
         let link = self.links.get_mut(&number).expect("`link_of` has found it");
         link.read_reply(data, &mut decoded);
-        let request = link.turn.request;
-        let is_for_request = |write: &Write| {
-            write.outcome == Outcome::Done
-                && write.owner.is_some_and(|it| Some(it.request) == request && !it.is_guess)
-        };
-        link.turn.correct_read(|| self.writes.iter().rev().any(is_for_request), &mut decoded);
-        self.note_writes(now, number, decoded);
+        self.stores.on_reply(now, link, self.calm.is_none());
+        self.note_writes(now, number, decoded, data);
         let Some(answer) = self.links[&number].turn.answer else { return };
         self.end_request_on(number, End::Answered(answer));
         if self.links[&number].turn.name.is_none() {
@@ -300,9 +250,10 @@ impl Requests {
     }
 
     /// The processes of a node have ended.
-    pub(crate) fn on_end_of(&mut self, Party { host, service }: Party) {
+    pub(crate) fn on_end_of(&mut self, now: Time, Party { host, service }: Party) {
         if let Some(service) = service.filter(|_| !self.rounds.is_empty()) {
             self.open.iter().for_each(|it| _ = self.requests[*it].absent.insert(service.clone()));
+            self.ends.push((now, service.clone()));
             self.down.insert(host, service);
         }
         let ended = Vec::from_iter(self.open.extract_if(.., |it| self.requests[*it].host == host));
@@ -346,8 +297,10 @@ impl Requests {
             }
         }
         link.unconfirmed.extend(&received);
-        if link.is_to_store() {
-            self.files.stores.insert(link.callee.host);
+        link.turn.earlier_syncs = self.stores.syncs_of(link.callee.host);
+        self.stores.on_request(link, self.calm.is_none());
+        self.step.received_links.push(number);
+        if link.is_to_database() {
             received.iter().for_each(|write| self.watch_durability(now, *write));
         }
         let link = self.links.get_mut(&number).expect("`link_of` has found it");
@@ -365,7 +318,8 @@ impl Requests {
                 exchange,
                 kind: None,
                 is_read: false,
-                content: 0,
+                is_acknowledged: false,
+                content: String::new(),
                 round: self.rounds.len(),
                 began_at: now,
                 active_at: now,
@@ -378,9 +332,7 @@ impl Requests {
         }
         let request = &mut self.requests[position];
         if let Some(text) = &link.turn.request_text {
-            let mut hasher = FingerprintHasher::default();
-            hasher.bytes(text.content.as_bytes());
-            request.content = hasher.value();
+            request.content.clone_from(&text.content);
             request.kind = Some(text.kind.clone());
             request.is_read = text.is_read();
         }
@@ -390,6 +342,7 @@ impl Requests {
     /// A later part of a reply may still show that it is an error.
     fn end_request_on(&mut self, link: usize, end: End) {
         let Some(position) = self.links[&link].turn.request else { return };
+        self.requests[position].is_acknowledged = self.links[&link].turn.is_acknowledged();
         let known = &mut self.requests[position].end;
         match known {
             None => *known = Some((end, self.writes.len())),
@@ -401,30 +354,5 @@ impl Requests {
             Some(_) => {}
         }
         self.open.retain(|it| *it != position);
-    }
-
-    fn note_writes(&mut self, now: Time, link: usize, decoded: Decoded) {
-        let Link { caller, callee, owner, .. } = &self.links[&link];
-        // The writes of tests keep their numbers, and belong to no service.
-        self.writes
-            .extend(decoded.changes.into_iter().map(|it| Write::new(now, it, [caller, callee], *owner)));
-        for (number, outcome) in decoded.outcomes {
-            self.writes[number].outcome = outcome;
-        }
-        for (number, size) in decoded.sizes {
-            self.writes[number].change.size = Some(size);
-        }
-        for (pattern, lifetime) in decoded.expiries {
-            let longest =
-                self.lifetimes.entry((callee.service.clone().unwrap_or_default(), pattern)).or_default();
-            *longest = lifetime.max(*longest);
-        }
-    }
-
-    /// The caller receives data on a connection.
-    fn confirm_writes(&mut self, link: usize) {
-        for write in std::mem::take(&mut self.link(link).unconfirmed) {
-            self.writes[write].is_confirmed = true;
-        }
     }
 }

@@ -77,6 +77,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     self.note_failed_call(node, CallError::FailedRead);
                 }
             }
+            MachineChange::FirstRead { file } => {
+                if let Some(node) = host.node() {
+                    self.show_file_call_to_requests(node, file, &Call::Machine { change });
+                }
+            }
             MachineChange::SyncErrorReported => {
                 let times = &mut self.world.nodes.machines[node()?].process.fault_times;
                 times

@@ -70,7 +70,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Comes before a node changes or syncs `file`. Only the work that tests cause has files among its effects.
+    /// Comes before a node changes, syncs or first reads `file`. Only the work that tests cause has files among its effects.
     pub(crate) fn show_file_call_to_requests(&mut self, node: NodeId, file: u64, call: &Call) {
         if !self.world.declaration.has_services() || !self.world.nodes.tests.are_used() {
             return;
@@ -94,7 +94,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn show_end_to_requests(&mut self, node: NodeId) {
         if self.world.declaration.has_services() {
             let party = self.party(node.into());
-            self.servers().requests.on_end_of(party);
+            self.world.nodes.requests.on_end_of(self.world.now, party);
         }
     }
 

@@ -145,6 +145,8 @@ pub enum MachineChange {
     LongTimer(u64),
     /// A read has reached a block that the disk cannot read. If `is_short`, it has returned the bytes before `offset`.
     FailedRead { file: u64, offset: u64, is_short: bool },
+    /// A program reads this file of a disk for the first time since its node has started.
+    FirstRead { file: u64 },
 }
 
 impl MachineChange {

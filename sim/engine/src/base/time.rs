@@ -48,6 +48,12 @@ impl Span {
     pub const fn seconds(count: u64) -> Self {
         Self(count * 1_000_000_000)
     }
+
+    /// Drops the digits below a millisecond, which a sentence doesn't need.
+    #[doc(hidden)]
+    pub const fn in_whole_millis(self) -> Self {
+        Self::millis(self.0 / Self::millis(1).0)
+    }
 }
 
 impl Add<Span> for Time {

@@ -14,7 +14,7 @@ FIXED = bool(os.environ.get("FIXED"))
 WORK = os.environ["WORK"]
 JOBS = queue.Queue()
 COPIES = itertools.cycle("ab")
-TABLES = ["orders", "items", "outbox", "charges", "request_log"]
+TABLES = ["orders", "items", "outbox", "charges"]
 
 
 def sql(script):
@@ -39,6 +39,22 @@ def two_commits(order):
     sql(f"BEGIN; {writes} COMMIT;" if FIXED else writes)
     with open("/data/shop.log", "a") as log:
         log.write(f"stored {order}\n")
+
+
+def add_unrelated_items():
+    while not time.sleep(60):
+        sql("INSERT INTO items VALUES (0)")
+
+
+def long_row(order):
+    text = f"{order:>9000}"
+    sql(f"INSERT INTO orders VALUES ({order}); INSERT OR IGNORE INTO charges (rowid, id) VALUES (1, '{' ' * 9000}.')")
+    sql(f"UPDATE charges SET id = '{text}.'")
+
+
+def attached(order):
+    writes = f"INSERT INTO orders VALUES ({order}); INSERT INTO stock.parts VALUES ({order});"
+    sql(f"ATTACH '/data/stock.db' AS stock; CREATE TABLE IF NOT EXISTS stock.parts (id); BEGIN; {writes} COMMIT;")
 
 
 def unsynced(order):
@@ -159,7 +175,7 @@ def migration(order):
 def charge(order):
     is_idempotent = (FIXED or WORK != "retry") and not os.environ.get("CHARGES_AGAIN")
     condition = f"WHERE {order} NOT IN charges" if is_idempotent else ""
-    sql(f"BEGIN; INSERT INTO request_log VALUES ({order}); INSERT INTO charges SELECT {order} {condition}; COMMIT;")
+    sql(f"INSERT INTO charges SELECT {order} {condition}")
 
 
 def create_tables():
@@ -186,6 +202,8 @@ if sys.argv[1] == "api" and (WORK == "job" or (WORK == "swallowed" and FIXED)):
     threading.Thread(target=worker if WORK == "job" else relay).start()
 if sys.argv[1] == "bank" and WORK == "notify":
     threading.Thread(target=ticking_database).start()
+if os.environ.get("TIMER"):
+    threading.Thread(target=add_unrelated_items).start()
 if WORK == "tally":
     threading.Thread(target=count_orders).start()
 if sys.argv[1] == "api" and WORK == "saga":

@@ -69,6 +69,93 @@ fn is_reported_until_fixed(work: &str, variables: &str, account: &str) {
     shop(work, &format!("{variables}, FIXED = '1'"), "").expect(FIRST_RUN, 0, &[]);
 }
 
+/// Gives the shop's data the names of logs, metrics, locks and reads, and gives its log the name of data.
+fn rename_everything(shop: &Suite) {
+    let names = [
+        ("orders", "player_stats"),
+        ("items", "time_logs"),
+        ("outbox", "session_cache"),
+        ("charges", "auth"),
+        ("holds", "search"),
+        ("totals", "retry_attempts"),
+        ("state.", "door.lock."),
+        ("shop.log", "ledger.dat"),
+    ];
+    for file in ["shop.py", "order.sh"].map(|name| shop.0.path(name)) {
+        let text = fs::read_to_string(&file).unwrap();
+        fs::write(&file, names.iter().fold(text, |text, (old, new)| text.replace(old, new))).unwrap();
+    }
+}
+
+#[test]
+#[ignore = "slow: runs real programs on the Linux host"]
+fn no_verdict_depends_on_what_a_table_a_file_or_a_path_is_called() {
+    require!(linux_host);
+    for work in ["two_commits", "retry", "swallowed", "two_copies", "saga", "job"] {
+        for (variables, code) in [("", 3), (", FIXED = '1'", 0)] {
+            let shop = shop(work, variables, "");
+            rename_everything(&shop);
+            shop.expect(FIRST_RUN, code, &[]);
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow: runs real programs on the Linux host"]
+fn a_listed_suspect_accepts_only_its_own_writes() {
+    require!(linux_host);
+    let shop = shop("two_commits", "", "");
+    let report = json(&shop.0.run("run first-faults --seed 0 --format json").expect(3, "").stdout);
+    let [id, former_id] = ["id", "former_id"].map(|key| report["suspects"][0][key].as_str().unwrap());
+    shop.expect("replay", 1, &["half done"]);
+    let with_known = format!("{FIRST_RUN} --known known.txt");
+    fs::write(shop.0.path("known.txt"), format!("{former_id} harmless")).unwrap();
+    shop.expect(&with_known, 0, &[&format!("Replace it with {id}")]);
+    fs::write(shop.0.path("known.txt"), format!("{id} harmless")).unwrap();
+    shop.expect(&with_known, 0, &[]);
+    shop.0.replace(
+        "shop.py",
+        "INSERT INTO items VALUES ({order});\"",
+        "INSERT INTO items VALUES ({order}); INSERT INTO charges VALUES (1);\"",
+    );
+    shop.expect(&with_known, 3, &["but not `INSERT INTO charges`"]);
+    fs::write(shop.0.path("known.txt"), format!("{former_id} harmless")).unwrap();
+    shop.expect(&with_known, 3, &["covers 2 different ones"]);
+}
+
+#[test]
+#[ignore = "slow: runs real programs on the Linux host"]
+fn a_sweep_prints_and_saves_a_suspect_at_once_and_counts_it_as_one_failure() {
+    require!(linux_host);
+    let shop = shop("two_commits", "", "");
+    let sweep = "sweep first-faults --seeds 2 --jobs 1";
+    let result = shop
+        .0
+        .run(&format!("{sweep} --max-failures 2"))
+        .expect(3, "UNDECIDED: 2 runs, 2 distinct; 1 suspect");
+    assert!(
+        result.stderr.contains("seed 0: suspect: api left") && result.stderr.contains("is saved in"),
+        "{}",
+        result.stderr
+    );
+    shop.expect(&format!("{sweep} --max-failures 1"), 3, &["UNDECIDED: 1 run,"]);
+}
+
+#[test]
+#[ignore = "slow: runs real programs on the Linux host"]
+fn a_timer_that_adds_unrelated_rows_repairs_nothing() {
+    require!(linux_host);
+    shop("two_commits", ", TIMER = '1'", "").expect(FIRST_RUN, 3, &["but not `INSERT INTO items`"]);
+}
+
+#[test]
+#[ignore = "slow: runs real programs on the Linux host"]
+fn a_commit_to_sqlite_may_change_only_an_overflow_page_or_several_files() {
+    require!(linux_host);
+    shop("long_row", "", "").expect(FIRST_RUN, 3, &["but not `UPDATE charges`"]);
+    shop("attached", "", "").expect("sweep first-faults --seeds 3 --jobs 1", 0, &[]);
+}
+
 #[test]
 fn two_commits_to_sqlite_can_be_left_half_done() {
     require!(linux_host);
@@ -101,7 +188,7 @@ fn a_missing_write_is_no_suspect_if_a_relay_makes_it_minutes_later() {
     require!(linux_host);
     is_reported_until_fixed("swallowed", "", "half done");
     for (variables, code, part) in
-        [("", 3, "answered `POST /orders/#` with success, but never made"), (", FIXED = '1'", 0, "")]
+        [("", 3, "with success, but `POST /charges/#` in bank"), (", FIXED = '1'", 0, "")]
     {
         let shop = shop("swallowed", variables, "");
         write_scenario_with_lost_call(&shop);
@@ -133,7 +220,7 @@ fn a_job_that_is_an_upsert_can_be_done_twice() {
         ORDER.replace("$RANDOM$RANDOM", "$customer$item")
     );
     for (variables, code, part) in
-        [("", 3, "did a job twice: it made `UPDATE totals`"), (", FIXED = '1'", 0, "")]
+        [("", 3, "repeated work of a job: it made `UPDATE totals`"), (", FIXED = '1'", 0, "")]
     {
         let shop = shop("tally", variables, "");
         fs::write(shop.0.path("order.sh"), &two_orders).unwrap();
@@ -171,7 +258,7 @@ fn a_job_in_memory_is_lost_with_its_process() {
     is_reported_until_fixed(
         "job",
         "",
-        "never finished a job: without faults, each `POST /orders/#` is followed by `INSERT INTO items`",
+        "left out work of a job: without faults, each `POST /orders/#` is followed by `INSERT INTO items`",
     );
 }
 

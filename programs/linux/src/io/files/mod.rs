@@ -15,7 +15,7 @@ pub(super) mod inputs;
 pub(super) mod real_tmp;
 pub(super) mod own_folder;
 pub(super) mod watches;
-mod reports;
+pub(super) mod reports;
 pub(super) mod times;
 pub(super) mod changes;
 pub(super) mod permissions;

@@ -91,6 +91,14 @@ pub(super) fn report_attributes(kernel: &mut Kernel, inode: &Inode) {
     });
 }
 
+pub(in crate::io) fn report_read(kernel: &mut Kernel, inode: &Inode) {
+    if let Some(file) = inode.on_disk()
+        && kernel.io.read_files.insert(file)
+    {
+        kernel.report(MachineChange::FirstRead { file });
+    }
+}
+
 /// Reports a new name. A file that the simulator does not know gets the number from `number`, and is reported with its content.
 pub(super) fn report_name(
     kernel: &mut Kernel,

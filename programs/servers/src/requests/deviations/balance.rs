@@ -2,7 +2,7 @@
 
 use super::has_same_object;
 use crate::requests::Write;
-use crate::requests::protocols::Outcome;
+use crate::requests::protocols::{Nature, Outcome};
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Time;
 use std::ops::Range;
@@ -10,8 +10,8 @@ use std::ops::Range;
 /// All writes of one name by one service.
 #[derive(Default)]
 pub(super) struct Series<'a> {
-    /// Each with its number. It is never empty.
-    pub(super) writes: Vec<(usize, &'a Write)>,
+    /// It is never empty.
+    pub(super) writes: Vec<&'a Write>,
     /// The calls that have ended their job with a refusal, as when a card is declined.
     pub(super) declines: Vec<Entry>,
 }
@@ -44,12 +44,18 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    pub(super) fn of((number, write): (usize, &Write)) -> Self {
-        Self { number, at: write.at, is_batch: false, is_harmless: false }
+    pub(super) fn of_cause(write: &Write) -> Self {
+        Self { number: write.number, at: write.at, is_batch: false, is_harmless: false }
     }
 
-    pub(super) fn of_decline(call: (usize, &Write)) -> Self {
-        Self { is_harmless: true, ..Self::of(call) }
+    /// A poll can take a job that was added after the poll was sent, so it counts from its answer on.
+    pub(super) fn of_effect(write: &Write) -> Self {
+        let answered_after = write.answered_after.filter(|_| write.change.nature == Nature::Take);
+        Self { number: answered_after.map_or(write.number, |count| count - 1), ..Self::of_cause(write) }
+    }
+
+    pub(super) fn of_decline(call: &Write) -> Self {
+        Self { is_harmless: true, ..Self::of_effect(call) }
     }
 }
 
@@ -61,85 +67,80 @@ impl<'a> Series<'a> {
     {
         let alike = all.filter(|it| it.first().caller == write.caller && has_same_object(it.first(), write));
         let mut writes = Vec::from_iter(alike.flat_map(|it| it.writes.iter().copied()));
-        writes.sort_shared_by_key(|(number, _)| *number);
+        writes.sort_shared_by_key(|write| write.number);
         Self { writes, declines: Vec::new() }
     }
 
-    /// The writes with these numbers, of which there must be at least one.
-    pub(super) fn only(&self, has_number: impl Fn(usize) -> bool) -> Self {
-        let writes = self.writes.iter().copied().filter(|(number, _)| has_number(*number));
-        Self { writes: writes.collect(), declines: self.declines.clone() }
+    /// `is_wanted` must hold for at least one write.
+    pub(super) fn only(&self, is_wanted: impl Fn(&Write) -> bool) -> Self {
+        Self {
+            writes: self.writes.iter().copied().filter(|it| is_wanted(it)).collect(),
+            declines: self.declines.clone(),
+        }
     }
 
     pub(super) fn first(&self) -> &'a Write {
-        self.writes[0].1
+        self.writes[0]
     }
 
-    /// Adds the declines among these `numbers` to the entries.
+    /// The entries and the declines that have one of these `numbers`, in order.
     pub(super) fn with_declines(
         &self,
         entries: impl Iterator<Item = Entry>,
-        numbers: Range<usize>,
+        numbers: &Range<usize>,
     ) -> Vec<Entry> {
-        let declines = self.declines.iter().copied().filter(|it| numbers.contains(&it.number));
-        let mut all = Vec::from_iter(entries.chain(declines));
+        let mut all = Vec::from_iter(entries.chain(self.declines.iter().copied()));
+        all.retain(|entry| numbers.contains(&entry.number));
         all.sort_shared_by_key(|entry| entry.number);
         all
     }
 
-    fn done_in(&self, numbers: &Range<usize>) -> impl Iterator<Item = (usize, &'a Write)> {
-        let is_done = |write: &Write| matches!(write.outcome, Outcome::Done | Outcome::Possible);
-        self.writes.iter().copied().filter(move |(number, write)| numbers.contains(number) && is_done(write))
+    fn done(&self) -> impl Iterator<Item = &'a Write> {
+        self.writes.iter().copied().filter(|write| write.may_be_done())
     }
 
-    /// The writes from number `since` on, without those that their request has repeated because it got no reply.
-    pub(super) fn without_retried(&self, since: usize) -> impl Iterator<Item = (usize, &'a Write)> {
-        let is_retried = move |position: usize, write: &Write| {
-            let request = |it: &Write| it.owner.map(|owner| owner.request);
-            let is_retry = |(_, later): &(usize, &Write)| request(later) == request(write) && later.is_kept();
-            !write.is_confirmed && write.owner.is_some() && self.writes[position + 1..].iter().any(is_retry)
+    /// The causes from number `since` on, without those that their request has repeated because it got no reply.
+    pub(super) fn causes(&self, since: usize, is_wanted: impl Fn(&Write) -> bool) -> Vec<Entry> {
+        let is_retried = |write: &Write| {
+            let is_retry =
+                |it: &&Write| write.number < it.number && it.request() == write.request() && it.is_kept();
+            !write.is_confirmed && write.owner.is_some() && self.writes.iter().any(is_retry)
         };
-        let writes = self.writes.iter().copied().enumerate();
-        writes
-            .filter(move |(position, (number, write))| since <= *number && !is_retried(*position, write))
-            .map(|(_, it)| it)
-    }
-
-    /// The causes that may have given a worker something new to do.
-    pub(super) fn possible(&self, since: usize) -> Vec<Entry> {
-        let writes = self.without_retried(since);
-        writes
-            .filter(|(_, write)| matches!(write.outcome, Outcome::Done | Outcome::Possible))
-            .map(Entry::of)
+        self.done()
+            .filter(|it| since <= it.number && is_wanted(it) && !is_retried(it))
+            .map(Entry::of_cause)
             .collect()
     }
 
     /// The effects that may have been made. One that changes nothing counts too, unless it is a poll.
-    pub(super) fn tried(&self, since: usize, rounds: &[Range<usize>]) -> Vec<Entry> {
-        let calm = since..rounds.last().map_or(since, |round| round.end);
-        let is_poll = self
-            .writes
-            .iter()
-            .any(|(number, write)| *number < calm.end && write.outcome == Outcome::NoEffect);
-        let usual_size = self.done_in(&calm).filter_map(|(_, write)| write.change.size).max().unwrap_or(0);
-        let is_tried = |write: &Write| match write.outcome {
-            Outcome::Done | Outcome::Possible => write.destroyed_at.is_none(),
+    pub(super) fn tried(&self, calm: &Range<usize>) -> Vec<Entry> {
+        let is_poll = self.writes.iter().any(|it| it.number < calm.end && it.outcome == Outcome::NoEffect);
+        let usual_size =
+            self.done().filter(|it| calm.contains(&it.number)).filter_map(|it| it.change.size).max();
+        let is_tried = |write: &&Write| match write.outcome {
             Outcome::NoEffect => !is_poll,
-            Outcome::Sent | Outcome::Refused | Outcome::Superseded => false,
+            _ => write.may_be_done() && write.destroyed_at.is_none(),
         };
-        let entry = |(number, write): (usize, &Write)| {
-            let is_large = write.change.size.is_none_or(|size| 5 * usual_size < 4 * size);
-            Entry { is_batch: is_large && write.outcome != Outcome::NoEffect, ..Entry::of((number, write)) }
+        let entry = |write: &Write| {
+            let is_batch = is_batch(write, usual_size) && write.outcome != Outcome::NoEffect;
+            Entry { is_batch, ..Entry::of_effect(write) }
         };
-        let tried = self.writes.iter().copied().filter(|(number, write)| since <= *number && is_tried(write));
-        self.with_declines(tried.map(entry), since..usize::MAX)
+        self.with_declines(self.writes.iter().copied().filter(is_tried).map(entry), &(calm.start..usize::MAX))
     }
+}
+
+/// A write may stand for many pieces of work if it is a quarter larger than usual, or if its size says nothing.
+pub(super) fn is_batch(write: &Write, usual_size: Option<usize>) -> bool {
+    write.change.size.is_none_or(|size| 5 * usual_size.unwrap_or(0) < 4 * size)
 }
 
 /// `None` unless each calm round has both writes in the same ratio, and no effect comes before its cause.
 pub(super) fn ratio(causes: &Series<'_>, effects: &Series<'_>, rounds: &[Range<usize>]) -> Option<Ratio> {
     let entries = |round: &Range<usize>| {
-        [causes, effects].map(|it| it.with_declines(it.done_in(round).map(Entry::of), round.clone()))
+        [
+            causes.with_declines(causes.done().map(Entry::of_cause), round),
+            effects.with_declines(effects.done().map(Entry::of_effect), round),
+        ]
     };
     let all = Vec::from_iter(rounds.iter().map(entries));
     let [causes, effects] =
@@ -158,7 +159,7 @@ pub(super) fn balance(causes: &[Entry], effects: &[Entry], ratio: Ratio) -> Bala
     let mut owed = 0;
     let mut causes = causes.iter().peekable();
     for effect in effects.iter().map(Some).chain([None]) {
-        while let Some(cause) = causes.next_if(|cause| effect.is_none_or(|it| cause.number < it.number)) {
+        while let Some(cause) = causes.next_if(|cause| effect.is_none_or(|it| cause.number <= it.number)) {
             owed += ratio.effects;
             balance.owed_since.get_or_insert(cause.at);
             balance.trailing = 0;

@@ -1,10 +1,13 @@
 //! Finds the work that has had other effects than it always has without faults.
 //!
 //! `usual` learns the writes of each kind of request from the requests that succeed, and `of_requests` compares the others with them.
-//! `of_jobs` does the same for the writes that follow a request's reply, such as those of a worker.
+//! `of_jobs` does the same for the writes that follow a request's reply, such as those of a worker. Names only tell writes apart: no
+//! rule depends on what a table, a key, a file or a path is called.
 
 mod usual;
+mod harmless;
 mod of_requests;
+mod repairs;
 mod of_jobs;
 mod balance;
 
@@ -32,6 +35,25 @@ pub(crate) struct Deviation {
     pub(crate) effect: Effect,
     /// The writes that the effect is about.
     pub(crate) writes: Vec<WriteCount>,
+    pub(crate) setback: Option<Setback>,
+}
+
+/// What a fault has done to the work.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Setback {
+    /// The service has sent a write, or the command that commits it, and that has never reached the store.
+    Lost { command: String, store: String },
+    /// The service has gone down. `after` is its last write before that.
+    WentDown { at: Time, after: Option<String> },
+}
+
+/// The result of comparing a run so far.
+pub(crate) struct Findings {
+    pub(crate) deviations: Vec<Deviation>,
+    /// The run's counts, together with what could not be compared.
+    pub(crate) counts: ExchangeCounts,
+    /// Whether a write has passed for a repair that may yet turn out to have a timer of its own.
+    pub(crate) has_doubtful_repair: bool,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -40,7 +62,7 @@ pub(crate) enum Effect {
     HalfDone { failure: Failure, made: Vec<WriteCount>, possible: Vec<WriteCount> },
     /// A request has succeeded without the writes.
     Missing,
-    /// A request has repeated a call, and the writes have taken effect once more.
+    /// A request has repeated a call, and the writes have taken effect more often than usual.
     Doubled,
     /// A request has succeeded, and a power loss has then destroyed the writes.
     Destroyed { at: Time, store: HostId },
@@ -65,15 +87,16 @@ pub(crate) struct WriteCount {
 }
 
 impl Requests {
-    /// The deviations so far, and the run's counts together with what could not be compared. Jobs count only if they have had
-    /// the time to finish.
-    pub(crate) fn deviations(&self, now: Time, includes_jobs: bool) -> (Vec<Deviation>, ExchangeCounts) {
+    /// `wait_began_at` says since when the application has had time for repairs. Without that, its jobs may still be under way.
+    pub(crate) fn compare(&mut self, now: Time, wait_began_at: Option<Time>) -> Findings {
+        self.refine_key_patterns();
         let comparison = Comparison::new(self);
         let mut counts = self.counts.clone();
-        let mut found = comparison.of_requests(now, &mut counts);
+        let mut repairs = repairs::Repairs::new(&comparison, wait_began_at.unwrap_or(now)..now);
+        let mut deviations = comparison.of_requests(now, &mut repairs, &mut counts);
         let of_jobs = comparison.of_jobs(&mut counts);
-        found.extend(of_jobs.into_iter().filter(|_| includes_jobs));
-        (found, counts)
+        deviations.extend(of_jobs.into_iter().filter(|_| wait_began_at.is_some()));
+        Findings { deviations, counts, has_doubtful_repair: repairs.is_doubtful }
     }
 }
 

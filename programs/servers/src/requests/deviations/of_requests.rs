@@ -1,7 +1,8 @@
 //! Compares each request that has met a fault with the successful requests of its kind.
 
+use super::repairs::Repairs;
 use super::usual::{Comparison, Kind, has_succeeded, kind_of};
-use super::{Deviation, Effect, Failure, Tally, counts_of, has_same_object, name_of, tally_of};
+use super::{Deviation, Effect, Failure, Setback, Tally, counts_of, has_same_object, name_of, tally_of};
 use crate::requests::protocols::plain_text::Answer;
 use crate::requests::protocols::{Nature, Outcome};
 use crate::requests::{End, Request, Write};
@@ -16,7 +17,12 @@ struct NoComparison;
 
 impl<'a> Comparison<'a> {
     /// Also counts the requests that cannot be compared.
-    pub(super) fn of_requests(&self, now: Time, counts: &mut ExchangeCounts) -> Vec<Deviation> {
+    pub(super) fn of_requests(
+        &self,
+        now: Time,
+        repairs: &mut Repairs<'_, 'a>,
+        counts: &mut ExchangeCounts,
+    ) -> Vec<Deviation> {
         let mut found = Vec::new();
         for (position, request) in self.all.requests.iter().enumerate() {
             let Some(kind) = kind_of(request) else {
@@ -32,14 +38,17 @@ impl<'a> Comparison<'a> {
                 }),
                 None => self.missing_despite_success(position, kind),
             };
+            let missing =
+                missing.filter(|(_, missing)| !missing.is_empty() && !repairs.make_up_for(position, missing));
             for (effect, writes) in
-                [missing, self.doubled(position, kind), self.destroyed(position)].into_iter().flatten()
+                [missing, self.doubled(position, kind), self.destroyed(position, kind)].into_iter().flatten()
             {
                 found.push(Deviation {
                     host: request.host,
                     service: kind.0.to_owned(),
                     work: self.usual_writes(kind).0,
                     began_at: request.began_at,
+                    setback: self.lost_write(position, &writes),
                     effect,
                     writes: counts_of(writes),
                 });
@@ -54,13 +63,13 @@ impl<'a> Comparison<'a> {
         kind: Kind<'a>,
         failure: Failure,
     ) -> Result<Option<(Effect, Tally<'a>)>, NoComparison> {
-        if self.made_by(position).all(|(_, write)| self.is_harmless_alone(write)) {
+        if self.made_by(position).all(|write| self.is_harmless_alone(write, kind)) {
             return Ok(None);
         }
         let missing = self.missing(position, kind, &[Outcome::Done, Outcome::Possible])?;
         let [made, possible] =
             [Outcome::Done, Outcome::Possible].map(|it| counts_of(self.tally(position, &[it])));
-        Ok((!missing.is_empty()).then_some((Effect::HalfDone { failure, made, possible }, missing)))
+        Ok(Some((Effect::HalfDone { failure, made, possible }, missing)))
     }
 
     /// Data can keep any request from a write, so this takes a call that has failed or a store that was down.
@@ -78,7 +87,7 @@ impl<'a> Comparison<'a> {
         is_explained.then_some((Effect::Missing, missing))
     }
 
-    /// The usual writes that a request has not made with one of these outcomes, unless something has made up for them.
+    /// The usual writes that a request has not made with one of these outcomes, unless it has compensated for them.
     fn missing(
         &self,
         position: usize,
@@ -96,8 +105,7 @@ impl<'a> Comparison<'a> {
                 .map(|(name, count)| (*name, count.saturating_sub(*tried.get(name).unwrap_or(&0))));
             Tally::from_iter(rest.filter(|(_, count)| 0 < *count))
         };
-        let made =
-            self.made_by(position).map(|(_, write)| write).filter(|write| !self.is_harmless_alone(write));
+        let made = self.made_by(position).filter(|write| !self.is_harmless_alone(write, kind));
         let is_alike = |usual: &&Tally<'a>| made.clone().all(|write| usual.contains_key(&name_of(write)));
         let mut candidates = Vec::from_iter(usual.into_iter().filter(is_alike).map(lacking));
         // A write that was lost on its way shows that the request meant to do more, even if others succeed without it.
@@ -106,12 +114,16 @@ impl<'a> Comparison<'a> {
         if candidates.iter().any(explains_loss) {
             candidates.retain(explains_loss);
         }
-        let missing = candidates.into_iter().min_by_key(|it| it.values().sum::<u32>()).ok_or(NoComparison)?;
-        let is_made_up = !missing.is_empty()
-            && (self.is_retried(position, &missing)
-                || self.is_repaired(position, &missing)
-                || self.is_done_without_message(position, &missing));
-        Ok(if is_made_up { Tally::new() } else { missing })
+        candidates.into_iter().min_by_key(|it| it.values().sum::<u32>()).ok_or(NoComparison)
+    }
+
+    /// The first of these writes that a request has sent in vain.
+    fn lost_write(&self, position: usize, writes: &Tally<'a>) -> Option<Setback> {
+        let lost = self
+            .writes_of(position)
+            .find(|it| it.outcome == Outcome::Sent && writes.contains_key(&name_of(it)))?;
+        let command = lost.change.commit.unwrap_or(&lost.change.label).to_owned();
+        Some(Setback::Lost { command, store: lost.callee.to_string() })
     }
 
     /// The writes that have taken effect for a call whose reply was lost or was an error, and again for a later one.
@@ -124,16 +136,14 @@ impl<'a> Comparison<'a> {
                 || request.broken_after.is_some()
                     && (!write.is_confirmed || write.outcome == Outcome::Possible)
         };
-        let in_doubt = self.writes_of(position).map(|(_, write)| write).filter(is_in_doubt);
+        let in_doubt = self.writes_of(position).filter(is_in_doubt);
         let doubled = Tally::from_iter(in_doubt.flat_map(|call| self.doubled_by(call, position, kind)));
         (!doubled.is_empty()).then_some((Effect::Doubled, doubled))
     }
 
     /// Only repetitions of the same call count. Another call that changes the same data may be a compensation.
     fn doubled_by(&self, call: &'a Write, position: usize, kind: Kind<'a>) -> Tally<'a> {
-        let alike = |position| {
-            self.writes_of(position).map(|(_, write)| write).filter(|write| name_of(write) == name_of(call))
-        };
+        let alike = |position| self.writes_of(position).filter(|write| name_of(write) == name_of(call));
         let traces_of = |calls: Vec<&'a Write>| tally_of(calls.into_iter().flat_map(|it| self.traces_of(it)));
         let is_retried = self.all.requests[position].broken_after.is_some();
         let of_request = if is_retried { alike(position).collect() } else { vec![call] };
@@ -154,118 +164,52 @@ impl<'a> Comparison<'a> {
     /// The background calls with the same content as this call of a request, unless another request makes such a call too.
     fn later_repetitions(&self, call: &Write, position: usize) -> Vec<&'a Write> {
         let Some(content) = self.content_of(call) else { return Vec::new() };
-        let all = self.all.writes.iter().enumerate().filter(|(_, write)| self.matters(write));
-        let copies = all.filter(|(_, it)| it.caller == call.caller && self.content_of(it) == Some(content));
-        let (later, of_requests): (Vec<_>, Vec<_>) =
-            copies.partition(|(number, _)| self.is_in_background(*number));
-        let is_unique =
-            of_requests.iter().all(|(_, it)| it.owner.is_some_and(|owner| owner.request == position));
-        later.into_iter().map(|(_, write)| write).filter(|write| is_unique && call.at <= write.at).collect()
+        let is_copy = |it: &&Write| {
+            it.caller == call.caller && self.content_of(it) == Some(content) && self.matters(it)
+        };
+        let (mut later, of_requests): (Vec<_>, Vec<_>) =
+            self.all.writes.iter().filter(is_copy).partition(|it| self.is_in_background(it));
+        let is_unique = of_requests.iter().all(|it| it.request() == Some(position));
+        later.retain(|write| is_unique && call.at <= write.at);
+        later
     }
 
-    fn is_message(&self, write: &Write) -> bool {
+    pub(super) fn is_message(&self, write: &Write) -> bool {
         let is_consumer =
             |other: &Write| other.change.nature == Nature::Take && has_same_object(write, other);
         write.change.nature == Nature::Push && self.all.writes.iter().any(is_consumer)
     }
 
     /// A service may restore a file from another one that it has synced, as from a write-ahead log.
-    fn destroyed(&self, position: usize) -> Option<(Effect, Tally<'a>)> {
+    fn destroyed(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
         let request = &self.all.requests[position];
         if !has_succeeded(request) || request.is_read {
             return None;
         }
-        let made = self.made_by(position).map(|(_, write)| write);
-        let has_source = made.clone().any(|write| write.destroyed_at.is_none());
+        let has_source = self.made_by(position).any(|write| write.destroyed_at.is_none());
         let is_restored = |write: &Write, at: Time| {
             has_source
-                && self.done_in_background().any(|(_, later)| at <= later.at && has_same_object(write, later))
+                && self.done_in_background().any(|later| at <= later.at && has_same_object(write, later))
         };
-        let mut lost =
-            made.filter(|write| write.destroyed_at.is_some_and(|at| !is_restored(write, at))).peekable();
-        let first = lost.peek()?;
+        let is_lost = |write: &&Write| {
+            write.destroyed_at.is_some_and(|at| !is_restored(write, at))
+                && !self.is_occasional_file(write, kind)
+        };
+        let lost = Vec::from_iter(self.made_by(position).filter(is_lost));
+        let first = lost.first()?;
         Some((Effect::Destroyed { at: first.destroyed_at?, store: first.store }, tally_of(lost)))
-    }
-
-    fn made_by(&self, position: usize) -> impl Iterator<Item = (usize, &'a Write)> + Clone {
-        self.writes_of(position).filter(|(_, write)| write.outcome == Outcome::Done)
-    }
-
-    pub(super) fn done_in_background(&self) -> impl Iterator<Item = (usize, &'a Write)> + Clone {
-        let all = self.all;
-        let writes = self.background.iter().map(move |number| (*number, &all.writes[*number]));
-        writes.filter(|(_, write)| write.outcome == Outcome::Done)
     }
 
     /// Whether a request, after one of its calls failed, has changed the same data again or has made an unusual write.
     fn compensates(&self, position: usize, usual: &[&Tally<'a>]) -> bool {
         let Some(broken_after) = self.all.requests[position].broken_after else { return false };
-        let made = self.made_by(position);
-        let earlier = made.clone().filter(|(number, _)| *number < broken_after);
-        made.filter(|(number, _)| broken_after <= *number).any(|(_, later)| {
-            earlier.clone().any(|(_, write)| has_same_object(write, later))
-                || !usual.iter().any(|tally| tally.contains_key(&name_of(later)))
+        let (earlier, later): (Vec<_>, Vec<_>) =
+            self.made_by(position).partition(|it| it.number < broken_after);
+        later.into_iter().any(|later| {
+            let is_unusual = !usual.iter().any(|tally| tally.contains_key(&name_of(later)));
+            earlier.iter().any(|write| has_same_object(write, later))
+                || is_unusual && !later.change.is_counter()
         })
-    }
-
-    /// Whether the client has repeated a request, which has then made the missing writes without doubling the others.
-    fn is_retried(&self, position: usize, missing: &Tally<'a>) -> bool {
-        let failed = &self.all.requests[position];
-        let later = self.all.requests.iter().enumerate().skip(position + 1);
-        // A test that runs again makes the same request anew, whereas a service may retry at any time.
-        let is_from_service = self.all.links[&failed.link].caller.service.is_some();
-        let mut retries = later
-            .take_while(|(_, it)| is_from_service || it.round == failed.round)
-            .filter(|(_, it)| it.content == failed.content && it.service == failed.service);
-        retries.any(|(retry, _)| {
-            let made = self.tally(retry, &[Outcome::Done]);
-            let is_doubled = |write: &Write| {
-                let is_repeated = made.get(&name_of(write)) > missing.get(&name_of(write));
-                write.change.nature.accumulates() && is_repeated
-            };
-            missing.keys().all(|name| made.contains_key(name))
-                && !self.made_by(position).any(|(_, write)| is_doubled(write))
-        })
-    }
-
-    /// Whether background work has later made the missing writes, or has changed the request's data in a way that it never does
-    /// without faults.
-    fn is_repaired(&self, position: usize, missing: &Tally<'a>) -> bool {
-        let began_at = self.all.requests[position].began_at;
-        let first = self.made_by(position).last().map_or(0, |(number, _)| number);
-        let later = self.later_work().filter(|(number, write)| first < *number && began_at <= write.at);
-        let calm = self.all.calm.map_or(first, |calm| calm.writes);
-        let is_usual = |write| {
-            self.done_in_background().any(|(number, it)| number < calm && name_of(it) == name_of(write))
-        };
-        let is_cleanup = |later: &'a Write| {
-            self.made_by(position).any(|(_, write)| has_same_object(write, later)) && !is_usual(later)
-        };
-        missing.keys().all(|name| later.clone().any(|(_, write)| name_of(write) == *name))
-            || later.clone().any(|(_, write)| is_cleanup(write))
-    }
-
-    /// Whether only messages to a worker are missing, and the worker has found the job by itself.
-    fn is_done_without_message(&self, position: usize, missing: &Tally<'a>) -> bool {
-        let is_message = |name| {
-            self.all.writes.iter().find(|it| name_of(it) == name).is_some_and(|it| self.is_message(it))
-        };
-        missing.keys().copied().all(is_message)
-            && self.made_by(position).any(|(_, it)| self.has_no_open_jobs(it))
-    }
-
-    /// The background work, and the writes that were only guessed to belong to a request that doesn't usually make so many.
-    fn later_work(&self) -> impl Iterator<Item = (usize, &'a Write)> + Clone {
-        let is_surplus = |write: &Write| {
-            let Some(owner) = write.owner.filter(|owner| owner.is_guess) else { return false };
-            let Some(kind) = kind_of(&self.all.requests[owner.request]) else { return false };
-            let count_in = |tally: &Tally<'_>| tally.get(&name_of(write)).copied().unwrap_or(0);
-            let count = count_in(&self.tally(owner.request, &[Outcome::Done]));
-            self.usual_writes(kind).1.iter().any(|usual| count_in(usual) < count)
-        };
-        let all = self.all.writes.iter().enumerate();
-        let guessed = all.filter(move |(_, write)| write.outcome == Outcome::Done && is_surplus(write));
-        self.done_in_background().chain(guessed)
     }
 }
 

@@ -1,23 +1,14 @@
 //! Sorts the writes of a run by their requests, and learns what each kind of request writes when it succeeds.
 
+use super::harmless::HarmlessWrites;
 use super::{Tally, WriteName, name_of, tally_of};
 use crate::requests::protocols::plain_text::Answer;
 use crate::requests::protocols::{Nature, Outcome};
-use crate::requests::{End, REPAIR_TIME, Request, Requests, Write};
-use seaworthy_printed::log_template::is_among;
+use crate::requests::{End, Request, Requests, Write};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// With fewer kinds of requests, a write that they all make may well be their purpose.
 const KINDS_FOR_BOOKKEEPING: usize = 3;
-
-/// A key, a table or a file with one of these words in its name only measures the application.
-const METRIC_WORDS: &str = "metric metrics stats statistics heartbeat heartbeats";
-
-/// A write with one of these words in its label only records that a client was there.
-const VISIT_WORDS: &str = "session sessions last rate ratelimit";
-
-/// A table or a key with one of these words in its name notes each call, even one that is recognized as a repetition.
-const AUDIT_WORDS: &str = "log logs audit";
 
 /// The most services through which a call is followed.
 const CALL_DEPTH_MAX: u32 = 8;
@@ -25,146 +16,107 @@ const CALL_DEPTH_MAX: u32 = 8;
 /// A service, and a kind of request that it handles.
 pub(super) type Kind<'a> = (&'a str, &'a str);
 
-/// A store, and a table or the pattern of a key or a file.
-type Object<'a> = (&'a str, &'a str);
-
 pub(super) struct Comparison<'a> {
     pub(super) all: &'a Requests,
-    /// For each request, the numbers of its writes.
-    writes: Vec<Vec<usize>>,
-    /// The numbers of the writes that services have made for no request, or after its successful reply, in order.
-    pub(super) background: Vec<usize>,
+    pub(super) harmless: HarmlessWrites<'a>,
+    /// The writes of each request.
+    writes: Vec<Vec<&'a Write>>,
+    /// The writes that services have made for no request, or after its successful reply, in order.
+    background: Vec<&'a Write>,
     /// The requests of each kind that have succeeded without any trouble.
     examples: BTreeMap<Kind<'a>, Vec<usize>>,
     /// What those have written.
     successes: BTreeMap<Kind<'a>, BTreeSet<Tally<'a>>>,
     /// For each service, the writes that it makes for any request.
     bookkeeping: BTreeSet<(&'a str, WriteName<'a>)>,
-    /// The files and keys that reading requests fill, such as caches and access logs.
-    filled_by_reads: BTreeSet<Object<'a>>,
-    /// The patterns of the files that are logs.
-    logs: BTreeSet<&'a str>,
-    /// The services that store something for requests, other than in an audit log.
-    keepers_of_data: BTreeSet<&'a str>,
+    /// The kinds of requests that only ask for something, although their method may write.
+    queries: BTreeSet<Kind<'a>>,
 }
 
 impl<'a> Comparison<'a> {
     pub(super) fn new(all: &'a Requests) -> Self {
         let mut comparison = Self {
             all,
+            harmless: HarmlessWrites::of(all),
             writes: vec![Vec::new(); all.requests.len()],
             background: Vec::new(),
             examples: BTreeMap::new(),
             successes: BTreeMap::new(),
             bookkeeping: BTreeSet::new(),
-            filled_by_reads: filled_by_reads(all),
-            logs: logs(all),
-            keepers_of_data: keepers_of_data(all),
+            queries: BTreeSet::new(),
         };
         comparison.sort_writes();
         for (position, request) in all.requests.iter().enumerate() {
             // A request that does nothing, such as a health check, must not hide what all the others have in common.
             let does_something = !request.calls.is_empty() || !comparison.writes[position].is_empty();
-            let is_typical = request.broken_after.is_none()
-                && request.absent.is_empty()
-                && does_something
-                && has_succeeded(request);
+            let had_no_trouble = request.broken_after.is_none() && request.absent.is_empty();
+            let is_typical = does_something && had_no_trouble && has_succeeded(request);
             if let Some(kind) = kind_of(request).filter(|_| is_typical) {
                 comparison.examples.entry(kind).or_default().push(position);
             }
         }
-        // The second pass leaves out the bookkeeping that the first one has shown.
+        // The second pass leaves out the bookkeeping and the queries that the first one has shown.
         comparison.learn_usual_writes();
         comparison.bookkeeping = comparison.find_bookkeeping();
+        comparison.queries = comparison.find_queries();
+        comparison.background.retain(|write| !comparison.queries.contains(&name_of(write)));
         comparison.learn_usual_writes();
         comparison
     }
 
     fn sort_writes(&mut self) {
         let all = self.all;
-        let writes =
-            all.writes.iter().enumerate().filter(|(_, it)| !it.caller.is_empty() && self.matters(it));
-        let writes = Vec::from_iter(writes);
-        let is_for_request = |(number, write): (usize, &Write)| {
+        let writes = Vec::from_iter(all.writes.iter().filter(|it| !it.caller.is_empty() && self.matters(it)));
+        let is_for_request = |write: &Write| {
             write.owner.is_some_and(|owner| match &all.requests[owner.request] {
-                Request { end: Some((End::Answered(Answer::Success), end)), .. } if *end <= number => false,
+                Request { end: Some((End::Answered(Answer::Success), end)), .. } if *end <= write.number => {
+                    false
+                }
                 request => !(owner.is_guess && request.is_read),
             })
         };
         // A timer may continue a request or a job, so a write that jobs make without faults is taken for a job's.
         let calm = all.end_of_setup()..all.end_of_calm();
-        let of_jobs = writes.iter().filter(|it| calm.contains(&it.0) && !is_for_request(**it));
-        let of_jobs = BTreeSet::from_iter(of_jobs.map(|(_, write)| (&write.caller, name_of(write))));
-        for (number, write) in writes {
-            let is_of_job = || of_jobs.contains(&(&write.caller, name_of(write)));
-            match write
-                .owner
-                .filter(|owner| is_for_request((number, write)) && !(owner.is_guess && is_of_job()))
-            {
-                Some(owner) => self.writes[owner.request].push(number),
-                None => self.background.push(number),
+        let of_jobs = writes.iter().filter(|it| calm.contains(&it.number) && !is_for_request(it));
+        let of_jobs = BTreeSet::from_iter(of_jobs.map(|write| (&write.caller, name_of(write))));
+        for write in writes {
+            let is_of_job = of_jobs.contains(&(&write.caller, name_of(write)));
+            match write.owner.filter(|owner| is_for_request(write) && !(owner.is_guess && is_of_job)) {
+                Some(owner) => self.writes[owner.request].push(write),
+                None => self.background.push(write),
             }
         }
     }
 
-    /// Logs, metrics and caches hold no data of the application, and a key that soon expires needs no removal.
     pub(super) fn matters(&self, write: &Write) -> bool {
-        let object = &write.change.object;
-        if write.outcome == Outcome::Superseded || has_word(object, METRIC_WORDS) {
-            return false;
-        }
-        if write.is_to_own_disk() {
-            return !self.logs.contains(&**object)
-                && !self.filled_by_reads.contains(&(&*write.callee, &**object));
-        }
-        let lifetime = || self.all.lifetimes.get(&(write.callee.clone(), object.clone())).copied();
-        !matches!(write.change.nature, Nature::Removal | Nature::Unknown)
-            || lifetime().is_none_or(|it| REPAIR_TIME < it)
-    }
-
-    /// Whether a write does no harm without the rest of its request: it notes a visit, adds a file that nothing refers to,
-    /// overwrites one of two copies, or empties a cache.
-    pub(super) fn is_harmless_alone(&self, write: &Write) -> bool {
-        let store = &write.callee;
-        let object = &write.change.object;
-        match write.change.nature {
-            Nature::NewFile => true,
-            Nature::Repeatable | Nature::Rewrite if self.has_second_copy(write) => true,
-            Nature::Repeatable | Nature::Rewrite | Nature::Cumulative => {
-                has_word(&write.change.label, VISIT_WORDS)
-            }
-            Nature::Call => write.handled_by.is_some_and(|position| {
-                // A service that stores only JSON keeps records, which count without any reference to them.
-                let mut changes = self.writes_of(position).map(|(_, it)| &it.change);
-                changes.clone().all(|it| it.nature == Nature::NewFile)
-                    && changes.any(|it| !it.object.ends_with(".json"))
-            }),
-            Nature::Removal => {
-                self.filled_by_reads.contains(&(&**store, &**object))
-                    || self.all.lifetimes.contains_key(&(store.clone(), object.clone()))
-            }
-            _ => false,
-        }
-    }
-
-    /// Whether its service also overwrites a file whose name differs only in its extension, as `state.a` does from `state.b`.
-    fn has_second_copy(&self, write: &Write) -> bool {
-        let Some((stem, _)) = write.change.object.split_once('.') else { return false };
-        let is_copy = |other: &Write| {
-            other.callee == write.callee
-                && other.change.object != write.change.object
-                && other.change.object.split_once('.').is_some_and(|(other_stem, _)| other_stem == stem)
-                && other.is_kept()
-                && matches!(other.change.nature, Nature::Repeatable | Nature::Rewrite)
-        };
-        write.is_to_own_disk() && !stem.ends_with(['*', '/']) && self.all.writes.iter().any(is_copy)
+        !self.harmless.holds_no_data(write) && !self.queries.contains(&name_of(write))
     }
 
     fn learn_usual_writes(&mut self) {
-        let tallies = |positions: &Vec<usize>| {
-            positions.iter().map(|it| self.tally(*it, &[Outcome::Done, Outcome::Possible])).collect()
+        let is_usual = |write: &&Write| match self.outcome_of(write) {
+            Outcome::Possible => !write.change.needs_proof,
+            outcome => outcome == Outcome::Done,
         };
-        self.successes = self.examples.iter().map(|(kind, positions)| (*kind, tallies(positions))).collect();
+        let tally = |position: &usize| tally_of(self.writes_of(*position).filter(is_usual));
+        self.successes =
+            self.examples.iter().map(|(kind, all)| (*kind, all.iter().map(tally).collect())).collect();
+    }
+
+    /// A service that stores something for other requests, but only ever returns a result for these, treats them as reads. One that
+    /// stores nothing at all may keep its data in memory.
+    fn find_queries(&self) -> BTreeSet<Kind<'a>> {
+        let mut answered = BTreeSet::new();
+        let mut writing = BTreeSet::new();
+        let mut storing_services = BTreeSet::new();
+        for (position, request) in self.all.requests.iter().enumerate() {
+            let Some(kind) = kind_of(request) else { continue };
+            let has_write = self.writes_of(position).next().is_some();
+            answered.extend(has_succeeded(request).then_some(kind));
+            writing.extend((has_write || request.is_acknowledged).then_some(kind));
+            storing_services.extend(has_write.then_some(kind.0));
+        }
+        answered.retain(|kind| !writing.contains(kind) && storing_services.contains(kind.0));
+        answered
     }
 
     /// The writes that a service makes once for every kind of request, or for most kinds including a `GET`.
@@ -192,26 +144,42 @@ impl<'a> Comparison<'a> {
         makers.into_keys().collect()
     }
 
-    pub(super) fn is_in_background(&self, number: usize) -> bool {
-        self.background.binary_search(&number).is_ok()
+    pub(super) fn is_in_background(&self, write: &Write) -> bool {
+        self.background.binary_search_by_key(&write.number, |it| it.number).is_ok()
     }
 
-    /// A hash of an HTTP request that has arrived, which its repetitions share.
-    pub(super) fn content_of(&self, call: &Write) -> Option<u64> {
-        call.handled_by.map(|position| self.all.requests[position].content)
+    pub(super) fn done_in_background(&self) -> impl Iterator<Item = &'a Write> + Clone {
+        self.background.iter().copied().filter(|write| write.outcome == Outcome::Done)
     }
 
-    /// The writes of a request with their numbers.
-    pub(super) fn writes_of(&self, position: usize) -> impl Iterator<Item = (usize, &'a Write)> + Clone {
-        let all = self.all;
-        let writes = self.writes[position].iter().map(move |number| (*number, &all.writes[*number]));
-        writes.filter(|(_, write)| !self.bookkeeping.contains(&(&*write.caller, name_of(write))))
+    /// Whether a write was counted for a request that has made more of them than some successful one. It may well be a job's.
+    pub(super) fn is_surplus(&self, write: &Write) -> bool {
+        let Some(position) = write.request() else { return false };
+        let Some(kind) = kind_of(&self.all.requests[position]) else { return false };
+        let count = self.made_by(position).filter(|it| name_of(it) == name_of(write)).count() as u32;
+        self.usual_writes(kind).1.iter().any(|usual| usual.get(&name_of(write)).copied().unwrap_or(0) < count)
+    }
+
+    /// The text of a call that has arrived, which its repetitions share.
+    pub(super) fn content_of(&self, call: &Write) -> Option<&'a str> {
+        let request = &self.all.requests[call.handled_by?];
+        request.kind.as_ref().map(|_| request.content.as_str())
+    }
+
+    pub(super) fn writes_of(&self, position: usize) -> impl Iterator<Item = &'a Write> + Clone {
+        self.writes[position].iter().copied().filter(|write| {
+            !self.bookkeeping.contains(&(&*write.caller, name_of(write)))
+                && !self.queries.contains(&name_of(write))
+        })
+    }
+
+    pub(super) fn made_by(&self, position: usize) -> impl Iterator<Item = &'a Write> + Clone {
+        self.writes_of(position).filter(|write| write.outcome == Outcome::Done)
     }
 
     /// The writes of a request that have one of these outcomes.
     pub(super) fn tally(&self, position: usize, outcomes: &[Outcome]) -> Tally<'a> {
-        let writes = self.writes_of(position).map(|(_, write)| write);
-        tally_of(writes.filter(|write| outcomes.contains(&self.outcome_of(write))))
+        tally_of(self.writes_of(position).filter(|write| outcomes.contains(&self.outcome_of(write))))
     }
 
     /// A call that has failed has done nothing if its callee always stores something for it, and has not even tried.
@@ -222,9 +190,7 @@ impl<'a> Comparison<'a> {
         let request = &self.all.requests[position];
         let examples = kind_of(request).and_then(|kind| self.examples.get(&kind));
         let has_tried = |position: &usize| {
-            self.writes[*position]
-                .iter()
-                .any(|it| !matches!(self.all.writes[*it].outcome, Outcome::Sent | Outcome::Refused))
+            self.writes[*position].iter().any(|it| !matches!(it.outcome, Outcome::Sent | Outcome::Refused))
         };
         let has_done_nothing = request.end.is_some()
             && !has_tried(&position)
@@ -239,15 +205,12 @@ impl<'a> Comparison<'a> {
         for _ in 0..CALL_DEPTH_MAX {
             // A request that fails may leave a temporary file behind.
             let is_abandoned = |it: &Write| {
-                let request = it.owner.map(|owner| &self.all.requests[owner.request]);
-                it.change.nature == Nature::NewFile && request.is_some_and(|it| !has_succeeded(it))
+                let has_failed = it.request().is_some_and(|it| !has_succeeded(&self.all.requests[it]));
+                it.change.nature == Nature::NewFile && has_failed
             };
-            let is_kept = |it: &&Write| it.is_kept() && !is_abandoned(it);
-            let is_data = |it: &Write| !is_to_audit_log(it) || !self.keepers_of_data.contains(&*it.caller);
-            let shows = |it: &&Write| it.change.nature.accumulates() && is_data(it);
-            traces.extend(level.iter().copied().filter(is_kept).filter(shows));
-            let calls = level.iter().filter_map(|it| it.handled_by);
-            level = calls.flat_map(|position| self.writes_of(position).map(|(_, write)| write)).collect();
+            let shows = |it: &&Write| it.is_kept() && !is_abandoned(it) && it.change.nature.accumulates();
+            traces.extend(level.iter().copied().filter(shows));
+            level = level.iter().filter_map(|it| it.handled_by).flat_map(|it| self.writes_of(it)).collect();
         }
         traces
     }
@@ -282,49 +245,6 @@ impl<'a> Comparison<'a> {
         });
         of_siblings.unwrap_or_default()
     }
-}
-
-/// A file that is named like a log holds data if its service syncs it, or stores nothing anywhere else.
-fn logs(all: &Requests) -> BTreeSet<&str> {
-    let candidates = &all.files.logs;
-    let of_tests = all.writes.get(all.end_of_setup()..).unwrap_or_default();
-    let is_elsewhere = |it: &&Write| {
-        it.is_kept() && it.change.nature != Nature::Take && !candidates.contains_key(&it.change.object)
-    };
-    let storing = BTreeSet::from_iter(of_tests.iter().filter(is_elsewhere).map(|write| &write.caller));
-    let is_log = |write: &&Write| {
-        candidates
-            .get(&write.change.object)
-            .is_some_and(|log| !log.is_synced && (log.is_certain || storing.contains(&write.caller)))
-    };
-    all.writes.iter().filter(is_log).map(|write| write.change.object.as_str()).collect()
-}
-
-fn is_to_audit_log(write: &Write) -> bool {
-    has_word(&write.change.object, AUDIT_WORDS)
-}
-
-fn keepers_of_data(all: &Requests) -> BTreeSet<&str> {
-    let of_requests =
-        all.writes.iter().filter(|it| it.owner.is_some() && it.is_kept() && !is_to_audit_log(it));
-    of_requests.map(|write| &*write.caller).collect()
-}
-
-/// A worker's write can coincide with one read, so it takes two.
-fn filled_by_reads(all: &Requests) -> BTreeSet<Object<'_>> {
-    let mut readers = BTreeMap::<Object<'_>, BTreeSet<usize>>::new();
-    for write in &all.writes {
-        if let Some(owner) =
-            write.owner.filter(|owner| !owner.is_guess && all.requests[owner.request].is_read)
-        {
-            readers.entry((&write.callee, &write.change.object)).or_default().insert(owner.request);
-        }
-    }
-    readers.into_iter().filter(|(_, requests)| 1 < requests.len()).map(|(object, _)| object).collect()
-}
-
-fn has_word(name: &str, words: &str) -> bool {
-    name.split(|it: char| !it.is_alphabetic()).any(|word| is_among(word, words))
 }
 
 pub(super) fn kind_of(request: &Request) -> Option<Kind<'_>> {

@@ -2,22 +2,26 @@
 
 use super::FileCall;
 use super::ordinary::path_pattern;
-use super::sqlite::{self, Tables, Wal};
+use super::sqlite::{self, TableChange};
+use super::wal;
 use crate::machine::files::FileChange;
-use crate::requests::protocols::Change;
 use crate::requests::{Owner, Requests};
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::Call;
+use std::collections::BTreeMap;
 
 const JOURNAL: &str = "-journal";
 const WAL: &str = "-wal";
 const SHARED_MEMORY: &str = "-shm";
 
+/// A transaction across attached databases commits when it removes the file that has this and a random text as its suffix.
+const SUPER_JOURNAL: &str = "-mj";
+
 #[derive(Debug)]
 pub(super) struct Transaction {
     pub(super) host: HostId,
-    /// The tables before the transaction, if it uses a rollback journal and the database is small enough to read.
-    before: Option<Tables>,
+    /// With a rollback journal, the earlier content of each page that it has written, by its offset.
+    old_pages: BTreeMap<u64, Vec<u8>>,
     stored_by: Vec<FileChange>,
 }
 
@@ -32,6 +36,11 @@ impl Requests {
             Call::Write { file, .. } | Call::Resize { file, .. } => files.place(*file)?,
             _ => return None,
         };
+        if let Some((database, _)) = name.rsplit_once(SUPER_JOURNAL)
+            && files.file_named(directory, database).is_some_and(|it| sqlite::is_database(files, it))
+        {
+            return Some(matches!(call.call, Call::Remove { .. }) && self.commit_attached(call, owner));
+        }
         let suffix = [JOURNAL, WAL, SHARED_MEMORY].into_iter().find(|suffix| name.ends_with(suffix));
         let name = &name[..name.len() - suffix.map_or(0, str::len)];
         let database = files.file_named(directory, name)?;
@@ -43,34 +52,56 @@ impl Requests {
         if !is_in_use || !is_open && !sqlite::is_database(files, database) {
             return None;
         }
-        let tables_now = || sqlite::tables(files, database, None);
-        let begin = |before| Transaction { host: call.party.host, before, stored_by: Vec::new() };
-        let changes = match (suffix, call.call) {
+        let begin =
+            || Transaction { host: call.party.host, old_pages: BTreeMap::new(), stored_by: Vec::new() };
+        match (suffix, call.call) {
             (Some(JOURNAL), _) if is_open && ends_journal(call.call) => {
-                sqlite::changes(self.files.transactions[&id].before.as_ref(), tables_now().as_ref())
+                self.commit_with_journal(call, owner, database);
+                return Some(true);
             }
             (Some(JOURNAL), Call::Write { .. }) if !is_open && !ends_journal(call.call) => {
-                self.files.transactions.insert(id, begin(tables_now()));
-                return Some(false);
+                self.files.transactions.insert(id, begin());
             }
             (Some(WAL), Call::Write { file, offset, data }) => {
-                let transaction = self.files.transactions.entry(id).or_insert_with(|| begin(None));
-                transaction.stored_by.push(call.change_of(*file));
-                let Some(versions) = Wal::around_commit(files, *file, *offset, data) else {
+                self.files.transactions.entry(id).or_insert_with(begin).stored_by.push(call.change_of(*file));
+                let Some(changes) = wal::committed_changes(files, database, (*file, *offset, data)) else {
                     return Some(false);
                 };
-                let [before, after] = versions.map(|wal| sqlite::tables(files, database, Some(&wal)));
-                sqlite::changes(before.as_ref(), after.as_ref())
+                self.note_commit(call, owner, database, changes);
+                return Some(true);
             }
-            (None, Call::Write { file, .. }) => {
-                let transaction = self.files.transactions.get_mut(&id);
-                transaction.into_iter().for_each(|it| it.stored_by.push(call.change_of(*file)));
-                return Some(false);
+            (None, Call::Write { file, offset, data })
+                if let Some(it) = self.files.transactions.get_mut(&id) =>
+            {
+                it.stored_by.push(call.change_of(*file));
+                it.old_pages.entry(*offset).or_insert_with(|| files.read(*file, *offset, data.len() as u64));
             }
-            _ => return Some(false),
-        };
-        self.note_commit(call, owner, database, changes);
-        Some(true)
+            _ => {}
+        }
+        Some(false)
+    }
+
+    /// Returns whether the host had open transactions. Each of them has written its database by now.
+    fn commit_attached(&mut self, call: &FileCall<'_>, owner: Option<Owner>) -> bool {
+        let own = self
+            .files
+            .transactions
+            .iter()
+            .filter(|(id, it)| it.host == call.party.host && **id == call.id_of(id.1));
+        let databases =
+            Vec::from_iter(own.filter(|(_, it)| !it.old_pages.is_empty()).map(|((_, file), _)| *file));
+        databases.iter().for_each(|database| self.commit_with_journal(call, owner, *database));
+        !databases.is_empty()
+    }
+
+    fn commit_with_journal(&mut self, call: &FileCall<'_>, owner: Option<Owner>, database: u64) {
+        let old_pages = &self.files.transactions[&call.id_of(database)].old_pages;
+        let size = sqlite::page_size(call.files, database);
+        let after = |page: u32| call.files.read(database, sqlite::offset_of(page, size), size);
+        let before =
+            |page: u32| old_pages.get(&sqlite::offset_of(page, size)).cloned().unwrap_or_else(|| after(page));
+        let written = old_pages.keys().map(|offset| (offset / size + 1) as u32).collect();
+        self.note_commit(call, owner, database, sqlite::changes(&before, &after, &written));
     }
 
     fn note_commit(
@@ -78,7 +109,7 @@ impl Requests {
         call: &FileCall<'_>,
         owner: Option<Owner>,
         database: u64,
-        changes: Vec<Change>,
+        changes: Vec<TableChange>,
     ) {
         let transaction = self.files.transactions.remove(&call.id_of(database)).expect("a commit ends one");
         let name = call.files.place(database).map_or("", |(_, name)| name);
@@ -87,14 +118,11 @@ impl Requests {
             Call::Remove { directory, name } => call.files.file_named(*directory, name),
             _ => None,
         };
-        for change in changes {
-            let number = self.note_file_write(
-                call,
-                owner,
-                (callee.as_str().into(), change),
-                transaction.stored_by.clone(),
-            );
-            self.writes[number].committed_by = end_of_journal.map(|journal| call.change_of(journal));
+        for (change, rows) in changes {
+            let write = self.note_file_write(call, owner, change, transaction.stored_by.clone());
+            write.callee = callee.as_str().into();
+            write.committed_by = end_of_journal.map(|journal| call.change_of(journal));
+            write.add_data(&rows);
         }
     }
 }

@@ -2,15 +2,18 @@
 
 mod ordinary;
 mod commits;
+mod wal;
 mod sqlite;
 
 use super::protocols::{Change, Outcome};
 use super::{Owner, Party, Requests, Write};
 use crate::machine::files::{FileChange, ServerFiles};
 use commits::Transaction;
+use ordinary::path_pattern;
 use seaworthy_engine::base::time::Time;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::Call;
+use seaworthy_wire::host::machine::MachineChange;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -19,27 +22,14 @@ type FileId = (Option<HostId>, u64);
 
 #[derive(Debug, Default)]
 pub(super) struct FileUse {
-    /// The hosts of databases and of replicas. Their files are not the effects of single requests, and they have their own ways to
-    /// recover them.
-    pub(super) stores: BTreeSet<HostId>,
-    /// Which services have connected to which before the first test.
-    calls_in_setup: BTreeSet<[HostId; 2]>,
     /// The request that waits for each sync.
     syncs: BTreeMap<(HostId, u64), Option<Owner>>,
     /// The numbers of the writes that the latest piece of work has made to each ordinary file.
     latest_writes: BTreeMap<FileId, Vec<usize>>,
     /// The open transactions, by their database file.
     transactions: BTreeMap<FileId, Transaction>,
-    /// The patterns of the files that are named like logs, and what has been seen of each.
-    pub(super) logs: BTreeMap<String, LogFile>,
-}
-
-/// A journal is often named like a log, so the name alone doesn't say whether a file holds data.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct LogFile {
-    /// Whether it is in a folder of logs, or has a line with a date or a level.
-    pub(super) is_certain: bool,
-    pub(super) is_synced: bool,
+    /// The patterns of the files that a service has synced or read, so that they are no logs.
+    pub(super) with_data: BTreeSet<String>,
 }
 
 /// A call that a node is about to carry out.
@@ -72,17 +62,6 @@ impl FileCall<'_> {
 }
 
 impl FileUse {
-    /// Nodes that call each other before there is any work are replicas.
-    pub(super) fn on_connection_in_setup(&mut self, caller: &Party, callee: &Party) {
-        if caller.host == callee.host || caller.service.is_none() || callee.service.is_none() {
-            return;
-        }
-        self.calls_in_setup.insert([caller.host, callee.host]);
-        if caller.service == callee.service || self.calls_in_setup.contains(&[callee.host, caller.host]) {
-            self.stores.extend([caller.host, callee.host]);
-        }
-    }
-
     pub(super) fn on_end_of(&mut self, host: HostId) {
         self.syncs.retain(|(other, _), _| *other != host);
         self.transactions.retain(|_, transaction| transaction.host != host);
@@ -90,21 +69,25 @@ impl FileUse {
 }
 
 impl Requests {
-    /// Whether a host is a database or a replica.
-    pub(crate) fn is_store(&self, host: HostId) -> bool {
-        self.files.stores.contains(&host)
-    }
-
     /// Returns whether the call completes a write.
     pub(crate) fn on_file_call(&mut self, call: &FileCall<'_>) -> bool {
         let host = call.party.host;
         if call.party.service.is_none() {
             return false;
         }
-        if self.is_store(host) {
+        if let Call::Sync { .. } = call.call {
+            for link in &self.step.received_links {
+                self.links.entry(*link).and_modify(|link| link.turn.has_caused_sync = true);
+            }
+        }
+        if self.stores.contains(host) {
             if let Call::Write { file, .. } = call.call {
                 self.on_file_write_of_store(host, call.change_of(*file));
             }
+            return false;
+        }
+        if let Call::Machine { change: MachineChange::FirstRead { file } } = call.call {
+            self.follow_read(call, *file);
             return false;
         }
         let owner = self.owner_of_file_call(call.now, host);
@@ -112,7 +95,7 @@ impl Requests {
             self.requests[owner.request].active_at = call.now;
         }
         if let Call::Sync { id, file } = call.call {
-            self.files.on_sync(&call.files.path(*file));
+            self.files.with_data.insert(path_pattern(&call.files.path(*file)));
             self.files.syncs.insert((host, *id), owner);
             return false;
         }
@@ -123,22 +106,29 @@ impl Requests {
         if let Some(owner) = self.files.syncs.remove(&(host, id)) {
             self.step.follow(owner);
         }
-        if self.is_store(host) {
+        self.stores.on_sync(host);
+        if self.stores.contains(host) {
             self.on_sync_of_store(host);
         }
     }
 
-    /// Adds a write that has taken effect, and returns its number.
+    /// Adds a write that has taken effect.
     fn note_file_write(
         &mut self,
         call: &FileCall<'_>,
         owner: Option<Owner>,
-        (callee, change): (Rc<str>, Change),
+        change: Change,
         stored_by: Vec<FileChange>,
-    ) -> usize {
-        let write = Write::new(call.now, change, [&call.party; 2], owner);
-        self.writes.push(Write { callee, outcome: Outcome::Done, is_confirmed: true, stored_by, ..write });
-        self.watch_durability(call.now, self.writes.len() - 1);
-        self.writes.len() - 1
+    ) -> &mut Write {
+        let number = self.writes.len();
+        self.watch_durability(call.now, number);
+        let write = Write::new(number, call.now, change, [&call.party; 2], owner);
+        self.writes.push_mut(Write {
+            callee: call.disk(),
+            outcome: Outcome::Done,
+            is_confirmed: true,
+            stored_by,
+            ..write
+        })
     }
 }

@@ -1,12 +1,12 @@
 //! Follows the changes of ordinary files. All that one piece of work writes to a file counts as one write, because a program
 //! with a file format of its own may well be able to recover from a part.
 
-use super::{FileCall, FileUse};
+use super::FileCall;
 use crate::machine::files::FileChange;
 use crate::requests::protocols::{Change, Nature, Outcome};
+use crate::requests::write::DATA_BYTES;
 use crate::requests::{Owner, Requests};
 use seaworthy_engine::base::time::Span;
-use seaworthy_printed::log_template::{LogLine, is_among};
 use seaworthy_wire::host::{Call, FileKind};
 
 /// Background work that changes a file again after this long is another piece of work.
@@ -14,14 +14,6 @@ const PAUSE_MAX: Span = Span::millis(50);
 
 /// A larger file is not compared with the one that it replaces.
 const COMPARED_BYTES_MAX: u64 = 1 << 20;
-
-/// A file with one of these words in its path is a cache, a lock or the output of a program.
-const SCRATCH_WORDS: &str = "cache caches pycache pyc pid lock stdout stderr";
-
-const LOG_WORDS: &str = "log logs out err";
-
-/// How much of a write is read to see whether it is a line of a log.
-const LINE_BYTES: usize = 200;
 
 impl Requests {
     /// Returns whether the call completes a write.
@@ -34,21 +26,24 @@ impl Requests {
                 false
             }
             Call::Write { file, offset, data } => {
-                let is_noted = self.follow_write(call, owner, (*file, *offset, data));
+                let number = self.follow_write(call, owner, (*file, *offset, data));
+                let write = &self.writes[number];
                 // A fault just after a line of a log would test nothing new.
-                is_noted
-                    && self.files.logs.get(&path_pattern(&files.path(*file))).is_none_or(|log| log.is_synced)
+                !write.is_append || self.files.with_data.contains(&write.change.object)
             }
             Call::Resize { file, size: 0 } if 0 < files.size(*file) => {
                 let change = change_of("truncate", &files.path(*file), Nature::Repeatable, None);
                 self.note_change(call, owner, *file, change, Vec::new());
                 false
             }
-            Call::Rename { directory, name, to_directory, to_name } => files
-                .file_named(*directory, name)
-                .is_some_and(|file| self.follow_new_name(call, owner, file, (*to_directory, to_name))),
+            Call::Rename { directory, name, to_directory, to_name } => {
+                let Some(file) = files.file_named(*directory, name) else { return false };
+                self.follow_new_name(call, owner, file, (*to_directory, to_name));
+                true
+            }
             Call::Link { directory, name, file } => {
-                self.follow_new_name(call, owner, *file, (*directory, name))
+                self.follow_new_name(call, owner, *file, (*directory, name));
+                true
             }
             Call::Remove { directory, name } => {
                 let Some(file) = files.file_named(*directory, name) else { return false };
@@ -58,47 +53,50 @@ impl Requests {
                     return false;
                 }
                 let change = change_of("remove", &files.path(file), Nature::Repeatable, Some(0));
-                self.note_change(call, owner, file, change, Vec::new())
+                self.note_change(call, owner, file, change, Vec::new());
+                true
             }
             _ => false,
         }
     }
 
+    /// Returns the number of the write that the call begins or continues.
     fn follow_write(
         &mut self,
         call: &FileCall<'_>,
         owner: Option<Owner>,
         (file, offset, data): (u64, u64, &[u8]),
-    ) -> bool {
+    ) -> usize {
         let path = call.files.path(file);
-        let latest = self.own_writes(call, owner, file).last().map(|number| (*number, &self.writes[*number]));
+        let latest = self.own_writes(call, owner, file).last().map(|number| &self.writes[*number]);
         let is_appended = call.files.size(file) <= offset;
         let change = match latest.is_none() && is_appended {
             true => change_of("write", &path, Nature::Cumulative, Some(data.len())),
             false => change_of("write", &path, Nature::Repeatable, None),
         };
-        let continued =
-            latest.filter(|(_, write)| change.as_ref().is_some_and(|it| it.label == write.change.label));
-        let continued = continued.map(|(number, _)| number);
-        if let Some(change) = change.as_ref().filter(|_| is_appended) {
-            self.files.on_append(&change.object, data);
-        }
-        let Some(number) = continued else { return self.note_change(call, owner, file, change, Vec::new()) };
+        let Some(number) = latest.filter(|write| write.change.label == change.label).map(|it| it.number)
+        else {
+            return self.note_change(call, owner, file, change, Vec::new());
+        };
         let write = &mut self.writes[number];
         write.change.size = write.change.size.map(|size| size + data.len());
         write.stored_by.push(call.change_of(file));
+        write.add_data(data);
         write.at = call.now;
-        true
+        number
+    }
+
+    /// A file that is read holds data. If its request has ended by then, something refers to it.
+    pub(super) fn follow_read(&mut self, call: &FileCall<'_>, file: u64) {
+        self.files.with_data.insert(path_pattern(&call.files.path(file)));
+        for number in self.files.latest_writes.get(&call.id_of(file)).into_iter().flatten() {
+            let write = &mut self.writes[*number];
+            write.is_read_later = write.owner.is_some_and(|it| self.requests[it.request].end.is_some());
+        }
     }
 
     /// A file that this work has written under a temporary name counts as a write to its new name.
-    fn follow_new_name(
-        &mut self,
-        call: &FileCall<'_>,
-        owner: Option<Owner>,
-        file: u64,
-        to: (u64, &str),
-    ) -> bool {
+    fn follow_new_name(&mut self, call: &FileCall<'_>, owner: Option<Owner>, file: u64, to: (u64, &str)) {
         let files = call.files;
         let path = call.files.path_in(to.0, to.1);
         let stored_by = self.withdraw_own_writes(call, owner, file);
@@ -109,7 +107,7 @@ impl Requests {
             Some(old) if content(old) == content(file) => change_of("write", &path, Nature::Repeatable, None),
             Some(_) => change_of("write", &path, Nature::Rewrite, None),
         };
-        self.note_change(call, owner, file, change, stored_by)
+        self.note_change(call, owner, file, change, stored_by);
     }
 
     /// The writes that the current piece of work has made to a file.
@@ -146,52 +144,35 @@ impl Requests {
         stored_by
     }
 
-    /// Returns whether there is a change to note.
+    /// Returns the number of the new write.
     fn note_change(
         &mut self,
         call: &FileCall<'_>,
         owner: Option<Owner>,
         file: u64,
-        change: Option<Change>,
+        change: Change,
         mut stored_by: Vec<FileChange>,
-    ) -> bool {
-        let Some(change) = change else { return false };
+    ) -> usize {
         // A file that comes back after a power loss is no lost write.
         stored_by.extend((!matches!(call.call, Call::Remove { .. })).then(|| call.change_of(file)));
         let mut own = self.own_writes(call, owner, file).to_vec();
-        own.push(self.note_file_write(call, owner, (call.disk(), change), stored_by));
-        self.files.latest_writes.insert(call.id_of(file), own);
-        true
-    }
-}
-
-/// `None` for a file that holds no data of the application.
-fn change_of(verb: &str, path: &str, nature: Nature, size: Option<usize>) -> Option<Change> {
-    let is_scratch = path.starts_with("/tmp/") || words_of(path).any(|word| is_among(word, SCRATCH_WORDS));
-    let object = path_pattern(path);
-    (!is_scratch).then(|| Change { label: format!("{verb} {object}"), object, nature, size })
-}
-
-fn words_of(path: &str) -> impl Iterator<Item = &str> {
-    path.split(|it: char| !it.is_alphanumeric())
-}
-
-impl FileUse {
-    pub(super) fn on_sync(&mut self, path: &str) {
-        self.logs.get_mut(&path_pattern(path)).into_iter().for_each(|log| log.is_synced = true);
-    }
-
-    fn on_append(&mut self, pattern: &str, data: &[u8]) {
-        if !words_of(pattern).any(|word| is_among(word, LOG_WORDS)) {
-            return;
+        let write = self.note_file_write(call, owner, change, stored_by);
+        write.is_append = write.change.nature == Nature::Cumulative;
+        match call.call {
+            Call::Write { data, .. } => write.add_data(data),
+            Call::Create { name, .. } => write.add_data(name.as_bytes()),
+            _ => write.add_data(&call.files.read(file, 0, DATA_BYTES as u64)),
         }
-        let is_among_logs = pattern.split('/').any(|name| is_among(name, "log logs"));
-        let text = String::from_utf8_lossy(&data[..data.len().min(LINE_BYTES)]);
-        let has_date =
-            matches!(text.trim_start_matches('[').as_bytes(), [b'1' | b'2', _, _, _, b'-' | b'/', ..]);
-        let log = self.logs.entry(pattern.to_owned()).or_default();
-        log.is_certain = log.is_certain || is_among_logs || has_date || LogLine::read(&text).level.is_some();
+        let number = write.number;
+        own.push(number);
+        self.files.latest_writes.insert(call.id_of(file), own);
+        number
     }
+}
+
+fn change_of(verb: &str, path: &str, nature: Nature, size: Option<usize>) -> Change {
+    let object = path_pattern(path);
+    Change { label: format!("{verb} {object}"), object, nature, size, ..Change::default() }
 }
 
 /// `/data/orders/*.json` for `/data/orders/17.json`.

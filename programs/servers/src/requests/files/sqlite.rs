@@ -3,185 +3,165 @@
 
 use crate::machine::files::ServerFiles;
 use crate::requests::protocols::{Change, Nature};
-use std::collections::BTreeMap;
+use crate::requests::write::DATA_BYTES;
+use std::collections::{BTreeMap, BTreeSet};
 use xxhash_rust::xxh3::xxh3_64;
 
 const MAGIC: &[u8] = b"SQLite format 3\0";
 const FILE_HEADER: usize = 100;
-const WAL_HEADER: u64 = 32;
-const FRAME_HEADER: u64 = 24;
+pub(super) const PAGE_SIZE_MAX: u64 = 1 << 16;
 
-/// Each commit reads all tables, so with more pages than this, a commit counts as one write of an unknown kind.
-const PAGES_MAX: u32 = 1_000;
+/// The most overflow pages that are read for one row. In a damaged file they may form a circle.
+const OVERFLOW_PAGES_MAX: usize = 1_000;
 
 /// The table that lists the others.
 const SCHEMA: &str = "sqlite_schema";
 
-/// The hash of each row of each table, by the row's id. In a table without ids, the hash serves as the id.
-pub(super) type Tables = BTreeMap<String, BTreeMap<u64, u64>>;
+/// Returns a page of one version of a database, or nothing if the file ends before it.
+pub(super) type Pages<'a> = &'a dyn Fn(u32) -> Vec<u8>;
 
-/// The pages in a write-ahead log, up to one commit.
-pub(super) struct Wal<'a> {
-    file: u64,
-    /// The offset of the latest version of each page.
-    pages: BTreeMap<u32, u64>,
-    /// The offset and the bytes of a write that the file does not contain yet.
-    pending: (u64, &'a [u8]),
-    page_size: u64,
-}
+/// One kind of change in one table, with the bytes of its rows.
+pub(super) type TableChange = (Change, Vec<u8>);
 
-struct Reader<'a> {
-    files: &'a ServerFiles,
-    database: u64,
-    wal: Option<&'a Wal<'a>>,
-    page_size: u64,
-    pages_left: u32,
-}
+/// Each record by its row's id. In a table without ids, the hash of a record serves as its id.
+type Rows = BTreeMap<u64, Vec<u8>>;
 
 /// An empty file is a database without tables.
 pub(super) fn is_database(files: &ServerFiles, file: u64) -> bool {
     MAGIC.starts_with(&files.read(file, 0, MAGIC.len() as u64))
 }
 
-/// `None` if the database is too large or damaged.
-pub(super) fn tables(files: &ServerFiles, database: u64, wal: Option<&Wal<'_>>) -> Option<Tables> {
-    let page_size = match (wal, number(&files.read(database, 16, 2), 0, 2)) {
-        (Some(wal), _) => wal.page_size,
-        (None, None) => return Some(Tables::new()),
-        (None, Some(1)) => 1 << 16,
-        (None, Some(size)) => size,
-    };
-    let mut reader = Reader { files, database, wal, page_size, pages_left: PAGES_MAX };
-    let mut roots = vec![(SCHEMA.to_owned(), 1)];
-    reader.visit(1, &mut |_, record| roots.extend(table_in(record)))?;
-    let rows_of = |(name, root)| {
-        let mut rows = BTreeMap::new();
-        reader
-            .visit(root, &mut |id, record| _ = rows.insert(id.unwrap_or(xxh3_64(record)), xxh3_64(record)))?;
-        Some((name, rows))
-    };
-    roots.into_iter().map(rows_of).collect()
+/// The header has two bytes for it, so it writes the largest size as 1.
+pub(super) fn page_size(files: &ServerFiles, database: u64) -> u64 {
+    number(&files.read(database, 16, 2), 0, 2).filter(|size| 1 < *size).unwrap_or(PAGE_SIZE_MAX)
 }
 
-/// The writes of a commit, one for each kind of change in each table.
-pub(super) fn changes(before: Option<&Tables>, after: Option<&Tables>) -> Vec<Change> {
-    let Some((before, after)) = before.zip(after) else {
-        return vec![Change {
-            label: "COMMIT".into(),
-            object: String::new(),
-            nature: Nature::Unknown,
-            size: None,
-        }];
+pub(super) fn offset_of(page: u32, page_size: u64) -> u64 {
+    u64::from(page.saturating_sub(1)) * page_size
+}
+
+/// The writes of a commit that has `written` these pages. In a damaged database, it is one write of an unknown kind.
+pub(super) fn changes(before: Pages<'_>, after: Pages<'_>, written: &BTreeSet<u32>) -> Vec<TableChange> {
+    // An overflow page begins with a zero. If nothing else has changed, only reading every row shows which one it belongs to.
+    let has_overflow = || written.iter().any(|page| after(*page).first() == Some(&0));
+    let changes = match changes_on(before, after, &|page| written.contains(&page)) {
+        Some(changes) if changes.is_empty() && has_overflow() => changes_on(before, after, &|_| true),
+        changes => changes,
     };
+    changes.unwrap_or_else(|| vec![(Change { label: "COMMIT".into(), ..Change::default() }, Vec::new())])
+}
+
+/// Compares the rows on the pages that may have changed, and on those that a table has gained or lost.
+fn changes_on(
+    before: Pages<'_>,
+    after: Pages<'_>,
+    may_differ: &dyn Fn(u32) -> bool,
+) -> Option<Vec<TableChange>> {
+    let mut old_tables = tables(before)?;
     let mut changes = Vec::new();
-    let empty = BTreeMap::new();
-    for (table, rows) in after {
-        let old = before.get(table).unwrap_or(&empty);
-        let added = rows.keys().filter(|id| !old.contains_key(id)).count();
-        let removed = old.keys().filter(|id| !rows.contains_key(id)).count();
-        let changed = rows.iter().filter(|(id, hash)| old.get(id).is_some_and(|it| it != *hash)).count();
+    for (table, pages) in tables(after)? {
+        let old_pages = old_tables.remove(&table).unwrap_or_default();
+        let old = rows(before, old_pages.iter().filter(|it| may_differ(**it) || !pages.contains(it)))?;
+        let new = rows(after, pages.iter().filter(|it| may_differ(**it) || !old_pages.contains(it)))?;
+        let added = new.keys().filter(|id| !old.contains_key(id)).count();
+        let removed = old.keys().filter(|id| !new.contains_key(id)).count();
+        let changed = new.iter().filter(|(id, record)| old.get(id).is_some_and(|it| it != *record)).count();
         // `INSERT OR REPLACE` gives a row a new id.
         let replaced = added.min(removed);
         let kinds = [
-            ("INSERT INTO", added - replaced, Nature::of_addition([table.as_str()])),
+            ("INSERT INTO", added - replaced, Nature::Cumulative),
             ("UPDATE", changed + replaced, if changed == 0 { Nature::Repeatable } else { Nature::Rewrite }),
             ("DELETE FROM", removed - replaced, Nature::Repeatable),
         ];
+        let differing = new.iter().chain(&old).filter(|(id, _)| new.get(id) != old.get(id));
+        let data = Vec::from_iter(differing.flat_map(|(_, record)| record).copied().take(DATA_BYTES));
         for (verb, count, nature) in kinds.into_iter().filter(|(_, count, _)| 0 < *count) {
-            changes.push(Change {
-                label: format!("{verb} {table}"),
-                object: table.clone(),
-                nature,
-                size: Some(count),
-            });
+            let label = format!("{verb} {table}");
+            let change =
+                Change { label, object: table.clone(), nature, size: Some(count), ..Change::default() };
+            changes.push((change, data.clone()));
         }
     }
-    changes
+    Some(changes)
 }
 
-impl<'a> Wal<'a> {
-    /// The log before and after a transaction, if this write completes the frame that commits it.
-    pub(super) fn around_commit(
-        files: &ServerFiles,
-        file: u64,
-        offset: u64,
-        data: &'a [u8],
-    ) -> Option<[Self; 2]> {
-        let page_size = number(&files.read(file, 8, 4), 0, 4).filter(|size| *size <= 1 << 16)?;
-        let empty = || Self { file, pages: BTreeMap::new(), pending: (offset, data), page_size };
-        let mut before = empty();
-        let mut after = empty();
-        let frames = (offset + data.len() as u64).checked_sub(WAL_HEADER)?;
-        let frame_size = FRAME_HEADER + page_size;
-        // A frame begins with the number of its page, and then has the size of the database if it commits.
-        let frame = |position: u64| {
-            let start = WAL_HEADER + position * frame_size;
-            let header = after.read(files, start, 8);
-            Some((number(&header, 0, 4)? as u32, number(&header, 4, 4)? != 0, start + FRAME_HEADER))
+/// The numbers of the pages of each table.
+fn tables(pages: Pages<'_>) -> Option<BTreeMap<String, BTreeSet<u32>>> {
+    let schema = rows(pages, tree(pages, 1)?.iter())?;
+    let roots = schema.values().filter_map(|record| table_in(record)).chain([(SCHEMA.to_owned(), 1)]);
+    roots.map(|(name, root)| Some((name, tree(pages, root)?))).collect()
+}
+
+/// The pages of a tree. All its leaves are on the last level, so only one of them has to be read.
+fn tree(pages: Pages<'_>, root: u32) -> Option<BTreeSet<u32>> {
+    let mut tree = BTreeSet::from([root]);
+    let mut level = vec![root];
+    while !level.is_empty() && !Page::read(pages, level[0])?.is_leaf {
+        let mut children = Vec::new();
+        for position in level {
+            let page = Page::read(pages, position)?;
+            children.push(number(&page.bytes, page.header + 8, 4)? as u32);
+            children.extend(page.cells()?.into_iter().filter_map(|cell| Some(number(cell, 0, 4)? as u32)));
+        }
+        children.retain(|child| tree.insert(*child));
+        level = children;
+    }
+    Some(tree)
+}
+
+fn rows<'a>(pages: Pages<'_>, positions: impl Iterator<Item = &'a u32>) -> Option<Rows> {
+    let mut rows = Rows::new();
+    for position in positions {
+        let page = Page::read(pages, *position)?;
+        // In a table without ids, the inner pages have rows too, each after the number of a child.
+        for cell in page.cells()?.into_iter().filter(|_| page.is_leaf || !page.has_ids) {
+            let mut cell = cell.get(if page.is_leaf { 0 } else { 4 }..)?;
+            let length = varint(&mut cell)?;
+            let id = if page.has_ids { Some(varint(&mut cell)?) } else { None };
+            let local = local_length(page.bytes.len() as u64, length, page.has_ids)? as usize;
+            let mut record = cell.get(..local)?.to_vec();
+            let mut next = number(cell, local, 4);
+            for _ in 0..OVERFLOW_PAGES_MAX {
+                let Some(position) = next.filter(|_| (record.len() as u64) < length) else { break };
+                let overflow = pages(position as u32);
+                next = number(&overflow, 0, 4);
+                record.extend(overflow.iter().skip(4).take(length as usize - record.len()));
+            }
+            rows.insert(id.unwrap_or(xxh3_64(&record)), record);
+        }
+    }
+    Some(rows)
+}
+
+/// A page of a tree.
+struct Page {
+    bytes: Vec<u8>,
+    /// The offset of its header.
+    header: usize,
+    is_leaf: bool,
+    has_ids: bool,
+}
+
+impl Page {
+    /// A page beyond the end of the file counts as an empty leaf.
+    fn read(pages: Pages<'_>, position: u32) -> Option<Self> {
+        let bytes = pages(position);
+        let header = if position == 1 { FILE_HEADER } else { 0 };
+        let (is_leaf, has_ids) = match bytes.get(header) {
+            Some(0x0d) | None => (true, true),
+            Some(0x05) => (false, true),
+            Some(0x0a) => (true, false),
+            Some(0x02) => (false, false),
+            _ => return None,
         };
-        let last = (frames / frame_size).checked_sub(1).filter(|_| frames.is_multiple_of(frame_size))?;
-        frame(last).filter(|(_, commits, _)| *commits)?;
-        let frames = (0..=last).map(frame).collect::<Option<Vec<_>>>()?;
-        let committed =
-            frames[..last as usize].iter().rposition(|(_, commits, _)| *commits).map_or(0, |it| it + 1);
-        before.pages.extend(frames[..committed].iter().map(|(page, _, offset)| (*page, *offset)));
-        after.pages.extend(frames.iter().map(|(page, _, offset)| (*page, *offset)));
-        Some([before, after])
+        Some(Self { bytes, header, is_leaf, has_ids })
     }
 
-    fn read(&self, files: &ServerFiles, offset: u64, length: u64) -> Vec<u8> {
-        let (start, data) = self.pending;
-        let mut bytes = files.read(self.file, offset, length.min(start.saturating_sub(offset)));
-        let missing = length as usize - bytes.len();
-        bytes.extend(data.iter().skip(offset.saturating_sub(start) as usize).take(missing));
-        bytes
-    }
-}
-
-impl Reader<'_> {
-    /// Calls `row` with the id of each row in a tree, and with the part of its record that is on the tree's page.
-    fn visit(&mut self, root: u32, row: &mut dyn FnMut(Option<u64>, &[u8])) -> Option<()> {
-        let mut next = vec![root];
-        while let Some(position) = next.pop() {
-            let page = self.page(position)?;
-            let header = page.get(if position == 1 { FILE_HEADER } else { 0 }..)?;
-            let (is_leaf, has_ids) = match header.first()? {
-                0x0d => (true, true),
-                0x05 => (false, true),
-                0x0a => (true, false),
-                0x02 => (false, false),
-                _ => return None,
-            };
-            if !is_leaf {
-                next.push(number(header, 8, 4)? as u32);
-            }
-            for place in 0..number(header, 3, 2)? as usize {
-                let mut cell =
-                    page.get(number(header, if is_leaf { 8 } else { 12 } + 2 * place, 2)? as usize..)?;
-                if !is_leaf {
-                    next.push(number(cell, 0, 4)? as u32);
-                    cell = &cell[4..];
-                }
-                if is_leaf || !has_ids {
-                    let length = varint(&mut cell)?;
-                    let id = if has_ids { Some(varint(&mut cell)?) } else { None };
-                    row(id, cell.get(..local_length(self.page_size, length, has_ids)? as usize)?);
-                }
-            }
-        }
-        Some(())
-    }
-
-    fn page(&mut self, number: u32) -> Option<Vec<u8>> {
-        self.pages_left = self.pages_left.checked_sub(1)?;
-        Some(match self.wal.and_then(|wal| Some((wal, *wal.pages.get(&number)?))) {
-            Some((wal, offset)) => wal.read(self.files, offset, self.page_size),
-            None => self.files.read(
-                self.database,
-                u64::from(number.checked_sub(1)?) * self.page_size,
-                self.page_size,
-            ),
-        })
+    /// The bytes from the start of each cell on.
+    fn cells(&self) -> Option<Vec<&[u8]>> {
+        let offsets = self.header + if self.is_leaf { 8 } else { 12 };
+        let places = 0..number(&self.bytes, self.header + 3, 2).unwrap_or(0) as usize;
+        places.map(|place| self.bytes.get(number(&self.bytes, offsets + 2 * place, 2)? as usize..)).collect()
     }
 }
 
@@ -214,7 +194,7 @@ fn table_in(record: &[u8]) -> Option<(String, u32)> {
 }
 
 /// The big-endian number in some of these bytes.
-fn number(bytes: &[u8], offset: usize, length: usize) -> Option<u64> {
+pub(super) fn number(bytes: &[u8], offset: usize, length: usize) -> Option<u64> {
     Some(bytes.get(offset..offset + length)?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte)))
 }
 

@@ -12,17 +12,14 @@ pub(crate) mod wording;
 #[cfg(test)]
 mod tests;
 
+use super::keys::Key;
 use postgres::Postgres;
 use redis::Redis;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::exchange::Effect;
-use seaworthy_printed::log_template::is_among;
 
 /// The most writes that the label of a commit names.
 const NAMED_WRITES_MAX: usize = 4;
-
-/// A counter or a table with one of these words in its name is meant to count repetitions too.
-const ATTEMPT_WORDS: &str = "attempt attempts retry retries tries";
 
 /// A connection to a database whose protocol is known.
 #[derive(Debug)]
@@ -31,8 +28,8 @@ pub(super) enum Database {
     Redis(Box<Redis>),
 }
 
-/// What a write changes, without its values.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// What a write changes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Change {
     /// Such as `INSERT INTO orders`.
     pub(super) label: String,
@@ -41,10 +38,15 @@ pub(super) struct Change {
     pub(super) nature: Nature,
     /// Its rows, arguments or bytes, which grow if one write stands for a batch of work. `None` if they need not.
     pub(super) size: Option<usize>,
+    pub(super) key: Option<Key>,
+    /// The command that must follow before it takes effect, if it is part of a transaction.
+    pub(super) commit: Option<&'static str>,
+    /// Whether its bytes don't show that it is a write, so that only the behaviour of its callee can.
+    pub(super) needs_proof: bool,
 }
 
 /// What happens if a write is made twice, or is the only one that a request makes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Nature {
     /// Making it twice is the same as making it once.
     Repeatable,
@@ -60,22 +62,24 @@ pub(super) enum Nature {
     NewFile,
     /// It has changed stored content, which may or may not have been an addition.
     Rewrite,
-    /// An HTTP request. Its effects are the writes that the callee makes for it.
+    /// A request to a service. Its effects are the writes that the callee makes for it.
     Call,
     /// A script or a procedure, which may recognize a repetition.
+    #[default]
     Unknown,
+}
+
+impl Change {
+    /// Whether it adds to a number in Redis, which says nothing about one piece of work.
+    pub(super) fn is_counter(&self) -> bool {
+        self.key.is_some() && self.nature == Nature::Cumulative
+    }
 }
 
 impl Nature {
     /// Whether the data shows it if a write is made twice.
     pub(super) fn accumulates(self) -> bool {
         matches!(self, Self::Cumulative | Self::Push | Self::NewFile | Self::Rewrite)
-    }
-
-    /// The nature of adding to a counter. `names` are those of its key, table or columns.
-    pub(super) fn of_addition<'a>(names: impl IntoIterator<Item = &'a str>) -> Self {
-        let mut words = names.into_iter().flat_map(|name| name.split(|it: char| !it.is_ascii_alphabetic()));
-        if words.any(|word| is_among(word, ATTEMPT_WORDS)) { Self::Repeatable } else { Self::Cumulative }
     }
 }
 
@@ -90,7 +94,7 @@ pub(super) enum Outcome {
     Refused,
     /// The request found nothing to change.
     NoEffect,
-    /// Another write stands for it, as when the body of a request follows its headers, or a temporary file gets its real name.
+    /// It was no write after all, or another one stands for it, as when a temporary file gets its real name.
     Superseded,
 }
 
@@ -116,7 +120,9 @@ pub(super) struct Decoded {
     pub(super) outcomes: Vec<(usize, Outcome)>,
     /// How many rows the server has counted for some of the writes.
     pub(super) sizes: Vec<(usize, usize)>,
-    /// The patterns of the keys that were set to expire, each with its lifetime.
+    /// The number that each `INCR` has returned.
+    pub(super) counts: Vec<(usize, String)>,
+    /// The keys that were set to expire, each with its lifetime.
     pub(super) expiries: Vec<(String, Span)>,
 }
 

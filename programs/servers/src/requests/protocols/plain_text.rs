@@ -1,19 +1,11 @@
 //! Reads the requests and replies of HTTP/1, including JSON-RPC and GraphQL, and names those of other protocols that use plain text.
 
 use super::{Change, Nature};
-use seaworthy_printed::log_template::is_among;
 
 const METHODS: [&str; 7] = ["GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"];
 
 /// The keys under which a JSON body names its operation.
 const OPERATION_KEYS: [&str; 6] = ["operationName", "method", "action", "op", "command", "cmd"];
-
-/// A `POST` counts as a read if the name of its operation begins with one of these words.
-const READING_VERBS: &str = "calculate check count describe fetch find get health introspect list lookup ping price quote read \
-    validate verify";
-
-/// These count as reads too, even though the service often stores something for them, such as a session or a log of queries.
-const LOGGED_READS: &str = "auth authenticate query search token";
 
 /// A longer segment of a path is taken for an id.
 const NAME_MAX: usize = 30;
@@ -26,8 +18,6 @@ pub(crate) struct RequestText {
     pub(crate) is_http: bool,
     /// `None` unless it is an HTTP request that may change something.
     pub(crate) change: Option<Change>,
-    /// For a `POST` that only its name makes a read, the write that it is if the service acts otherwise.
-    pub(crate) doubted_change: Option<Change>,
     /// The request without its headers, which may differ when a client retries it.
     pub(crate) content: String,
 }
@@ -35,7 +25,7 @@ pub(crate) struct RequestText {
 impl RequestText {
     /// Whether the request only asks for something, as a `GET` does.
     pub(crate) fn is_read(&self) -> bool {
-        self.is_http && self.change.is_none() && self.doubted_change.is_none()
+        self.is_http && self.change.is_none()
     }
 }
 
@@ -46,39 +36,6 @@ pub(crate) enum Answer {
     /// The server has declined the request, as with a status of 4xx.
     Refusal,
     Error,
-}
-
-/// What the name of an operation suggests.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Intent {
-    Reads,
-    ProbablyReads,
-    Writes,
-}
-
-impl Intent {
-    /// For a name such as `getUser`, `_search` or `check-out`.
-    fn of(name: &str) -> Self {
-        let mut spaced = String::new();
-        for character in name.chars() {
-            if character.is_uppercase() && spaced.ends_with(char::is_lowercase) {
-                spaced.push(' ');
-            }
-            spaced.push(if character.is_alphabetic() { character } else { ' ' });
-        }
-        let words = Vec::from_iter(spaced.split_whitespace());
-        // In `findByNameAndAge`, the conjunction joins no second action, as it does in `getOrCreate`.
-        let mut before_criteria = words.iter().take_while(|word| !is_among(word, "by"));
-        match words[..] {
-            _ if before_criteria.any(|word| is_among(word, "and or")) => Self::Writes,
-            [verb, particle, ..] if is_among(verb, "check") && is_among(particle, "in out off") => {
-                Self::Writes
-            }
-            [verb, ..] if is_among(verb, LOGGED_READS) => Self::Reads,
-            [verb, ..] if is_among(verb, READING_VERBS) => Self::ProbablyReads,
-            _ => Self::Writes,
-        }
-    }
 }
 
 /// `None` if the data is not text.
@@ -95,37 +52,23 @@ pub(crate) fn read_request(data: &[u8]) -> Option<RequestText> {
     let method = words.next().unwrap_or_default();
     let Some(target) = words.next().filter(|it| METHODS.contains(&method) && it.contains('/')) else {
         let kind = operation(&text).map_or_else(|| leading_name(line).to_owned(), |(name, _)| name);
-        return Some(RequestText {
-            kind,
-            is_http: false,
-            change: None,
-            doubted_change: None,
-            content: text.into_owned(),
-        });
+        return Some(RequestText { kind, is_http: false, change: None, content: text.into_owned() });
     };
     let body = body_of(&text);
     let path = path_pattern(target);
-    let last_name = path.rsplit('/').next().unwrap_or_default();
-    let (kind, intent) = match operation(body).filter(|_| !path.contains('#') && is_endpoint(last_name, body))
-    {
-        Some((name, intent)) => (format!("{method} {path} {name}"), intent),
-        None if method == "POST" && !marks_resource(&path) => {
-            (format!("{method} {path}"), Intent::of(last_name))
-        }
-        None => (format!("{method} {path}"), Intent::Writes),
+    let (kind, is_query) = match operation(body).filter(|_| is_endpoint(&path, body)) {
+        Some((name, is_query)) => (format!("{method} {path} {name}"), is_query),
+        None => (format!("{method} {path}"), false),
     };
-    let intent = if matches!(method, "GET" | "HEAD" | "OPTIONS") { Intent::Reads } else { intent };
-    let change_if = |wanted| {
-        (intent == wanted).then(|| Change {
-            label: kind.clone(),
-            object: String::new(),
-            nature: Nature::Call,
-            size: Some(body.len()),
-        })
-    };
-    let change = change_if(Intent::Writes);
-    let doubted_change = change_if(Intent::ProbablyReads);
-    Some(RequestText { kind, is_http: true, change, doubted_change, content: format!("{line}{body}") })
+    let is_read = is_query || matches!(method, "GET" | "HEAD" | "OPTIONS");
+    let change =
+        Change { label: kind.clone(), nature: Nature::Call, size: Some(body.len()), ..Change::default() };
+    Some(RequestText {
+        kind,
+        is_http: true,
+        change: (!is_read).then_some(change),
+        content: format!("{line}{body}"),
+    })
 }
 
 /// `data` is the beginning of the reply. `None` for a status such as `100 Continue`, which the real reply follows.
@@ -157,22 +100,21 @@ fn has_error(body: &str) -> bool {
 }
 
 /// Whether one path serves many operations. Elsewhere, a key such as `method` is data, as in a payment by card.
-fn is_endpoint(last_name: &str, body: &str) -> bool {
-    let is_collection = last_name.ends_with('s');
-    !is_collection || json_value(body, "jsonrpc").is_some()
+fn is_endpoint(path: &str, body: &str) -> bool {
+    let is_collection = path.ends_with('s');
+    !path.contains('#') && (!is_collection || json_value(body, "jsonrpc").is_some())
 }
 
-/// The operation that a JSON body names.
-fn operation(body: &str) -> Option<(String, Intent)> {
+/// The operation that a JSON body names, and whether it is a query of GraphQL.
+fn operation(body: &str) -> Option<(String, bool)> {
     let string = |key: &str| json_value(body, key)?.strip_prefix('"')?.split('"').next();
     if let Some(query) = string("query").filter(|query| query.contains('{')) {
         let query = query.replace("\\n", " ");
         let (keywords, fields) = query.split_once('{')?;
-        let intent = if leading_name(keywords) == "mutation" { Intent::Writes } else { Intent::Reads };
-        return Some((leading_name(fields).to_owned(), intent));
+        return Some((leading_name(fields).to_owned(), leading_name(keywords) != "mutation"));
     }
     let name = OPERATION_KEYS.iter().find_map(|key| string(key)).filter(|name| name.len() <= 2 * NAME_MAX)?;
-    Some((name.to_owned(), Intent::of(name.rsplit(['.', '/']).next()?)))
+    Some((name.to_owned(), false))
 }
 
 /// The text that follows a key and its colon.
@@ -185,11 +127,6 @@ fn leading_name(text: &str) -> &str {
     let name =
         text.trim_start().split(|it: char| !it.is_alphabetic() && it != '_').next().unwrap_or_default();
     if name.len() <= 2 * NAME_MAX { name } else { "" }
-}
-
-/// Whether the path marks one thing as read or verified, as in `/messages/#/read`. To fetch that thing, a client would use `GET`.
-fn marks_resource(path: &str) -> bool {
-    path.rsplit_once("/#/").is_some_and(|(_, action)| is_among(action, "read verify"))
 }
 
 /// The path of a request's target, with `#` for each segment that looks like an id.

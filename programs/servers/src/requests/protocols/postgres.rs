@@ -26,8 +26,10 @@ pub(crate) struct Postgres {
     portals: BTreeMap<String, Sql>,
     /// Whether a transaction is open once the server has executed all that the client has sent.
     in_transaction: bool,
-    /// The numbers and labels of the writes that the client has sent in that transaction.
-    sent_writes: Vec<(usize, String)>,
+    /// The writes that the client has sent in that transaction, each with its number.
+    sent_writes: Vec<(usize, Change)>,
+    /// Whether the server is reading the rows of a `COPY`, during which it ignores `Sync`.
+    is_copying: bool,
     /// What the server has yet to answer, in order.
     pending: VecDeque<Pending>,
     /// The writes that the server has executed and not yet committed.
@@ -123,11 +125,15 @@ impl Postgres {
             },
             b'B' => self.portals.extend(self.prepared.get(&*second).map(|sql| (first, sql.clone()))),
             b'E' => match self.portals.remove(&first) {
-                Some(sql) => self.execute(sql, decoded),
+                Some(sql) => {
+                    self.is_copying = sql.awaits_rows;
+                    self.execute(sql, decoded);
+                }
                 // The client fetches more rows, or the statement is empty.
                 None => self.pending.push_back(Pending::Statement(SqlKind::Other)),
             },
-            b'S' => self.pending.push_back(Pending::Ready),
+            b'S' if !self.is_copying => self.pending.push_back(Pending::Ready),
+            b'c' | b'f' => self.is_copying = false,
             _ => {}
         }
         Some(())
@@ -135,7 +141,7 @@ impl Postgres {
 
     fn execute(&mut self, sql: Sql, decoded: &mut Decoded) {
         let prepared = if let SqlKind::Execute(name) = &sql.kind { self.prepared.get(name) } else { None };
-        let Sql { kind, label, text } = prepared.cloned().unwrap_or(sql);
+        let Sql { kind, label, text, .. } = prepared.cloned().unwrap_or(sql);
         let mut statement = Statement { label: None, text, effect: Effect::Read };
         let mut numbers = Vec::new();
         match &kind {
@@ -143,10 +149,11 @@ impl Postgres {
                 for write in writes {
                     // Without a count of rows, nothing shows whether a condition has kept it from writing.
                     let nature = if write.is_counted { write.change.nature } else { Nature::Unknown };
-                    let number = decoded.add(Change { nature, ..write.change.clone() });
+                    let commit = self.in_transaction.then_some("COMMIT");
+                    let number = decoded.add(Change { nature, commit, ..write.change.clone() });
                     numbers.push((number, write.is_counted));
                     if self.in_transaction {
-                        self.sent_writes.push((number, write.change.label.clone()));
+                        self.sent_writes.push((number, write.change.clone()));
                     } else {
                         decoded.committing.push(number);
                     }
@@ -158,8 +165,12 @@ impl Postgres {
             SqlKind::Commit => {
                 self.in_transaction = false;
                 decoded.committing.extend(self.sent_writes.iter().map(|(number, _)| *number));
+                if self.sent_writes.iter().any(|(_, change)| !change.needs_proof) {
+                    self.sent_writes.retain(|(_, change)| !change.needs_proof);
+                }
                 if !self.sent_writes.is_empty() {
-                    statement = Statement::commit("COMMIT", self.sent_writes.drain(..).map(|(_, it)| it));
+                    statement =
+                        Statement::commit("COMMIT", self.sent_writes.drain(..).map(|(_, it)| it.label));
                 }
             }
             SqlKind::Rollback => {
@@ -188,7 +199,10 @@ impl Postgres {
             b'C' | b'I' | b's' if !matches!(self.pending.front(), Some(Pending::Ready)) => {
                 self.complete(&body, decoded);
             }
-            b'E' => self.has_failed = true,
+            b'E' => {
+                self.has_failed = true;
+                self.is_copying = false;
+            }
             b'Z' => self.become_ready(body == b"I", decoded),
             _ => {}
         }

@@ -5,6 +5,7 @@ pub(super) mod wording;
 use super::reader::Reader;
 use super::redis_commands::{ARGUMENT_BYTES_MAX, Command, Reply};
 use super::{Change, Decoded, Statement};
+use crate::requests::keys::{Key, key_pattern};
 use seaworthy_engine::scenarios::exchange::Effect;
 use seaworthy_printed::log_template::is_among;
 use std::collections::VecDeque;
@@ -69,6 +70,9 @@ impl Redis {
             // The server pushes such a value unasked.
             if !head.starts_with('>') {
                 let (writes, reply) = self.pending.pop_front().unwrap_or_default();
+                if let (Reply::Counter, Some(count)) = (reply, head.strip_prefix(':')) {
+                    decoded.counts.extend(writes.first().map(|write| (*write, count.to_owned())));
+                }
                 decoded.settle(writes, reply.outcome(&head));
             }
         }
@@ -78,14 +82,15 @@ impl Redis {
         let key = command.key();
         // A client sends the text of a script only if the server does not know its hash yet.
         let name = if command.name == "EVALSHA" { "EVAL" } else { command.name };
-        let label = format!("{name} {}", key_pattern(key)).trim_end().to_owned();
+        let changed_key = Key { command: name.to_owned(), name: key.to_owned() };
+        let label = changed_key.label(&key_pattern(key));
         let mut statement = Statement {
             label: (!is_among(name, HOUSEKEEPING)).then(|| label.clone()),
             text: label.clone(),
             effect: Effect::Read,
         };
         let mut carried_out = Vec::new();
-        decoded.expiries.extend(command.lifetime().map(|lifetime| (key_pattern(key), lifetime)));
+        decoded.expiries.extend(command.lifetime().map(|lifetime| (key.to_owned(), lifetime)));
         match name {
             "MULTI" => self.queued = Some(Vec::new()),
             "DISCARD" => self.queued = None,
@@ -99,8 +104,15 @@ impl Redis {
             _ if command.is_lasting_write() => {
                 let object = key_pattern(key);
                 let size = command.size(object == key);
-                let number =
-                    decoded.add(Change { label: label.clone(), object, nature: command.nature(), size });
+                let number = decoded.add(Change {
+                    label: label.clone(),
+                    object,
+                    nature: command.nature(),
+                    size,
+                    key: Some(changed_key),
+                    commit: self.queued.is_some().then_some("EXEC"),
+                    needs_proof: false,
+                });
                 statement.effect = if self.queued.is_some() { Effect::Uncommitted } else { Effect::Write };
                 match &mut self.queued {
                     Some(queued) => queued.push((number, label)),
@@ -148,18 +160,5 @@ impl Values {
                 return Some((std::mem::take(&mut self.head), std::mem::take(&mut self.strings)));
             }
         }
-    }
-}
-
-/// `order:*` for `order:17:items`. All but the beginning of a key may differ from one request to the next.
-fn key_pattern(key: &str) -> String {
-    let is_name = |it: char| it.is_alphabetic() || it == '_';
-    let first = key.split([':', '/', '.', '-']).next().unwrap_or_default();
-    match key.find(|it| !is_name(it)) {
-        None => key.to_owned(),
-        Some(end) if end == first.len() => format!("{}*", &key[..=end]),
-        // The letters before a digit may be part of a random id.
-        Some(_) if first.chars().all(|it| it.is_ascii_hexdigit()) => "*".to_owned(),
-        Some(end) => format!("{}*", &key[..end]),
     }
 }

@@ -6,7 +6,7 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_printed::log_template::is_among;
 
 /// The writes that change nothing when they are repeated.
-const REPEATABLE_WRITES: &str = "SET SETNX MSET MSETNX GETSET GETDEL GETEX SETBIT SETRANGE BITOP DEL UNLINK EXPIRE PEXPIRE EXPIREAT \
+const REPEATABLE_WRITES: &str = "SET SETEX PSETEX SETNX MSET MSETNX GETSET GETDEL GETEX SETBIT SETRANGE BITOP DEL UNLINK EXPIRE PEXPIRE EXPIREAT \
     PEXPIREAT PERSIST RENAME RENAMENX COPY MOVE MIGRATE RESTORE RESTORE-ASKING SORT FLUSHDB FLUSHALL HSET HSETNX HMSET HDEL HGETDEL \
     HEXPIRE HPEXPIRE HEXPIREAT HPEXPIREAT HPERSIST SADD SREM SMOVE SDIFFSTORE SINTERSTORE SUNIONSTORE ZADD ZREM ZREMRANGEBYSCORE \
     ZREMRANGEBYRANK ZREMRANGEBYLEX ZDIFFSTORE ZINTERSTORE ZUNIONSTORE ZRANGESTORE LSET LREM LTRIM XACK XDEL XTRIM XSETID XGROUP XCLAIM \
@@ -28,9 +28,6 @@ const SCRIPTS: &str = "EVAL EVALSHA FCALL";
 const COUNTING_WRITES: &str = "SETNX MSETNX DEL UNLINK EXPIRE PEXPIRE EXPIREAT PEXPIREAT PERSIST RENAMENX COPY MOVE HSETNX HDEL SADD \
     SREM SMOVE ZREM ZREMRANGEBYSCORE ZREMRANGEBYRANK ZREMRANGEBYLEX LREM LPUSHX RPUSHX XACK XDEL XTRIM";
 
-/// A counter with one of these words in its key hands out ids, and a gap in those does no harm.
-const ID_WORDS: [&str; 7] = ["id", "ids", "next", "nextid", "seq", "sequence", "serial"];
-
 /// How much of each argument is read.
 pub(super) const ARGUMENT_BYTES_MAX: usize = 4 << 10;
 
@@ -49,6 +46,8 @@ pub(super) enum Reply {
     Found,
     /// 0 means that nothing changed.
     Count,
+    /// The new value of a counter.
+    Counter,
     /// The previous value, which is nil for a new key.
     OldValue,
     /// The previous value, if that kept the command from writing.
@@ -85,16 +84,11 @@ impl<'a> Command<'a> {
         Some(if is_in_seconds { Span::seconds(number) } else { Span::millis(number) })
     }
 
-    /// A value that expires is a lock or a cache entry, which nobody has to complete or undo. The exception is a claim that keeps
-    /// the same work from being done again for a long time.
+    /// Nobody has to complete or undo a value that expires before the application has had its time for a repair.
     pub(super) fn is_lasting_write(self) -> bool {
         match self.name {
-            "SET" if self.has_option(2, "NX") && Some(REPAIR_TIME) < self.lifetime() => true,
-            "SET" => !self.has_option(2, "EX PX EXAT PXAT"),
+            "SET" | "SETEX" | "PSETEX" => self.lifetime().is_none_or(|lifetime| REPAIR_TIME < lifetime),
             "GETEX" => self.has_option(1, "PERSIST"),
-            "INCR" => {
-                !self.key().split(|it: char| !it.is_ascii_alphanumeric()).any(|it| ID_WORDS.contains(&it))
-            }
             "BITFIELD" => self.has_option(1, "SET INCRBY"),
             "SORT" | "GEORADIUS" | "GEORADIUSBYMEMBER" => self.has_option(1, "STORE STOREDIST"),
             "EVAL" => self.arguments.first().is_some_and(|script| may_write(script)),
@@ -105,9 +99,7 @@ impl<'a> Command<'a> {
     pub(super) fn nature(self) -> Nature {
         match self.name {
             name if is_among(name, REMOVALS) => Nature::Removal,
-            name if is_among(name, ADDITIONS) => {
-                Nature::of_addition(self.arguments.iter().map(String::as_str))
-            }
+            name if is_among(name, ADDITIONS) => Nature::Cumulative,
             name if is_among(name, PUSHES) => Nature::Push,
             name if is_among(name, TAKES) => Nature::Take,
             name if is_among(name, SCRIPTS) => Nature::Unknown,
@@ -125,6 +117,7 @@ impl<'a> Command<'a> {
 
     pub(super) fn reply(self) -> Reply {
         match self.name {
+            "INCR" => Reply::Counter,
             "GETSET" => Reply::OldValue,
             "SET" if self.has_option(2, "GET") && self.has_option(2, "NX") => Reply::Obstacle,
             "SET" if self.has_option(2, "GET") && !self.has_option(2, "XX") => Reply::OldValue,

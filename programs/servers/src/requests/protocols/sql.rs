@@ -10,6 +10,8 @@ pub(super) struct Sql {
     pub(super) label: String,
     /// The statement's keywords and names, without values or comments.
     pub(super) text: String,
+    /// Whether the client sends rows after it, as for `COPY … FROM STDIN`.
+    pub(super) awaits_rows: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,7 +53,7 @@ fn statement(nested: &[String]) -> Sql {
     let is_word = |token: &&str| token.starts_with(is_name_start);
     let words = Vec::from_iter(tokens.iter().map(String::as_str).filter(is_word));
     let verb = words.first().map(|word| word.to_ascii_uppercase()).unwrap_or_default();
-    let last_word = || words.last().copied().unwrap_or_default().to_owned();
+    let last_word = || words.last().copied().unwrap_or_default().to_lowercase();
     let kind = match (verb.as_str(), find(nested, "as")) {
         ("BEGIN" | "START", _) => SqlKind::Begin,
         ("COMMIT" | "END", _) => SqlKind::Commit,
@@ -63,17 +65,31 @@ fn statement(nested: &[String]) -> Sql {
         }
         ("EXECUTE", _) if 1 < tokens.len() => SqlKind::Execute(tokens[1].clone()),
         _ => {
-            let writes = if verb == "DO" { writes_of_block(nested) } else { writes(nested) };
+            let writes = match verb.as_str() {
+                "DO" => writes_of_block(nested),
+                "SELECT" => Vec::from_iter(function_call(nested)),
+                _ => writes(nested),
+            };
             if writes.is_empty() { SqlKind::Other } else { SqlKind::Writes(writes) }
         }
     };
     let table = find(tokens, "from").and_then(|place| tokens.get(place + 1));
+    let awaits_rows = verb == "COPY" && find(tokens, "stdin").is_some();
     let label = match (&kind, table.filter(|name| name.starts_with(is_name_start))) {
         (SqlKind::Writes(writes), _) => writes[0].change.label.clone(),
         (_, Some(table)) => format!("{verb} {table}"),
         (_, None) => verb,
     };
-    Sql { kind, label, text: words.join(" ") }
+    Sql { kind, label, text: words.join(" "), awaits_rows }
+}
+
+/// A `SELECT` of nothing but a function, which may write.
+fn function_call(tokens: &[String]) -> Option<Write> {
+    let place = find(tokens, "from").map_or(1, |from| from + 1);
+    let name = tokens.get(place).filter(|_| tokens.get(place + 1).is_some_and(|next| next == "("))?;
+    let label = format!("SELECT {name}");
+    let change = Change { label, object: name.clone(), needs_proof: true, ..Change::default() };
+    Some(Write { change, is_counted: false })
 }
 
 /// The writes of a statement. The server counts only the rows of the main statement, and not those of its `WITH` clauses.
@@ -134,15 +150,13 @@ fn change(tokens: &[String]) -> Option<Change> {
         tokens.get(place).filter(|name| name.starts_with(is_name_start))
     };
     let verb = tokens.first()?.to_ascii_uppercase();
-    let of_assignments = || {
-        let mut natures = sums(tokens).map(|(column, _)| Nature::of_addition([column]));
-        natures.find(|nature| nature.accumulates()).unwrap_or(Nature::Repeatable)
-    };
+    let sums = sums(tokens);
+    let of_assignments = if sums.is_empty() { Nature::Repeatable } else { Nature::Cumulative };
     let (label, object, nature) = match verb.as_str() {
         "INSERT" | "MERGE" if is(1, "into") => {
             let table = name_at(2)?;
-            let may_update = verb == "MERGE" || find(tokens, "conflict").is_some();
-            let nature = if may_update { of_assignments() } else { Nature::of_addition([table.as_str()]) };
+            // The reply counts the new rows, unless the statement may update rows instead.
+            let nature = if find(tokens, "update").is_some() { of_assignments } else { Nature::Cumulative };
             (format!("{verb} INTO {table}"), table, nature)
         }
         "DELETE" if is(1, "from") => {
@@ -154,8 +168,8 @@ fn change(tokens: &[String]) -> Option<Change> {
             let column = tokens.get((2..6).find(|place| is(*place, "set"))? + 1)?;
             // The sign tells a debit from a credit.
             let sum =
-                sums(tokens).find(|(it, _)| it == column).map(|(_, sign)| format!(" = {column} {sign} …"));
-            (format!("UPDATE {table} SET {column}{}", sum.unwrap_or_default()), table, of_assignments())
+                sums.iter().find(|(it, _)| it == column).map(|(_, sign)| format!(" = {column} {sign} …"));
+            (format!("UPDATE {table} SET {column}{}", sum.unwrap_or_default()), table, of_assignments)
         }
         "COPY" if find(tokens, "stdin").is_some() => {
             (format!("COPY {}", name_at(1)?), name_at(1)?, Nature::Cumulative)
@@ -164,15 +178,26 @@ fn change(tokens: &[String]) -> Option<Change> {
         "CALL" => (format!("{verb} {}", name_at(1)?), name_at(1)?, Nature::Unknown),
         _ => return None,
     };
-    Some(Change { label, object: object.clone(), nature, size: None })
+    Some(Change { label, object: object.clone(), nature, ..Change::default() })
 }
 
-/// The column and the sign of each assignment such as `n = n + 1`.
-fn sums(tokens: &[String]) -> impl Iterator<Item = (&str, &str)> {
-    tokens.array_windows().filter_map(|[column, operand, sign]| {
-        let is_sum = operand.rsplit('.').next() == Some(column) && is_among(sign, "+ -");
-        is_sum.then_some((column.as_str(), sign.as_str()))
-    })
+/// The column and the sign of each assignment that builds on the old value, as `n = COALESCE(n, 0) + 1` does.
+fn sums(tokens: &[String]) -> Vec<(&str, &str)> {
+    let start = find(tokens, "set").unwrap_or(tokens.len());
+    let assignments =
+        tokens[start..].split(|token| is_among(token, "WHERE RETURNING")).next().unwrap_or_default();
+    // Each part but the last ends with the column that the next one is assigned to.
+    let parts = Vec::from_iter(assignments.split(|token| token == "="));
+    let sums = parts.array_windows().filter_map(|[before, value]| {
+        let column = before.last()?.as_str();
+        let is_new_value = |name: &&String| name.to_lowercase().starts_with("excluded.");
+        value
+            .iter()
+            .filter(|name| !is_new_value(name))
+            .find(|name| name.rsplit('.').next() == Some(column))?;
+        Some((column, value.iter().find(|token| is_among(token, "+ -"))?.as_str()))
+    });
+    sums.collect()
 }
 
 fn find(tokens: &[String], keyword: &str) -> Option<usize> {
@@ -183,8 +208,8 @@ fn is_name_start(character: char) -> bool {
     character.is_alphabetic() || character == '_'
 }
 
-/// The keywords, the names without their quotes, and the signs `;`, `+`, `-`, `(` and `)`. Strings are left out, except for the
-/// body of a `DO` block if `reads_blocks`.
+/// The keywords, the names without their quotes, and the signs `;`, `=`, `+`, `-`, `(` and `)`. Strings are left out, except for
+/// the body of a `DO` block if `reads_blocks`.
 fn tokens(mut rest: &str, reads_blocks: bool) -> Vec<String> {
     let mut tokens = Vec::new();
     while let Some(first) = rest.chars().next() {
@@ -200,7 +225,7 @@ fn tokens(mut rest: &str, reads_blocks: bool) -> Vec<String> {
                 let tag = until(1, "$");
                 until(tag, &rest[..tag])
             }
-            ';' | '+' | '-' | '(' | ')' => {
+            ';' | '=' | '+' | '-' | '(' | ')' => {
                 tokens.push(first.to_string());
                 1
             }

@@ -93,7 +93,7 @@ fn a_declined_call_finishes_its_job_once() {
 }
 
 #[test]
-fn a_write_that_requests_also_make_is_no_measure_of_jobs() {
+fn a_write_that_requests_also_make_is_named_as_a_gap() {
     let update = "SADD updated 1";
     let mut application = Application::default();
     application.requests.begin_round();
@@ -107,6 +107,23 @@ fn a_write_that_requests_also_make_is_no_measure_of_jobs() {
         gaps.iter().any(|gap| gap.what.ends_with("requests make them too: `SADD updated` by api")),
         "{gaps:?}"
     );
+}
+
+#[test]
+fn a_lost_job_is_reported_although_requests_make_its_write_too() {
+    let event = "RPUSH events 1";
+    let mut application = Application::default();
+    application.requests.begin_round();
+    application.handle("POST /jobs", &[event, ENQUEUE], 200).work(&[event]).requests.end_calm(false);
+    assert_eq!(application.handle("POST /jobs", &[event, ENQUEUE], 200).verdict().len(), 1);
+}
+
+#[test]
+fn a_poll_can_take_a_job_that_was_added_after_it_was_sent() {
+    let mut application = Application::with_jobs(&["LPOP jobs", "INCRBY total 1"]);
+    let poll = application.work(&[]).call("LPOP jobs");
+    application.handle("POST /jobs", &[ENQUEUE], 200).complete(poll);
+    assert!(application.work(&["INCRBY total 1"]).verdict().is_empty());
 }
 
 #[test]
@@ -150,7 +167,7 @@ fn background_work_doubles_a_call_only_if_it_has_the_same_content() {
         application.answer(request, 200);
         application.begin("POST /orders");
         application.charge(2, 200);
-        application.requests.on_end_of(party(API));
+        application.requests.on_end_of(Time::ZERO, party(API));
         application.work(&[]).charge(card, 200);
         assert_eq!(application.verdict(), expected);
     }

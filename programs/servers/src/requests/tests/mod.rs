@@ -1,6 +1,6 @@
 mod jobs;
 
-use super::deviations::{Deviation, Effect, WriteCount};
+use super::deviations::{Deviation, Effect, Findings, WriteCount};
 use super::*;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::engine::report::ExchangeChoice;
@@ -20,6 +20,8 @@ const ENQUEUE: &str = "RPUSH jobs 1";
 struct Application {
     requests: Requests,
     links: usize,
+    /// What Redis answers to each command.
+    reply: u64,
 }
 
 fn host(number: u64) -> HostId {
@@ -77,7 +79,8 @@ impl Application {
 
     fn complete(&mut self, link: usize) {
         self.receive(REDIS, streams(link)[1]);
-        self.requests.on_send(Time::ZERO, host(REDIS), streams(link)[1], b":1\r\n", true);
+        let reply = format!(":{}\r\n", self.reply.max(1));
+        self.requests.on_send(Time::ZERO, host(REDIS), streams(link)[1], reply.as_bytes(), true);
         self.receive(API, streams(link)[0]);
     }
 
@@ -116,8 +119,13 @@ impl Application {
     fn charge(&mut self, card: u64, status: u16) -> usize {
         let link = self.send([API, BANK], "POST /charges HTTP/1.1\r\n\r\n");
         self.requests.on_send(Time::ZERO, host(API), streams(link)[0], card.to_string().as_bytes(), true);
+        self.serve_at_bank(link, status == 200, status);
+        link
+    }
+
+    fn serve_at_bank(&mut self, link: usize, stores: bool, status: u16) {
         self.receive(BANK, streams(link)[1]);
-        if status == 200 {
+        if stores {
             let write = self.send([BANK, REDIS], "INCR charges\r\n");
             self.receive(REDIS, streams(write)[1]);
             self.requests.on_send(Time::ZERO, host(REDIS), streams(write)[1], b":1\r\n", true);
@@ -125,7 +133,6 @@ impl Application {
         }
         let reply = format!("HTTP/1.1 {status} X\r\n\r\n");
         self.requests.on_send(Time::ZERO, host(BANK), streams(link)[1], reply.as_bytes(), true);
-        link
     }
 
     fn with_one_order() -> Self {
@@ -138,7 +145,7 @@ impl Application {
     fn verdict(&mut self) -> Vec<String> {
         let labels =
             |writes: &[WriteCount]| Vec::from_iter(writes.iter().map(|it| it.label.as_str())).join(", ");
-        let (deviations, counts) = self.requests.deviations(Time::ZERO, true);
+        let Findings { deviations, counts, .. } = self.requests.compare(Time::ZERO, Some(Time::ZERO));
         self.requests.counts = counts;
         let text = |it: Deviation| match it.effect {
             Effect::HalfDone { .. } => format!("{}: {}", it.work, labels(&it.writes)),
@@ -194,7 +201,7 @@ fn each_call_belongs_to_the_request_whose_packet_caused_it() {
     application.call("GET notes");
     application.complete(of_order);
     application.execute(&ORDER[1..2]);
-    application.requests.on_end_of(party(API));
+    application.requests.on_end_of(Time::ZERO, party(API));
     assert_eq!(application.verdict(), ["POST /orders/#: RPUSH jobs"]);
 }
 
@@ -260,7 +267,7 @@ fn what_cannot_be_judged_is_reported() {
     );
     assert!(
         gaps[0].contains(
-            "2 of the 2 kinds of exchanges between services, including 1 write: api → redis `HSET order:*` for `POST /orders`"
+            "2 different calls between services, including 1 write: api → redis `HSET order:*` for `POST /orders`"
         ),
         "{gaps:?}"
     );
@@ -284,17 +291,21 @@ fn a_request_that_says_goodbye_on_its_connections_is_still_an_example_of_success
 }
 
 #[test]
-fn a_post_with_the_name_of_a_read_is_a_write_if_the_service_stores_something_for_it() {
-    for (request, commands, status, is_write) in [
-        ("POST /carts/7/validate", &["HSET cart:7 valid 1"][..], 200, true),
-        ("POST /price-alerts", &[], 201, true),
-        ("POST /carts/7/validate", &["HGETALL cart:7"], 200, false),
-        ("POST /search", &["RPUSH queries 1"], 200, false),
-    ] {
+fn a_call_is_a_read_only_if_its_callee_stores_nothing_for_it() {
+    for (path, stores, status, is_write) in
+        [("auth", true, 200, true), ("save", false, 200, false), ("find", false, 202, true)]
+    {
         let mut application = Application::default();
-        application.handle(request, commands, status);
-        let writes = &application.requests.writes;
-        assert_eq!(writes.iter().any(|write| write.change.label.starts_with("POST")), is_write, "{request}");
+        application.charge(1, 200);
+        for (last, answer) in [(ORDER[0], 200), ("!HSET order:2 a 1", 500)] {
+            let request = application.begin("POST /orders");
+            let link = application.send([API, BANK], &format!("POST /{path} HTTP/1.1\r\n\r\n"));
+            application.serve_at_bank(link, stores, status);
+            application.receive(API, streams(link)[0]);
+            application.execute(&[last]);
+            application.answer(request, answer);
+        }
+        assert_eq!(application.verdict().len(), usize::from(is_write), "{path}");
     }
 }
 
@@ -324,7 +335,7 @@ fn a_doubled_write_stays_doubled_if_its_store_ends_later() {
     let mut application = Application::with_one_order();
     let [insert, take, push] = ORDER;
     application.handle("POST /orders/2", &[insert, "~DECR stock", take, push], 200);
-    application.requests.on_end_of(party(REDIS));
+    application.requests.on_end_of(Time::ZERO, party(REDIS));
     assert_eq!(application.verdict(), ["POST /orders/#: Doubled DECR stock"]);
 }
 
@@ -356,7 +367,7 @@ fn a_failed_request_that_has_only_emptied_a_cache_is_not_half_done() {
 fn a_request_that_cannot_even_resolve_a_name_is_no_example_of_success() {
     let mut application = Application::with_one_order();
     application.requests.begin_round();
-    application.requests.on_end_of(party(REDIS));
+    application.requests.on_end_of(Time::ZERO, party(REDIS));
     let verdict = application.handle("POST /orders/2", &[], 200).verdict();
     assert_eq!(verdict, ["POST /orders/#: Missing DECR stock, HSET order:*, RPUSH jobs"]);
 }
@@ -371,10 +382,40 @@ fn a_request_whose_body_follows_its_headers_is_one_write() {
 }
 
 #[test]
-fn a_request_that_has_only_noted_a_visit_is_not_half_done() {
-    let mut application = Application::default();
-    application.handle("POST /orders", &["HSET session:1 at 1", ORDER[0], "INCR metrics:orders"], 200);
-    application.handle("POST /orders", &["HSET session:1 at 2", "!HSET order:2 a 1"], 500);
-    application.handle("POST /orders", &["HSET session:1 at 3", ORDER[0], "!INCR metrics:orders"], 200);
-    assert!(application.verdict().is_empty());
+fn no_key_is_excused_by_its_name_or_its_namespace() {
+    for key in ["stock", "metrics:orders", "shop:session:last", "v2:next_id", "attempts"] {
+        let mut application = Application::default();
+        let count = format!("INCR {key}");
+        for (command, status) in
+            [("SET shop:order:a1 1", 200), ("SET shop:order:b2 1", 200), ("!SET shop:order:c3 1", 500)]
+        {
+            application.requests.begin_round();
+            application.handle("POST /orders", &[&count, command], status);
+        }
+        assert_eq!(application.verdict(), ["POST /orders: SET shop:order:*"], "{key}");
+        assert!(application.requests.writes.iter().any(|write| write.change.label == count), "{key}");
+    }
+}
+
+#[test]
+fn a_counter_whose_value_is_passed_on_hands_out_ids() {
+    for (order, is_reported) in [("HSET order:7 a 1", false), ("HSET order:9 a 1", true)] {
+        let mut application = Application { reply: 7, ..Application::default() };
+        application.handle("POST /orders", &["INCR n", order], 200);
+        application.handle("POST /orders", &["INCR n", "!HSET order:8 a 1"], 500);
+        assert_eq!(application.verdict().len(), usize::from(is_reported), "{order}");
+    }
+}
+
+#[test]
+fn one_write_repairs_one_request_unless_it_carries_the_values_of_both() {
+    for (repair, unrepaired) in [("RPUSH jobs 1", 1), ("RPUSH jobs x7001,x7002", 0)] {
+        let mut application = Application::with_one_order();
+        application.handle("POST /orders/x7001", &ORDER[..2], 500).handle(
+            "POST /orders/x7002",
+            &ORDER[..2],
+            500,
+        );
+        assert_eq!(application.work(&[repair]).verdict().len(), unrepaired, "{repair}");
+    }
 }

@@ -3,7 +3,7 @@
 use super::not_judged::{Gap, is_zero};
 use super::suite_counts::counted;
 use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::{first_items, grouped, printable};
+use crate::base::short_text::{first_items, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -143,9 +143,9 @@ impl ExchangeCounts {
         };
         add(
             &self.unreadable,
-            "lost, doubled and half-done writes could not be detected in this traffic",
-            "Seaworthy recognizes writes only in unencrypted PostgreSQL, Redis and HTTP/1. Turn TLS off for the test, or check \
-             the data in a test command.",
+            "lost, doubled and half-done writes may have gone unnoticed in this traffic",
+            "Seaworthy decodes only unencrypted PostgreSQL, Redis and HTTP/1. Elsewhere it sees a write only if the server syncs \
+             before it replies. Turn TLS off for the test, or check the data in a test command.",
         );
         add(
             &self.uncompared,
@@ -159,7 +159,7 @@ impl ExchangeCounts {
         );
         add(
             &self.shared_writes,
-            "a job could lose or repeat these writes unnoticed, because requests make them too",
+            "a job could repeat these writes unnoticed, because requests make them too",
             "Check the results of those jobs in a test.",
         );
         add(
@@ -183,14 +183,13 @@ impl ExchangeCounts {
         let names = Vec::from_iter(spared.iter().map(|(name, _)| (*name).clone()));
         let at_least = if self.kinds.len() == NAMES_MAX { "at least " } else { "" };
         let writes = match spared.iter().filter(|(_, kind)| kind.writes).count() {
-            0 => "none of which commits a recognized write".to_owned(),
-            count => format!("including {}", counted(count as u64, "write", "writes")),
+            0 => String::new(),
+            count => format!(", including {}", counted(count as u64, "write", "writes")),
         };
+        let calls = counted(names.len() as u64, "call", "different calls");
         (!names.is_empty()).then(|| Gap {
             what: format!(
-                "no run interrupted {at_least}{} of the {} kinds of exchanges between services, {writes}: {}",
-                grouped(names.len() as u64),
-                grouped(self.kinds.len() as u64),
+                "no run interrupted {at_least}{calls} between services{writes}: {}",
                 first_items(&names, NAMES_WIDTH, "")
             ),
             remedy: choice.remedy().into(),

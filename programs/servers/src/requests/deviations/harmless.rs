@@ -1,0 +1,155 @@
+//! Recognizes logs, caches and other writes that do no harm, by what the application does with them.
+
+use super::usual::{Comparison, Kind, has_succeeded};
+use super::{WriteName, name_of};
+use crate::requests::protocols::{Nature, Outcome};
+use crate::requests::{REPAIR_TIME, Requests, Write};
+use seaworthy_engine::base::time::Span;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A store, and a table or the pattern of a key or a file.
+type Object<'a> = (&'a str, &'a str);
+
+pub(super) struct HarmlessWrites<'a> {
+    all: &'a Requests,
+    /// The writes that reading requests make too, with what they change. They fill caches and access logs.
+    of_reads: BTreeMap<WriteName<'a>, Object<'a>>,
+    logs: BTreeSet<Object<'a>>,
+    /// The counters that hand out ids, in which a gap does no harm.
+    id_counters: BTreeSet<WriteName<'a>>,
+    /// The writes that have needed a proof, and have got it at least once.
+    proven: BTreeSet<WriteName<'a>>,
+}
+
+impl<'a> HarmlessWrites<'a> {
+    pub(super) fn of(all: &'a Requests) -> Self {
+        let proven = all.writes.iter().filter(|it| it.change.needs_proof && it.outcome == Outcome::Done);
+        Self {
+            all,
+            of_reads: writes_of_reads(all),
+            logs: logs(all),
+            id_counters: id_counters(all),
+            proven: proven.map(name_of).collect(),
+        }
+    }
+
+    /// Whether nothing depends on a write, so that it may be lost or repeated.
+    pub(super) fn holds_no_data(&self, write: &Write) -> bool {
+        let name = name_of(write);
+        let is_unproven = write.change.needs_proof && !(write.may_be_done() && self.proven.contains(&name));
+        let is_of_reads = write.is_to_own_disk() && self.of_reads.contains_key(&name);
+        let removes_key = matches!(write.change.nature, Nature::Removal | Nature::Unknown);
+        write.outcome == Outcome::Superseded
+            || is_unproven
+            || write.is_to_own_disk() && self.all.stores.contains(write.host)
+            || is_of_reads
+            || self.logs.contains(&object_of(write))
+            || self.id_counters.contains(&name)
+            || removes_key && self.lifetime_of(write).is_some_and(|it| it <= REPAIR_TIME)
+    }
+
+    fn lifetime_of(&self, write: &Write) -> Option<Span> {
+        self.all.lifetimes.get(&(write.callee.clone(), write.change.key.as_ref()?.name.clone())).copied()
+    }
+
+    fn is_to_cache(&self, write: &Write) -> bool {
+        self.of_reads.values().any(|object| *object == object_of(write))
+    }
+}
+
+impl<'a> Comparison<'a> {
+    /// Whether a write does no harm without the rest of its request: it adds a file that nothing refers to, overwrites one of
+    /// several copies, or fills or empties a cache.
+    pub(super) fn is_harmless_alone(&self, write: &Write, kind: Kind<'a>) -> bool {
+        let is_to_cache = || write.change.key.is_some() && self.harmless.is_to_cache(write);
+        match write.change.nature {
+            Nature::NewFile => !write.is_read_later,
+            Nature::Removal => is_to_cache() || self.harmless.lifetime_of(write).is_some(),
+            Nature::Repeatable | Nature::Rewrite => is_to_cache() || self.has_second_copy(write, kind),
+            _ => false,
+        }
+    }
+
+    /// Whether requests of this kind take turns to overwrite this file or another one.
+    fn has_second_copy(&self, write: &Write, kind: Kind<'a>) -> bool {
+        let files_of = |position: &usize| {
+            let overwrites = self.made_by(*position).filter(|it| it.overwrites_file());
+            BTreeSet::from_iter(overwrites.map(object_of))
+        };
+        let sets =
+            BTreeSet::from_iter(self.examples_of(kind).iter().map(files_of).filter(|it| !it.is_empty()));
+        write.overwrites_file() && sets.iter().any(|files| !files.contains(&object_of(write)))
+    }
+
+    /// Whether most requests of this kind do without this new file. A runtime that caches compiled code writes such files.
+    pub(super) fn is_occasional_file(&self, write: &Write, kind: Kind<'a>) -> bool {
+        let examples = self.examples_of(kind);
+        let makers =
+            examples.iter().filter(|it| self.made_by(**it).any(|other| object_of(other) == object_of(write)));
+        write.change.nature == Nature::NewFile && 1 < examples.len() && 2 * makers.count() <= examples.len()
+    }
+}
+
+impl Write {
+    /// A write to SQLite always has a size, which is its number of rows.
+    fn overwrites_file(&self) -> bool {
+        self.is_to_own_disk()
+            && self.change.size.is_none()
+            && matches!(self.change.nature, Nature::Repeatable | Nature::Rewrite)
+    }
+}
+
+fn object_of(write: &Write) -> Object<'_> {
+    (&write.callee, &write.change.object)
+}
+
+/// A worker's write can coincide with one read, so it takes two.
+fn writes_of_reads(all: &Requests) -> BTreeMap<WriteName<'_>, Object<'_>> {
+    let mut first_readers = BTreeMap::new();
+    let mut writes = BTreeMap::new();
+    for write in &all.writes {
+        if let Some(owner) = write.owner.filter(|it| !it.is_guess && all.requests[it.request].is_read)
+            && *first_readers.entry(name_of(write)).or_insert(owner.request) != owner.request
+        {
+            writes.insert(name_of(write), object_of(write));
+        }
+    }
+    writes
+}
+
+/// A service appends to a log, and never syncs or reads it. If it stores nothing anywhere else, that file is its data all the same.
+fn logs(all: &Requests) -> BTreeSet<Object<'_>> {
+    let appends = all
+        .writes
+        .iter()
+        .filter(|write| write.is_append && !all.files.with_data.contains(&write.change.object));
+    let candidates = BTreeSet::from_iter(appends.clone().map(object_of));
+    let of_tests = all.writes.get(all.end_of_setup()..).unwrap_or_default();
+    let is_elsewhere = |it: &&Write| {
+        it.is_kept() && it.change.nature != Nature::Take && !candidates.contains(&object_of(it))
+    };
+    let storing = BTreeSet::from_iter(of_tests.iter().filter(is_elsewhere).map(|write| &write.caller));
+    appends.filter(|write| storing.contains(&write.caller)).map(object_of).collect()
+}
+
+/// A counter hands out ids if each successful request passes its value on to a later write. The value 1 is too common to show that.
+fn id_counters(all: &Requests) -> BTreeSet<WriteName<'_>> {
+    let mut counters = BTreeMap::new();
+    for write in all.writes.iter().filter(|it| it.is_confirmed) {
+        let Some((count, position)) = write.count.as_deref().zip(write.request()) else { continue };
+        let request = &all.requests[position];
+        let Some((_, end)) =
+            request.end.filter(|_| count != "1" && has_succeeded(request) && request.broken_after.is_none())
+        else {
+            continue;
+        };
+        // In the protocol of Redis, a length follows `$` or `*`.
+        let has_count = |it: &Write| {
+            it.data.split(|it: char| !it.is_alphanumeric() && !"$*".contains(it)).any(|word| word == count)
+        };
+        let later = all.writes.get(write.number + 1..end).unwrap_or_default();
+        *counters.entry(name_of(write)).or_insert(true) &=
+            later.iter().any(|it| it.request() == Some(position) && has_count(it));
+    }
+    counters.into_iter().filter(|(_, is_passed_on)| *is_passed_on).map(|(name, _)| name).collect()
+}
