@@ -89,7 +89,7 @@ fn two_failed_tests_of_prove_are_two_causes_that_their_older_id_still_covers() {
     require!(linux_host);
     let suite = with_suite(&format!("{ASK} || {{ cat failed; exit 1; }}"));
     if suite.0.shell("command -v prove").code != 0 {
-        return crate::skip::needs("prove");
+        return skip::needs("prove");
     }
     suite.scenario(&OUTAGE);
     let ids = ["order", "stock"].map(|name| {
