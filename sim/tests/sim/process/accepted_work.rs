@@ -120,7 +120,7 @@ fn a_listed_suspect_accepts_only_its_own_writes() {
     );
     shop.expect(&with_known, 3, &["but not `INSERT INTO charges`"]);
     fs::write(shop.0.path("known.txt"), format!("{former_id} harmless")).unwrap();
-    shop.expect(&with_known, 3, &["covers 2 different ones"]);
+    shop.expect(&with_known, 3, &["is too coarse"]);
 }
 
 #[test]
@@ -169,7 +169,7 @@ fn two_commits_to_sqlite_can_be_left_half_done() {
 #[ignore = "slow: runs real programs on the Linux host"]
 fn a_power_loss_destroys_an_answered_write_unless_the_system_file_allows_that() {
     require!(linux_host);
-    let runs = "sweep first-faults --seeds 5 --jobs 1";
+    let runs = "sweep first-faults --seeds 16 --jobs 1";
     shop("unsynced", "", "").expect(runs, 3, &["a power loss then destroyed `write /data/orders` in api"]);
     shop("unsynced", ", FIXED = '1'", "").expect(runs, 0, &[]);
     shop("unsynced", "", "unsupported_faults = ['lost_writes']").expect(runs, 0, &[]);

@@ -107,7 +107,7 @@ impl Program {
         let [one, other] = &ids[..] else { panic!("{ids:?}") };
         assert!(self.sweep(&[one], "", 1).contains(&format!("Cause:   {other}")));
         assert!(!self.sweep(&[one, other], "", 0).contains("too coarse"));
-        let text = self.sweep(&[former], "", 0);
+        let text = self.sweep(&[former], "", 3);
         let parts = forms.into_iter().chain([one, other, "Replace it with the ids"]);
         parts.for_each(|part| assert!(text.contains(part), "{part}: {text}"));
     }
@@ -221,7 +221,7 @@ fn an_exact_id_does_not_cover_the_finer_ones() {
         [ $coin = 0 ] || for i in {1..20}; do sleep 3; echo "ERROR the pool is exhausted"; done"#;
     let program = Program::stuck_after_restart(script);
     let exact = format!("={OF_ORDER_TEST}");
-    assert!(program.sweep(&[OF_ORDER_TEST], "", 0).contains("This id is too coarse"));
+    assert!(program.sweep(&[OF_ORDER_TEST], "", 3).contains("This id is too coarse"));
     let text = program.sweep(&[&exact], "", 1);
     assert!(
         text.contains(&format!("known cause {exact} in ")) && text.contains("pool is exhausted"),

@@ -183,9 +183,9 @@ fn a_late_call_that_differs_from_others_only_in_its_body_is_interrupted() {
     let commands =
         [("serial_driver_order", &*format!("{ORDER} || true")), ("finally_charged_once", CHARGED_ONCE)];
     Suite::new(&RPC.replace("CALLS", calls), &commands).expect(
-        "sweep --exchanges --jobs 1 --max-failures 1",
+        "sweep --exchanges --jobs 1 --max-failures 1 --without suspect",
         1,
-        &["all of charge", "each-exchange seed 1 fails"],
+        &["all of charge", "VIOLATION"],
     );
 }
 
@@ -201,8 +201,8 @@ fn the_first_window_of_a_suite_finds_a_half_done_request() {
         Suite::new(&file, &[]).0.run("sweep windows --seeds 1 --format jsonl").expect(code, "").stdout
     };
     let text = "api left `ORDER` half done: it made `POST /rpc reserve` in ledger, but not `POST /rpc charge` in ledger";
-    let broken = shop("price reserve charge", 3);
+    let broken = shop("reserve charge", 3);
     assert!(broken.contains(text), "{broken}");
-    let correct = shop("price charge", 0);
+    let correct = shop("charge", 0);
     assert!(!correct.contains("half done"), "{correct}");
 }

@@ -142,7 +142,7 @@ fn a_search_needs_a_verdict_from_each_checking_command() {
                 [[roles]]\nname = 'tester'\ncount = 1\ntests = 'tests'\nstart = 'exec sleep 1d'";
     let sweep = |check, options| {
         let suite = Suite::new(file, &[("parallel_driver_works", "sleep 1"), ("anytime_balances", check)]);
-        suite.0.run(&format!("sweep --runs 6{options}"))
+        suite.0.run(&format!("sweep --runs 20{options}"))
     };
     sweep("sleep 1d", " --without liveness.drivers").expect(4, "`anytime_balances` never exited with 0");
     sweep("true", "").expect(0, "");

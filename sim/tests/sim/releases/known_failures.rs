@@ -71,7 +71,9 @@ fn each_released_id_covers_its_failure_and_no_other() {
         // An older id would hide that a finer one has stopped matching, so each id gets its own sweep.
         for id in ids {
             list_as_known(&directory, [id]);
-            assert_known(&run(&directory, failure, &format!("{SWEEP} --known listed.txt")), id);
+            // An error exit on the way to the listed failure is now a suspect of its own.
+            let options = if id.starts_with("suspect.") { "" } else { " --without suspect.logged_exception" };
+            assert_known(&run(&directory, failure, &format!("{SWEEP} --known listed.txt{options}")), id);
         }
         list_as_known(&directory, all.difference(ids));
         run(&directory, failure, &format!("{SWEEP} --known listed.txt")).expect(1, "Replay:");
