@@ -3,6 +3,8 @@
 //! Positions need not be consecutive, so a subscription that skips some is wrong only if an entry is known to
 //! be there. We may learn of that entry later, from an acknowledgement or from another subscription.
 
+mod sentences;
+
 use super::anomaly::Anomaly;
 use super::operation::{Answer, Command, shown};
 use super::promises::Workload;
@@ -12,6 +14,7 @@ use super::rule::Rule;
 use crate::Value;
 use crate::sentence::{Sentence, sentence};
 use rustc_hash::FxHashMap;
+use sentences::{report_phantom, witness_text};
 use std::collections::BTreeMap;
 
 pub(super) const ROW: WorkloadRow = WorkloadRow {
@@ -487,24 +490,4 @@ fn update_highest(highest: &mut Vec<(u64, usize)>, position: u64, witness: usize
 
 fn highest_before(record: &Record, highest: &[(u64, usize)], time: u64) -> Option<(u64, usize)> {
     last_before(highest, time, |(_, witness)| record.end(*witness)).copied()
-}
-
-fn witness_text(record: &Record, witness: usize, position: u64, value: &Value) -> Sentence {
-    let name = record.name(witness);
-    match (appended(record, witness), value) {
-        (Some(_), _) => sentence!("{} was acknowledged with position {}", name, position),
-        (None, Value::Nil) => sentence!("{} got a tombstone at position {}", name, position),
-        (None, value) => sentence!("{} got {} at position {}", name, shown(value), position),
-    }
-}
-
-fn report_phantom(record: &Record, delivery: usize, position: u64, value: &Value, refused: Option<usize>) {
-    record.report(Rule::LogPhantom, || {
-        let why = match refused {
-            Some(append) if record.is_refused(append) => sentence!("{} was refused", record.name(append)),
-            Some(append) => sentence!("{} answered that it made no entry", record.name(append)),
-            None => sentence!("no operation had appended that value"),
-        };
-        sentence!("{}, but {}", witness_text(record, delivery, position, value), why)
-    });
 }

@@ -11,6 +11,8 @@
 //! later operation sees the update, the read was stale. If a later update hides it, we only know that the
 //! order is wrong. Otherwise the update is lost.
 
+mod sentences;
+
 use super::anomaly::Anomaly;
 use super::keys::{KeyChecker, ModelOperation, model_operation};
 use super::operation::{Answer, Command, shown};
@@ -22,6 +24,7 @@ use crate::models::{self, RegisterAnswer, RegisterCommand};
 use crate::sentence::{Sentence, sentence};
 use crate::{Outcome, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
+use sentences::{miss_text, report_loss, report_stale, seen_text};
 
 pub(super) const ROW: WorkloadRow = WorkloadRow {
     name: "register",
@@ -471,44 +474,4 @@ fn without_useless_updates(
         _ => true,
     });
     history
-}
-
-/// Says what an operation saw, as a clause.
-fn seen_text(record: &Record, operation: usize) -> Sentence {
-    let seen = match record.answer(operation) {
-        Some(Answer::Value(Value::Nil)) => sentence!("found no value"),
-        Some(Answer::Value(value)) => sentence!("returned {}", shown(value)),
-        Some(Answer::Swapped(true)) => sentence!("swapped"),
-        _ => sentence!("did not swap"),
-    };
-    sentence!("{} {}", record.name(operation), seen)
-}
-
-fn miss_text(record: &Record, read: usize, Effect { update, witness }: Effect) -> Sentence {
-    let known = if witness == update {
-        sentence!("{} was acknowledged", record.name(update))
-    } else {
-        sentence!("{} had seen the effect of {}", record.name(witness), record.name(update))
-    };
-    sentence!("{}, although it began after {}", seen_text(record, read), known)
-}
-
-fn report_stale(record: &Record, read: usize, missed: Effect, other: usize) {
-    record.report_about(Rule::RegisterStale, missed.value(record), || {
-        sentence!(
-            "{}. The update is not lost everywhere, since {}",
-            miss_text(record, read, missed),
-            seen_text(record, other)
-        )
-    });
-}
-
-fn report_loss(record: &Record, read: usize, missed: Effect, proof: &str) {
-    let (rule, consequence) = match written(record, missed.update) {
-        Some(Value::Nil) => (Rule::RegisterResurrected, "the value came back after it was deleted"),
-        _ => (Rule::RegisterLost, "the write is lost"),
-    };
-    record.report_about(rule, missed.value(record), || {
-        sentence!("{}. {}, so {}", miss_text(record, read, missed), proof, consequence)
-    });
 }

@@ -9,10 +9,14 @@ use std::ffi::OsString;
 use std::fs::{File, Metadata};
 use std::io::Read;
 use std::path::{Component, Path, PathBuf};
+use std::sync::LazyLock;
 use std::time::UNIX_EPOCH;
 
 /// The simulator saves failures there, which must not change the runs after them.
 const UNLISTED: &str = "seaworthy.out";
+
+/// With `seaworthy sweep >sweep.log`, that file would grow between a run and its repetition.
+static REDIRECTED_OUTPUT: LazyLock<Vec<PathBuf>> = LazyLock::new(redirected_output);
 
 /// An item of the field `lookups` of an output.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -84,12 +88,28 @@ impl Entry {
     }
 }
 
-/// The sorted names in a real folder.
+/// The sorted names in a real folder, apart from those that receive Seaworthy's own output.
 pub fn names_in(folder: &Path) -> Vec<OsString> {
     let entries = folder.read_dir().into_iter().flatten().flatten();
     let mut names = Vec::from_iter(entries.map(|entry| entry.file_name()).filter(|name| name != UNLISTED));
+    for file in REDIRECTED_OUTPUT.iter() {
+        if folder.canonicalize().is_ok_and(|folder| file.parent() == Some(&folder)) {
+            names.retain(|name| file.file_name() != Some(name));
+        }
+    }
     names.sort();
     names
+}
+
+/// The files that are the standard output or error of this process or of one above it. The host is a child of the command.
+fn redirected_output() -> Vec<PathBuf> {
+    let parent_of = |process: &PathBuf| {
+        let status = std::fs::read_to_string(process.join("status")).ok()?;
+        Some(Path::new("/proc").join(status.lines().find_map(|line| line.strip_prefix("PPid:"))?.trim()))
+    };
+    let processes = std::iter::successors(Some(PathBuf::from("/proc/self")), parent_of);
+    let streams = processes.flat_map(|process| ["fd/1", "fd/2"].map(|stream| process.join(stream)));
+    streams.filter_map(|stream| stream.read_link().ok()).filter(|target| target.is_file()).collect()
 }
 
 /// The absolute form of a path. `folder` has no links, so each `..` at the start of the path removes one of its names.

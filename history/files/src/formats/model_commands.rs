@@ -1,5 +1,7 @@
 //! What the events of a file mean for each model.
 
+mod values;
+
 use super::event::{Event, Function};
 use super::mistake::Mistake;
 use super::model_mistakes::{
@@ -14,6 +16,7 @@ use seaworthy_history::models::{
     Transactions,
 };
 use seaworthy_history::{Model, Outcome, Value};
+use values::{may_mean_no, number, value};
 
 /// A model whose operations can be read from files.
 pub trait Recorded: Model {
@@ -471,35 +474,4 @@ pub(crate) fn key_of(event: &Event<'_>) -> Value {
 pub(crate) fn require_key(started: &Value, event: &Event<'_>) -> Result<(), Mistake> {
     let is_other = event.key.as_ref().is_some_and(|key| !key.is(started) && *key != Data::Nil);
     if is_other { Err(other_key(event)) } else { Ok(()) }
-}
-
-/// Whether an answer other than `false` may say that an operation was refused.
-fn may_mean_no(answer: &Data<'_>) -> bool {
-    const WORDS: [&str; 12] =
-        ["0", "false", "f", "no", "n", "fail", "failed", "error", "refused", "denied", "busy", "timeout"];
-    match answer {
-        Data::Integer(number) => *number <= 0,
-        Data::Text(text) => WORDS.iter().any(|word| word.eq_ignore_ascii_case(text)),
-        _ => false,
-    }
-}
-
-fn number(event: &Event<'_>) -> Result<i64, Mistake> {
-    let Value::Integer(number) = value(event)? else {
-        return Err(Mistake::new(event.places.value, "this is not a whole number", "a counter has 64 bits"));
-    };
-    Ok(number)
-}
-
-/// Returns the value of an event, or a mistake if it has none.
-#[inline(always)]
-fn value(event: &Event<'_>) -> Result<Value, Mistake> {
-    let Some(value) = &event.value else {
-        return Err(Mistake::new(
-            event.places.function,
-            "the value is missing",
-            "write it after the operation",
-        ));
-    };
-    Ok(value.to_any_value())
 }

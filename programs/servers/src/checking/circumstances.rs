@@ -99,7 +99,9 @@ impl<R: Replica> ServerJudge<'_, R> {
         failed_calls
             .extend(since_full.filter(|_| process.has_met_full_disk).map(|age| (CallError::FullDisk, age)));
         let is_of_fault = |(error, _): &(CallError, Span)| *error == CallError::FailedRead || may_lack_peer;
-        failed_calls.extend(process.failed_calls.ages(run.now, times).into_iter().filter(is_of_fault));
+        failed_calls.extend(
+            process.failed_calls.ages(run.now, times.running_time(run.now)).into_iter().filter(is_of_fault),
+        );
         failed_calls.retain(|(_, age)| *age <= REACTION_TIME);
         Circumstances {
             is_damaged: host.disk.faults.is_damaged,

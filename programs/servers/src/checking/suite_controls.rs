@@ -46,8 +46,7 @@ pub fn judge_with_longer_wait(mut failed: RunReport, longer_wait: &SuiteCourse) 
                 how_to_allow(recovery)
             )
         }
-        (None, Some(failure)) => lasting_failure(failure),
-        (None, None) => return failed,
+        (None, _) => return failed,
     };
     with_sentence(failed, &sentence)
 }

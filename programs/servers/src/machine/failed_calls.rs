@@ -3,7 +3,6 @@
 //! A request to another service also fails without an error from the kernel: the service may answer with an error, close the connection
 //! or stay silent.
 
-use super::process::FaultTimes;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::{Call, HostEvent, StreamError};
@@ -44,7 +43,7 @@ impl CallError {
     }
 }
 
-/// Its times are those of [`FaultTimes::running_time`].
+/// Its times count how long the process has run, which leaves out its pauses.
 #[derive(Debug, Default)]
 pub(crate) struct FailedCalls {
     latest: BTreeMap<CallError, Span>,
@@ -68,13 +67,13 @@ impl Stream {
 }
 
 impl FailedCalls {
-    pub(crate) fn note(&mut self, error: CallError, now: Time, times: &FaultTimes) {
-        self.latest.insert(error, times.running_time(now));
+    pub(crate) fn note(&mut self, error: CallError, running_time: Span) {
+        self.latest.insert(error, running_time);
     }
 
     /// Each error, with the time for which the process has run since. A request that still waits may have timed out just now.
-    pub(crate) fn ages(&self, now: Time, times: &FaultTimes) -> Vec<(CallError, Span)> {
-        let failed = self.latest.iter().map(|(error, at)| (*error, times.running_time(now).0 - at.0));
+    pub(crate) fn ages(&self, now: Time, running_time: Span) -> Vec<(CallError, Span)> {
+        let failed = self.latest.iter().map(|(error, at)| (*error, running_time.0 - at.0));
         let is_waiting = self.streams.values().any(|stream| stream.may_time_out(now));
         failed
             .chain(is_waiting.then_some((CallError::TimedOut, 0)))

@@ -66,7 +66,7 @@ impl Process {
         is_gone: &dyn Fn(HostId) -> bool,
     ) {
         if let Some(error) = self.failed_calls.on_event(event, now, is_gone) {
-            self.failed_calls.note(error, now, &self.fault_times);
+            self.failed_calls.note(error, self.fault_times.running_time(now));
         }
         if matches!(event, HostEvent::Accepted { .. } | HostEvent::Received { .. }) {
             self.called_at = Some(now);
@@ -80,7 +80,7 @@ impl Process {
 
     pub(crate) fn note_socket_call(&mut self, call: &Call, now: Time) {
         if let Some(error) = self.failed_calls.on_call(call, now) {
-            self.failed_calls.note(error, now, &self.fault_times);
+            self.failed_calls.note(error, self.fault_times.running_time(now));
         }
     }
 }
@@ -144,7 +144,7 @@ impl FaultTimes {
         self.freed_space.map(|time| Span(self.running_time(now).0 - time.0))
     }
 
-    pub(super) fn running_time(&self, now: Time) -> Span {
+    pub(crate) fn running_time(&self, now: Time) -> Span {
         Span(self.paused_since.unwrap_or(now).0 - self.paused_for.0)
     }
 }

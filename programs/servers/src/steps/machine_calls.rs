@@ -82,23 +82,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     self.show_file_call_to_requests(node, file, &Call::Machine { change });
                 }
             }
-            MachineChange::SyncErrorReported => {
-                let times = &mut self.world.nodes.machines[node()?].process.fault_times;
-                times
-                    .since_failed_sync(self.world.now)
-                    .ok_or_else(|| mistake(host, "no sync has failed".into()))?;
-                // The time in which the program may give up begins when it gets the error.
-                times.on_failed_sync(self.world.now);
-                self.show_failed_call(self.world.hosts[node()?].id);
-            }
-            MachineChange::LongTimer(seconds) => {
-                // The host may be any process, and the sum with a time must not overflow.
-                let seconds = seconds.min(u32::MAX.into());
-                let longest = &mut self.world.nodes.counts.longest_timer;
-                *longest = seconds.max(*longest);
-                let id = self.world.hosts[node()?].id;
-                self.note_for_survey(id, |_| SurveyEventKind::LongTimer(Span::seconds(seconds)));
-            }
+            MachineChange::SyncErrorReported => self.meet_sync_error(host, node()?)?,
+            MachineChange::LongTimer(seconds) => self.note_long_timer(node()?, seconds),
             // Its fault follows the whole step.
             MachineChange::MadeAwaitedCall => {}
             // They only affect the calls between them.
@@ -106,6 +91,24 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             _ => unreachable!("the lint demands an arm for each variant"),
         }
         Ok(())
+    }
+
+    fn meet_sync_error(&mut self, host: HostId, node: usize) -> Result<(), Stop> {
+        let times = &mut self.world.nodes.machines[node].process.fault_times;
+        times.since_failed_sync(self.world.now).ok_or_else(|| mistake(host, "no sync has failed".into()))?;
+        // The time in which the program may give up begins when it gets the error.
+        times.on_failed_sync(self.world.now);
+        self.show_failed_call(self.world.hosts[node].id);
+        Ok(())
+    }
+
+    fn note_long_timer(&mut self, node: usize, seconds: u64) {
+        // The host may be any process, and the sum with a time must not overflow.
+        let seconds = seconds.min(u32::MAX.into());
+        let longest = &mut self.world.nodes.counts.longest_timer;
+        *longest = seconds.max(*longest);
+        let id = self.world.hosts[node].id;
+        self.note_for_survey(id, |_| SurveyEventKind::LongTimer(Span::seconds(seconds)));
     }
 
     fn meet_host_fault(&mut self, host: HostId, name: &str) -> Result<(), Stop> {
@@ -123,7 +126,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     fn note_failed_call(&mut self, node: NodeId, error: CallError) {
         let process = &mut self.world.nodes.machines[position(node)].process;
-        process.failed_calls.note(error, self.world.now, &process.fault_times);
+        process.failed_calls.note(error, process.fault_times.running_time(self.world.now));
         self.show_failed_call(node);
     }
 

@@ -124,7 +124,6 @@ fn a_node_that_never_catches_up_is_behind() {
             .expect(1, &format!("n{node} is behind the other nodes"))
             .expect(1, "It lacks `write a 7654321` (operation 0), which began at 1s")
             .expect(1, "out of date since 4")
-            .expect(1, "with a longer wait, it still fails")
             .expect(1, "[register.behind]");
     }
     directory.run("replay").expect(1, "same violation, same fingerprint");

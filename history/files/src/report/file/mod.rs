@@ -221,16 +221,7 @@ fn judge(
     if dependences.is_empty() {
         guesses.extend(signs_of_misreading(&pass, &options));
     }
-    if guesses.is_empty() && !is_complete {
-        let untried = "too many guesses to try them in all combinations; name the fields that do not matter with --column \
-                       ignored=NAME";
-        guesses.push(untried.to_owned());
-    }
-    if depends_on_last_line {
-        let cut_off = "the last line may be cut off, and its missing part could explain the violation; complete the line and \
-                       end it with a line break, or remove it";
-        guesses.push(cut_off.to_owned());
-    }
+    guesses.extend(guesses_left_open(guesses.is_empty() && !is_complete, depends_on_last_line));
     guesses.extend(mixed_zones(&pass));
     let rests_on_guess = !dependences.is_empty() || !guesses.is_empty();
     // With rules, `findings` says for each workload whether it was tested.
@@ -296,6 +287,22 @@ fn judge(
         cut_offs: origins.map(|origins| origins.cut_offs).unwrap_or_default(),
         extent,
     })
+}
+
+/// The warnings about what no trial could decide.
+fn guesses_left_open(has_untried_guesses: bool, depends_on_last_line: bool) -> Vec<String> {
+    let mut guesses = Vec::new();
+    if has_untried_guesses {
+        let untried = "too many guesses to try them in all combinations; name the fields that do not matter with --column \
+                       ignored=NAME";
+        guesses.push(untried.to_owned());
+    }
+    if depends_on_last_line {
+        let cut_off = "the last line may be cut off, and its missing part could explain the violation; complete the line and \
+                       end it with a line break, or remove it";
+        guesses.push(cut_off.to_owned());
+    }
+    guesses
 }
 
 /// See [`FileReport::why_unchecked`].

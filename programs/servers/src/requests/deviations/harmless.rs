@@ -2,6 +2,7 @@
 
 use super::usual::{Comparison, Kind, has_succeeded};
 use super::{WriteName, name_of};
+use crate::requests::keys::key_pattern;
 use crate::requests::protocols::{Nature, Outcome};
 use crate::requests::{REPAIR_TIME, Requests, Write};
 use seaworthy_engine::base::time::Span;
@@ -52,6 +53,11 @@ impl<'a> HarmlessWrites<'a> {
         self.all.lifetimes.get(&(write.callee.clone(), write.change.key.as_ref()?.name.clone())).copied()
     }
 
+    fn is_like_expiring_key(&self, write: &Write) -> bool {
+        let Some(pattern) = write.change.key.as_ref().map(|key| key_pattern(&key.name)) else { return false };
+        self.all.lifetimes.keys().any(|(store, key)| *store == write.callee && key_pattern(key) == pattern)
+    }
+
     fn is_to_cache(&self, write: &Write) -> bool {
         self.of_reads.values().any(|object| *object == object_of(write))
     }
@@ -64,7 +70,7 @@ impl<'a> Comparison<'a> {
         let is_to_cache = || write.change.key.is_some() && self.harmless.is_to_cache(write);
         match write.change.nature {
             Nature::NewFile => !write.is_read_later,
-            Nature::Removal => is_to_cache() || self.harmless.lifetime_of(write).is_some(),
+            Nature::Removal => is_to_cache() || self.harmless.is_like_expiring_key(write),
             Nature::Repeatable | Nature::Rewrite => is_to_cache() || self.has_second_copy(write, kind),
             _ => false,
         }

@@ -72,6 +72,7 @@ impl<'a> Comparison<'a> {
             Vec::from_iter(series.iter().filter(|(_, it)| self.may_give_up_job(it)).map(|(name, _)| name));
         let mut found = Vec::new();
         for of_service in accounts.chunk_by(|one, other| one.effect.caller == other.effect.caller) {
+            counts.note_checked_jobs(&of_service[0].effect.caller);
             if let Some(job) = self.unfinished(of_service) {
                 marks.iter().for_each(|(service, (_, label))| counts.note_mark_of_failed_job(service, label));
                 found.extend(marks.is_empty().then_some(job));

@@ -115,7 +115,9 @@ fn a_lost_job_is_reported_although_requests_make_its_write_too() {
     let mut application = Application::default();
     application.requests.begin_round();
     application.handle("POST /jobs", &[event, ENQUEUE], 200).work(&[event]).requests.end_calm(false);
-    assert_eq!(application.handle("POST /jobs", &[event, ENQUEUE], 200).verdict().len(), 1);
+    let link = application.links;
+    application.handle("POST /jobs", &[event, ENQUEUE], 200).receive(TESTS, streams(link)[0]);
+    assert_eq!(application.verdict().len(), 1);
 }
 
 #[test]

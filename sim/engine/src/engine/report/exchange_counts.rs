@@ -29,6 +29,9 @@ pub struct ExchangeCounts {
     /// The services that have made writes for no request, and without a known cause.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     background_writers: BTreeSet<String>,
+    /// The services whose background writes have all had a known cause in some run. A run whose faults begin early learns none.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    explained_writers: BTreeSet<String>,
     /// The background writes that requests also make, so that their number says nothing about jobs.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     shared_writes: BTreeSet<String>,
@@ -98,6 +101,12 @@ impl ExchangeCounts {
         self.background_writers.insert(service.to_owned());
     }
 
+    /// Call it once the run's unexplained writes are noted.
+    pub fn note_checked_jobs(&mut self, service: &str) {
+        self.explained_writers
+            .extend((!self.background_writers.contains(service)).then(|| service.to_owned()));
+    }
+
     pub fn note_shared_write(&mut self, service: &str, label: &str) {
         insert_within_limit(&mut self.shared_writes, name_of_write(service, label));
     }
@@ -120,6 +129,7 @@ impl ExchangeCounts {
         other.uncompared.iter().for_each(|name| insert_within_limit(&mut self.uncompared, name.clone()));
         self.unreadable.extend(other.unreadable.iter().cloned());
         self.background_writers.extend(other.background_writers.iter().cloned());
+        self.explained_writers.extend(other.explained_writers.iter().cloned());
         other
             .shared_writes
             .iter()
@@ -153,7 +163,7 @@ impl ExchangeCounts {
             "Let your tests make each of these requests several times.",
         );
         add(
-            &self.background_writers,
+            &(&self.background_writers - &self.explained_writers),
             "these services write in the background, and no test showed what causes that, so their jobs were not checked",
             "Let a test wait until the job that it starts is done.",
         );
