@@ -160,7 +160,7 @@ mod tests {
 
     #[test]
     fn a_request_fails_unless_it_gets_a_good_reply_in_time() {
-        let reply = |text: &str| HostEvent::Received { stream: 1, data: text.as_bytes().to_vec().into() };
+        let reply = |text: &str| HostEvent::Received { stream: 1, data: text.as_bytes().to_vec() };
         let end = HostEvent::Ended { stream: 1 };
         for (events, is_gone, expected) in [
             (vec![reply("HTTP/1.1 200 OK"), end.clone()], false, None),
