@@ -1,7 +1,6 @@
 //! Recognizes logs, caches and other writes that do no harm, by what the application does with them.
 
-use super::usual::{Comparison, Kind, has_succeeded};
-use super::{WriteName, name_of};
+use super::{WriteName, has_succeeded, name_of};
 use crate::requests::keys::key_pattern;
 use crate::requests::protocols::{Nature, Outcome};
 use crate::requests::{REPAIR_TIME, Requests, Write};
@@ -53,59 +52,17 @@ impl<'a> HarmlessWrites<'a> {
         self.all.lifetimes.get(&(write.callee.clone(), write.change.key.as_ref()?.name.clone())).copied()
     }
 
-    fn is_like_expiring_key(&self, write: &Write) -> bool {
+    pub(super) fn is_like_expiring_key(&self, write: &Write) -> bool {
         let Some(pattern) = write.change.key.as_ref().map(|key| key_pattern(&key.name)) else { return false };
         self.all.lifetimes.keys().any(|(store, key)| *store == write.callee && key_pattern(key) == pattern)
     }
 
-    fn is_to_cache(&self, write: &Write) -> bool {
+    pub(super) fn is_to_cache(&self, write: &Write) -> bool {
         self.of_reads.values().any(|object| *object == object_of(write))
     }
 }
 
-impl<'a> Comparison<'a> {
-    /// Whether a write does no harm without the rest of its request: it adds a file that nothing refers to, overwrites one of
-    /// several copies, or fills or empties a cache.
-    pub(super) fn is_harmless_alone(&self, write: &Write, kind: Kind<'a>) -> bool {
-        let is_to_cache = || write.change.key.is_some() && self.harmless.is_to_cache(write);
-        match write.change.nature {
-            Nature::NewFile => !write.is_read_later,
-            Nature::Removal => is_to_cache() || self.harmless.is_like_expiring_key(write),
-            Nature::Repeatable | Nature::Rewrite => is_to_cache() || self.has_second_copy(write, kind),
-            _ => false,
-        }
-    }
-
-    /// Whether requests of this kind take turns to overwrite this file or another one.
-    fn has_second_copy(&self, write: &Write, kind: Kind<'a>) -> bool {
-        let files_of = |position: &usize| {
-            let overwrites = self.made_by(*position).filter(|it| it.overwrites_file());
-            BTreeSet::from_iter(overwrites.map(object_of))
-        };
-        let sets =
-            BTreeSet::from_iter(self.examples_of(kind).iter().map(files_of).filter(|it| !it.is_empty()));
-        write.overwrites_file() && sets.iter().any(|files| !files.contains(&object_of(write)))
-    }
-
-    /// Whether most requests of this kind do without this new file. A runtime that caches compiled code writes such files.
-    pub(super) fn is_occasional_file(&self, write: &Write, kind: Kind<'a>) -> bool {
-        let examples = self.examples_of(kind);
-        let makers =
-            examples.iter().filter(|it| self.made_by(**it).any(|other| object_of(other) == object_of(write)));
-        write.change.nature == Nature::NewFile && 1 < examples.len() && 2 * makers.count() <= examples.len()
-    }
-}
-
-impl Write {
-    /// A write to SQLite always has a size, which is its number of rows.
-    fn overwrites_file(&self) -> bool {
-        self.is_to_own_disk()
-            && self.change.size.is_none()
-            && matches!(self.change.nature, Nature::Repeatable | Nature::Rewrite)
-    }
-}
-
-fn object_of(write: &Write) -> Object<'_> {
+pub(super) fn object_of(write: &Write) -> Object<'_> {
     (&write.callee, &write.change.object)
 }
 

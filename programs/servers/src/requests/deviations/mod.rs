@@ -6,12 +6,14 @@
 
 mod usual;
 mod harmless;
+mod harmless_alone;
 mod of_requests;
 mod repairs;
 mod of_jobs;
 mod balance;
 
-use super::{Requests, Write};
+use super::protocols::plain_text::Answer;
+use super::{End, Request, Requests, Write};
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::ExchangeCounts;
 use seaworthy_terms::HostId;
@@ -102,6 +104,10 @@ impl Requests {
 
 fn name_of(write: &Write) -> WriteName<'_> {
     (&write.callee, &write.change.label)
+}
+
+fn has_succeeded(request: &Request) -> bool {
+    matches!(request.end, Some((End::Answered(Answer::Success), _)))
 }
 
 fn has_same_object(one: &Write, other: &Write) -> bool {

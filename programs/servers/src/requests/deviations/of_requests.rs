@@ -1,8 +1,10 @@
 //! Compares each request that has met a fault with the successful requests of its kind.
 
 use super::repairs::Repairs;
-use super::usual::{Comparison, Kind, has_succeeded, kind_of};
-use super::{Deviation, Effect, Failure, Setback, Tally, counts_of, has_same_object, name_of, tally_of};
+use super::usual::{Comparison, Kind, kind_of};
+use super::{
+    Deviation, Effect, Failure, Setback, Tally, counts_of, has_same_object, has_succeeded, name_of, tally_of,
+};
 use crate::requests::protocols::plain_text::Answer;
 use crate::requests::protocols::{Nature, Outcome};
 use crate::requests::{End, Request, Write};

@@ -1,7 +1,7 @@
 //! Sorts the writes of a run by their requests, and learns what each kind of request writes when it succeeds.
 
 use super::harmless::HarmlessWrites;
-use super::{Tally, WriteName, name_of, tally_of};
+use super::{Tally, WriteName, has_succeeded, name_of, tally_of};
 use crate::requests::protocols::plain_text::Answer;
 use crate::requests::protocols::{Nature, Outcome};
 use crate::requests::{End, Request, Requests, Write};
@@ -249,8 +249,4 @@ impl<'a> Comparison<'a> {
 
 pub(super) fn kind_of(request: &Request) -> Option<Kind<'_>> {
     Some((&request.service, request.kind.as_deref()?))
-}
-
-pub(super) fn has_succeeded(request: &Request) -> bool {
-    matches!(request.end, Some((End::Answered(Answer::Success), _)))
 }
