@@ -37,7 +37,7 @@ pub mod capabilities {
     //! Declare what a system exposes to the checkers, what it assumes about the network, and which features it
     //! supports.
 
-    pub use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
+    pub use seaworthy_engine::base::capabilities::{Activation, Capabilities, Feature, Shows};
 }
 
 pub mod randomness {
@@ -45,13 +45,13 @@ pub mod randomness {
     //! draw an amount. A draw of 0 always gives the least disruptive result: the first option, "no", or the smallest
     //! amount.
 
-    pub use crate::base::randomness::{Randomness, Stream};
+    pub use seaworthy_engine::base::randomness::{Randomness, Stream};
 }
 
 pub mod time {
     //! Virtual time, measured in nanoseconds since the start of a run. Each node's own clock may deviate from it.
 
-    pub use crate::base::time::{Span, Time};
+    pub use seaworthy_engine::base::time::{Span, Time};
 }
 
 pub mod workloads {
@@ -62,14 +62,16 @@ pub mod workloads {
     //! your replica's application. The simulator generates the operations and checks their answers, so your client only
     //! has to execute each [`Command`].
 
-    pub use crate::base::workloads::{Access, Answer, Command, Entries, Entry, Start, Workload, Workloads};
+    pub use seaworthy_engine::base::workloads::{
+        Access, Answer, Command, Entries, Entry, Start, Workload, Workloads,
+    };
 }
 
 pub mod specification {
     //! Describe how to test an application: which commands its clients send, how they are written as text, and what
     //! must hold.
 
-    pub use crate::engine::specification::{
+    pub use seaworthy_engine::engine::specification::{
         DefaultSpecification, Specification, TestedApplication, TextForm,
     };
 }
@@ -77,7 +79,9 @@ pub mod specification {
 pub mod custom_property {
     //! The view of the cluster that your own properties receive.
 
-    pub use crate::interface::custom_property::{ActiveFault, Cluster, Faults, PropertyResult, RunningNode};
+    pub use seaworthy_engine::interface::custom_property::{
+        ActiveFault, Cluster, Faults, PropertyResult, RunningNode,
+    };
 }
 
 #[cfg(feature = "servers")]
@@ -106,7 +110,7 @@ pub mod host {
 pub mod replica {
     //! The [`Replica`] trait, which a system under test implements.
 
-    pub use crate::interface::replica::{
+    pub use seaworthy_engine::interface::replica::{
         BackgroundWork, Boot, DebugForms, DirectedScenario, Effects, InitialState, InjectedBug, Input,
         InputOf, Instruction, MessageFacts, MessageKind, MessageName, NoClients, Replica, ReplyOf, Runtime,
         Service, SparseFile, StorageFormat, Work, WriteFacts,
@@ -116,7 +120,7 @@ pub mod replica {
         //! Declare what a system promises its clients: linearizability, or convergence with optional guarantees about
         //! each client's reads.
 
-        pub use crate::interface::replica::guarantees::{
+        pub use seaworthy_engine::interface::replica::guarantees::{
             ClientCommand, CommandAndAnswer, Guarantees, NodeRole, Reflects, Requests, WithoutModel,
         };
     }
@@ -125,14 +129,16 @@ pub mod replica {
         //! Ready-made disk records and durable state for adapting a Raft library. They know how to describe themselves
         //! to the checkers.
 
-        pub use crate::interface::replica::disk_content::{Disk, Entry, HardState, Snapshot, Write};
+        pub use seaworthy_engine::interface::replica::disk_content::{
+            Disk, Entry, HardState, Snapshot, Write,
+        };
     }
 
     pub mod kv_service {
         //! A ready-made key-value service for adapting a Raft library. It manages the sessions, the store and the
         //! waiting clients.
 
-        pub use crate::interface::replica::kv_service::{Consensus, KvService, Reply};
+        pub use seaworthy_engine::interface::replica::kv_service::{Consensus, KvService, Reply};
     }
 }
 
@@ -140,19 +146,19 @@ pub mod raft_state {
     //! The imports that a Raft needs, in addition to the [`prelude`](crate::prelude), if it implements
     //! [`Replica`](crate::Replica) itself. Most Rafts can use [`raft_library`](crate::raft_library) instead.
 
-    pub use crate::interface::replica::RaftMessage;
     #[doc(no_inline)]
     pub use crate::observation::{FollowerView, HardStateFact, LogFacts, Promise, SnapshotFact};
     #[doc(no_inline)]
     pub use crate::replica::{InitialState, MessageFacts, MessageKind, WriteFacts};
     pub use seaworthy_core::membership::{Change, Membership};
     pub use seaworthy_core::types::{Bytes, EntryId, LogIndex};
+    pub use seaworthy_engine::interface::replica::RaftMessage;
 }
 
 pub mod observation {
     //! The parts of a node's state, writes and messages that a [`Replica`](crate::Replica) shows to the checkers.
 
-    pub use crate::base::observation::{
+    pub use seaworthy_engine::base::observation::{
         CarriedEntries, EntryFact, FollowerView, HardStateFact, LogFacts, Promise, ReportedUsage,
         SnapshotFact, View,
     };
@@ -162,14 +168,14 @@ pub mod property {
     //! The properties that Seaworthy checks. Some are variants of [`Property`], such as [`Property::Linearizability`], and
     //! the others are constants, such as [`Property::CATCH_UP`].
 
-    pub use crate::base::property::{Property, PropertyName};
+    pub use seaworthy_engine::base::property::{Property, PropertyName};
 }
 
 pub mod fault {
     //! The kinds of faults that a system can rule out, and that reports count. A fault is counted only if it takes
     //! effect, so crashing a node that is already down doesn't count.
 
-    pub use crate::base::fault::FaultKind;
+    pub use seaworthy_engine::base::fault::FaultKind;
 }
 
 pub mod bug_catalogue {
@@ -205,17 +211,17 @@ pub mod scenario {
     //!
     //! To read a scenario from JSON, use [`SystemDescription::parse`].
 
-    pub use crate::scenarios::{Diagnostic, Diagnostics, Problem, SystemDescription};
     #[doc(no_inline)]
     pub use model::Scenario;
+    pub use seaworthy_search::scenarios::{Diagnostic, Diagnostics, Problem, SystemDescription};
 
     pub mod model {
         //! The types that make up a scenario file. Their doc comments also serve as the descriptions in the JSON Schema.
         //! Every field except `name` and `claim` has a default, and unknown fields are rejected.
 
-        pub use crate::base::host_fault::HostFault;
-        pub use crate::base::workloads::Kind as WorkloadName;
-        pub use crate::scenarios::model::{
+        pub use seaworthy_engine::base::host_fault::HostFault;
+        pub use seaworthy_engine::base::workloads::Kind as WorkloadName;
+        pub use seaworthy_engine::scenarios::model::{
             Action, Clock, Cluster, CommandName, CpuOfNode, Cpus, CrashPoint, Disk, Disks, Distribution,
             ExchangeFault, Expectation, Fault, FaultPointRule, FileFault, HoldsFor, InitialDisk, Link,
             Liveness, Messages, Nemesis, Network, NodeSituation, Operations, Predicate, ReadModeName, Rule,
@@ -227,14 +233,14 @@ pub mod scenario {
     pub mod scalar {
         //! The scalar values in scenario files: probabilities, and targets that select a node by number, role or name.
 
-        pub use crate::scenarios::scalar::{NodeName, Ppm, Target};
+        pub use seaworthy_engine::scenarios::scalar::{NodeName, Ppm, Target};
     }
 }
 
 pub mod report {
     //! The verdict and the counts of a run.
 
-    pub use crate::engine::report::{
+    pub use seaworthy_engine::engine::report::{
         Cutoff, FoundViolation, MessageCounts, Missed, OperationCounts, Reached, RunReport, Verdict,
     };
 }

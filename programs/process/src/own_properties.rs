@@ -1,9 +1,9 @@
 //! The properties that a process declares. Each node judges its own state, and the simulator knows when that counts.
 
 use super::shared_fields::Number;
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::interface::custom_property::{Cluster, CustomProperty, When};
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_printed::printable;
 use serde::Deserialize;
 use std::time::Duration;
 

@@ -1,11 +1,10 @@
 //! Reads from the message of a panic, in any language, whether the program has meant it.
 
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_printed::cause::templates_of_text;
 use seaworthy_printed::log_template::{DualTemplates, template};
 use seaworthy_printed::panic_signature::signature_of_text;
 use seaworthy_printed::stack::place_of_panic;
-use seaworthy_printed::{is_crash, with_causes};
+use seaworthy_printed::{is_crash, printable, with_causes};
 use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 
 /// The most characters of a message in the place of an end.

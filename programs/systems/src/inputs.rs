@@ -2,9 +2,9 @@
 
 use crate::tested::hash;
 use seaworthy_engine::base::shared_sort::tree_of;
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::version::Version;
 use seaworthy_engine::engine::trace::{PlacedStall, Recording};
+use seaworthy_printed::printable;
 use seaworthy_search::output::artifact::{Artifact, ArtifactError, INPUTS, at};
 use seaworthy_servers::recording::ServerRecording;
 use seaworthy_wire::inputs::{Entry, Lookup, real_path};

@@ -3,17 +3,18 @@
 //!
 //! They are `#[inline]`, so that a crate which tests another system compiles no world for this one.
 
-use crate::base::declaration::Declaration;
-use crate::engine::report::RunReport;
-use crate::engine::specification::TestedApplication;
-use crate::engine::trace::Recording;
 use crate::generators::{FULL_RAFT, GENERATORS, Generator};
 use crate::linked::{self, Simulated};
-use crate::scenarios::{Diagnostics, Problem, Scenario, SystemDescription};
+use crate::scenarios::{Diagnostics, Problem, SystemDescription};
 use crate::simulator::Simulator;
 use crate::subject::StateMachines;
 use seaworthy_core::Raft;
 use seaworthy_core::kv::Store;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::specification::TestedApplication;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
 use std::path::Path;
 
 impl Default for SystemDescription {

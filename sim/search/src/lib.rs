@@ -17,8 +17,6 @@
     reason = "most items are public only for `seaworthy-sim` and `seaworthy-systems`"
 )]
 
-use seaworthy_engine::{base, checking, engine, interface};
-
 pub mod subject;
 pub mod files;
 pub mod scenarios;

@@ -1,10 +1,10 @@
 //! Moves a scenario's events to different times.
 
-use crate::base::time::Span;
 use crate::generators::language::draw::{Draw, whole_micros};
-use crate::scenarios::Scenario;
-use crate::scenarios::model::Field;
-use crate::scenarios::scalar::MAX_SPAN;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Field;
+use seaworthy_engine::scenarios::scalar::MAX_SPAN;
 use std::collections::BTreeSet;
 
 /// The most by which a gap grows. A change of a program may add a call, a sync, a retry or a timeout.

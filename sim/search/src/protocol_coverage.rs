@@ -1,15 +1,15 @@
 //! Protocol coverage: which messages arrived at nodes in which role, which changes of role happened, and how far terms
 //! and replicas were apart. It shows what a sweep has tested, and what it never reached.
 
-use crate::base::sorted_map::SortedMap;
-use crate::engine::report::RunReport;
-use crate::engine::trace::{Record, Recording};
-use crate::engine::world::Options;
-use crate::interface::replica::{MessageFacts, MessageKind};
-use crate::scenarios::Scenario;
 use crate::simulator::{RunRequest, Simulator};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{Record, Recording};
+use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::interface::replica::{MessageFacts, MessageKind};
+use seaworthy_engine::scenarios::Scenario;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ pub struct Coverage {
     /// `AppendEntries` messages that arrived, by the number of their entries.
     pub batches: [u64; 5],
     /// How often each kind of fault happened.
-    #[serde(deserialize_with = "crate::base::fault_counts::counts_by_name")]
+    #[serde(deserialize_with = "seaworthy_engine::base::fault_counts::counts_by_name")]
     pub faults: BTreeMap<&'static str, u64>,
 }
 

@@ -1,9 +1,9 @@
 //! The line that a search prints for each failure while `examples/yardstick/measure` counts them.
 #![allow(clippy::disallowed_types, reason = "the time is only printed")]
 
-use crate::scenarios::Scenario;
-use crate::search::sweep::Origin;
-use crate::simulator::Simulator;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::Origin;
 use std::time::Instant;
 
 /// Prints one JSON object that names the injected bug behind a failed run, or `null` if no single bug explains it.

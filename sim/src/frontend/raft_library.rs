@@ -1,7 +1,6 @@
 //! Connect a Raft by implementing [`RaftLibrary`]. `use seaworthy_sim::raft_library::*;` imports everything that you
 //! need, including the [`prelude`](crate::prelude). See `docs/your-raft.md` for a guide.
 
-pub use crate::interface::raft_library::{Event, Io, RaftLibrary, RaftNode, State, Ticks};
 #[doc(no_inline)]
 pub use crate::{
     Activation,
@@ -10,3 +9,4 @@ pub use crate::{
     raft_state::{Bytes, Change, EntryId, LogIndex, Membership, RaftMessage},
     replica::disk_content::{Disk, Entry, HardState, Snapshot, Write},
 };
+pub use seaworthy_engine::interface::raft_library::{Event, Io, RaftLibrary, RaftNode, State, Ticks};

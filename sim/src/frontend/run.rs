@@ -1,8 +1,9 @@
 //! Run one scenario with one seed. For many runs, use a [`Sweep`](crate::Sweep).
 
-use crate::engine::report::RunReport;
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::simulator;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::simulator;
 use std::ops::Deref;
 
 /// Runs scenarios against one system. It hides the system's types, so that sweeps, shrinking and the command line only

@@ -1,16 +1,16 @@
 //! Add your own properties, commands and model to a system under test.
 
 use super::run::Simulator;
-use crate::base::declaration::Declaration;
-use crate::base::property::{Property, PropertyRule};
-use crate::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
-use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
-use crate::scenarios::SystemDescription;
-use crate::search::linked;
-pub use crate::search::linked::Simulated;
 use arbitrary::Unstructured;
 use seaworthy_core::Application;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::property::{Property, PropertyRule};
+use seaworthy_engine::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
+use seaworthy_engine::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
 use seaworthy_history::Model;
+use seaworthy_search::linked;
+pub use seaworthy_search::linked::Simulated;
+use seaworthy_search::scenarios::SystemDescription;
 use std::sync::Arc;
 
 /// The type of the commands that clients send to the system `S`.
@@ -273,7 +273,7 @@ impl Switches {
 use seaworthy_systems::subject_of;
 
 #[cfg(not(feature = "servers"))]
-fn subject_of(declaration: &Declaration) -> &'static dyn crate::search::subject::Subject {
+fn subject_of(declaration: &Declaration) -> &'static dyn seaworthy_search::subject::Subject {
     assert!(declaration.server.is_none(), "to test a server, turn on the feature `servers` of seaworthy-sim");
-    &crate::search::subject::StateMachines
+    &seaworthy_search::subject::StateMachines
 }

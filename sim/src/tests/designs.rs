@@ -1,18 +1,19 @@
 //! The world keeps to the design of a system. The built-in Raft stands in for systems that declare one.
 
-use crate::base::capabilities::Feature;
-use crate::base::design::Design;
-use crate::base::randomness::Randomness;
-use crate::base::time::Span;
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::specification::TestedApplication;
-use crate::engine::world::{Blueprint, Options, ReplicaWorld, Settings, Stop};
-use crate::interface::replica::ReplicaType;
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::generators::sample_systems::any_design;
-use crate::search::generators::{MEMBERSHIP, MESSAGE_ORDERS, RECONFIGURATIONS, STAGED};
 use seaworthy_core::kv::Store;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::design::Design;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::engine::specification::TestedApplication;
+use seaworthy_engine::engine::world::{Blueprint, Options, ReplicaWorld, Settings, Stop};
+use seaworthy_engine::interface::replica::ReplicaType;
+use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
+use seaworthy_search::generators::sample_systems::any_design;
+use seaworthy_search::generators::{MEMBERSHIP, MESSAGE_ORDERS, RECONFIGURATIONS, STAGED};
+use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_test_support::test_size::plain_or_gate;
 use std::time::Duration;
 
@@ -25,7 +26,11 @@ fn system(design: Design) -> SystemDescription {
 }
 
 fn scenario(fields: &str) -> Scenario {
-    crate::scenarios::parse("test", &format!(r#"{{"name": "design", "claim": "a test", {fields}}}"#)).unwrap()
+    seaworthy_search::scenarios::parse(
+        "test",
+        &format!(r#"{{"name": "design", "claim": "a test", {fields}}}"#),
+    )
+    .unwrap()
 }
 
 fn run(design: Design, fields: &str) -> RunReport {

@@ -1,11 +1,11 @@
 //! The rules that only a whole run can break. The file of this name in the engine has all others.
 
-use crate::base::property::rule::RULES;
-use crate::engine::report::RunReport;
-use crate::scenarios::Scenario;
-use crate::search::sweep::Source;
-use crate::simulator::Simulator;
+use seaworthy_engine::base::property::rule::RULES;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::testing;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::Source;
 use seaworthy_test_support::test_size::plain_or_gate;
 
 fn broken_in(report: &RunReport) -> Option<&'static str> {
@@ -40,7 +40,8 @@ fn outputs_of_a_process_break_their_rule() {
         let system =
             seaworthy_systems::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60))
                 .unwrap();
-        let scenario = crate::scenarios::parse("a.json", r#"{"name": "a", "claim": "It holds."}"#).unwrap();
+        let scenario =
+            seaworthy_search::scenarios::parse("a.json", r#"{"name": "a", "claim": "It holds."}"#).unwrap();
         assert_eq!(broken_in(&system.simulator().run(&scenario, 0)), Some(*name));
     }
 }

@@ -1,11 +1,11 @@
 //! Runs that expect the violation of one property.
 
-use crate::base::property::Property;
-use crate::base::time::Span;
-use crate::engine::report::{RunReport, Verdict};
-use crate::scenarios::model::{Expectation, Predicate, Scenario, TimelineEvent};
-use crate::scenarios::{bundled, parse};
-use crate::search::built_in::{run, run_recorded};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::scenarios::model::{Expectation, Predicate, Scenario, TimelineEvent};
+use seaworthy_search::built_in::{run, run_recorded};
+use seaworthy_search::scenarios::{bundled, parse};
 
 /// A scenario with a bug, which expects nothing but a violation of `property`, if any.
 fn expecting(name: &str, property: Option<Property>) -> Scenario {

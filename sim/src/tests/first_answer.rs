@@ -1,12 +1,13 @@
 //! Faults that wait for the first answer to a client.
 
-use crate::base::history::{Completion, HistoryEvent};
-use crate::base::time::Time;
-use crate::engine::report::Verdict;
-use crate::engine::trace::Recording;
-use crate::scenarios::model::{Action, FaultPointRule};
-use crate::scenarios::{Scenario, SystemDescription, UnusedPart, parse};
-use crate::search::built_in::run_recorded;
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::Verdict;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::model::{Action, FaultPointRule};
+use seaworthy_engine::scenarios::{Scenario, UnusedPart};
+use seaworthy_search::built_in::run_recorded;
+use seaworthy_search::scenarios::{SystemDescription, parse};
 
 fn scenario(waits: bool, fields: &str) -> Scenario {
     let text = format!(

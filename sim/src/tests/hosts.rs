@@ -1,20 +1,20 @@
 //! The host faults, the wall clock, and what a server can declare.
 
 use super::toy_server::ToyServer;
-use crate::base::excuse::Excuse;
-use crate::base::property::Property;
-use crate::base::randomness::Randomness;
-use crate::base::server_design::{DeclaredServer, ServerDesign};
-use crate::engine::report::{RunReport, Verdict, headline};
-use crate::engine::run::run_replica;
-use crate::engine::specification::TestedApplication;
-use crate::engine::trace::Recording;
-use crate::engine::world::{Options, Settings};
 use crate::frontend::system::System;
-use crate::output::explanation::explain;
-use crate::search::sweep::compare_with_controls;
-use crate::simulator::RunRequest;
 use seaworthy_core::kv::Store;
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::server_design::{DeclaredServer, ServerDesign};
+use seaworthy_engine::engine::report::{RunReport, Verdict, headline};
+use seaworthy_engine::engine::run::run_replica;
+use seaworthy_engine::engine::specification::TestedApplication;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::world::{Options, Settings};
+use seaworthy_search::output::explanation::explain;
+use seaworthy_search::simulator::RunRequest;
+use seaworthy_search::sweep::compare_with_controls;
 use std::collections::BTreeSet;
 
 fn text(more: &str, events: &[(&str, &str)]) -> String {
@@ -44,7 +44,7 @@ fn run_as(
     let random = &mut Randomness::seeded(seed);
     let (report, mut recording) =
         run_replica::<ToyServer>(&(), &Store::specification(), &scenario, random, settings);
-    crate::search::subject::set_subject(&mut recording, system.subject);
+    seaworthy_search::subject::set_subject(&mut recording, system.subject);
     (report, recording)
 }
 

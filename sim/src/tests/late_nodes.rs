@@ -1,9 +1,9 @@
 //! Nodes that start later than the others.
 
-use crate::engine::report::{Verdict, headline};
-use crate::engine::trace::Record;
-use crate::scenarios::parse;
-use crate::search::built_in::run_recorded;
+use seaworthy_engine::engine::report::{Verdict, headline};
+use seaworthy_engine::engine::trace::Record;
+use seaworthy_search::built_in::run_recorded;
+use seaworthy_search::scenarios::parse;
 
 #[test]
 fn a_late_node_starts_only_when_it_is_told_and_its_disk_can_have_faults_before() {

@@ -1,9 +1,9 @@
 //! The limits at which a run ends.
 
-use crate::engine::report::headline;
-use crate::engine::world::Options;
 use crate::prelude::*;
-use crate::simulator::RunRequest;
+use seaworthy_engine::engine::report::headline;
+use seaworthy_engine::engine::world::Options;
+use seaworthy_search::simulator::RunRequest;
 
 #[derive(Clone, Debug)]
 struct Ping;

@@ -1,12 +1,13 @@
 //! Rules, expectations and searches see the kinds of messages that traces print.
 
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::Record;
 use crate::prelude::*;
-use crate::scenarios::{Scenario, warnings_about};
-use crate::search::generators::{LATE_MESSAGES, late_messages};
-use crate::search::shrink::{Options, shrink};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::engine::trace::Record;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::generators::{LATE_MESSAGES, late_messages};
+use seaworthy_search::scenarios::warnings_about;
+use seaworthy_search::shrink::{Options, shrink};
+use seaworthy_search::simulator::{RunRequest, Simulator};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::time::Duration;

@@ -1,9 +1,9 @@
 //! Our Raft under many faults.
 
-use crate::base::property::Property;
-use crate::engine::report::Verdict;
-use crate::scenarios::Scenario;
-use crate::search::built_in::{run, run_recorded};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::engine::report::Verdict;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::built_in::{run, run_recorded};
 
 fn raft(injected: &str) -> Scenario {
     let often = r#""every": {"uniform": {"min": "300ms", "max": "2s"}}, "for": {"uniform": {"min": "50ms", "max": "1s"}}"#;

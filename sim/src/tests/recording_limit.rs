@@ -1,9 +1,9 @@
 //! A recording that keeps only the end of a run.
 
-use crate::engine::trace::{Detail, Recording, RecordingLimit};
-use crate::output::explanation::Explanation;
 use crate::prelude::*;
-use crate::simulator::RunRequest;
+use seaworthy_engine::engine::trace::{Detail, Recording, RecordingLimit};
+use seaworthy_search::output::explanation::Explanation;
+use seaworthy_search::simulator::RunRequest;
 use std::time::Duration;
 
 /// Writes a number every millisecond. Its disk has their sum.

@@ -1,14 +1,15 @@
 //! What the operators do after the faults have ended.
 
-use crate::base::property::Property;
-use crate::base::time::Span;
-use crate::engine::network::Owner;
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::{AppliedAction, TraceLine};
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
-use crate::scenarios::{Scenario, parse};
-use crate::search::built_in::run_recorded;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::network::Owner;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::engine::trace::{AppliedAction, TraceLine};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::built_in::run_recorded;
+use seaworthy_search::scenarios::parse;
 
 fn scenario(cluster: &str, fields: &str) -> Scenario {
     let text = format!(

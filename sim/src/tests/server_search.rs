@@ -1,17 +1,17 @@
 //! The generators of servers and the shrinker, on a server.
 
 use super::toy_server::ToyServer;
-use crate::base::fault::FaultKind;
-use crate::engine::report::{Verdict, headline};
-use crate::engine::run::run_replica;
-use crate::engine::specification::TestedApplication;
 use crate::frontend::system::System;
-use crate::scenarios::Scenario;
-use crate::search::generators::{FILE_FAULTS, Generator, RETURNS, SERVERS, UPGRADES};
-use crate::search::shrink::{Options, ShrunkScenario, shrink};
-use crate::search::sweep::Source;
-use crate::simulator::Simulator;
 use seaworthy_core::kv::Store;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::engine::report::{Verdict, headline};
+use seaworthy_engine::engine::run::run_replica;
+use seaworthy_engine::engine::specification::TestedApplication;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::generators::{FILE_FAULTS, Generator, RETURNS, SERVERS, UPGRADES};
+use seaworthy_search::shrink::{Options, ShrunkScenario, shrink};
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::Source;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 
@@ -183,9 +183,10 @@ fn a_test_that_looks_for_a_violation_stops_if_its_first_runs_are_all_undecided()
     let file = folder.path().join("fork.json");
     std::fs::write(&file, text).unwrap();
     let sweep = crate::Sweep::<ToyServer>::file(file).seeds(0..u64::MAX);
-    let message = crate::base::catch_panic::catch_panic(|| sweep.assert_violates(crate::Property::NoPanic))
-        .unwrap_err()
-        .message;
+    let message =
+        seaworthy_engine::base::catch_panic::catch_panic(|| sweep.assert_violates(crate::Property::NoPanic))
+            .unwrap_err()
+            .message;
     assert!(
         message.starts_with("the sweep stopped early") && message.ends_with("fork at main.rs:7"),
         "{message}"

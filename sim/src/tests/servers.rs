@@ -1,10 +1,10 @@
 use super::toy_server::ToyServer;
-use crate::base::catch_panic::catch_panic;
-use crate::base::property::Property;
-use crate::engine::report::{RunReport, Verdict, headline};
-use crate::engine::trace::Recording;
 use crate::frontend::system::System;
-use crate::output::explanation::explain;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::engine::report::{RunReport, Verdict, headline};
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_search::output::explanation::explain;
 use seaworthy_test_support::test_size::plain_or_gate;
 
 fn run(fields: &str, seed: u64) -> (RunReport, Recording) {

@@ -1,15 +1,15 @@
 //! A replica makes the same run in the shared world as in a world of its own type.
 
-use crate::base::randomness::Randomness;
-use crate::engine::run::{HAS_SHARED_WORLD, run_replica, run_world};
-use crate::engine::specification::TestedApplication;
-use crate::engine::world::{Options, Settings};
-use crate::interface::replica::ReplicaType;
-use crate::scenarios::SystemDescription;
-use crate::search::generators::{MEMBERSHIP, STAGED, SWARM};
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::engine::run::{HAS_SHARED_WORLD, run_replica, run_world};
+use seaworthy_engine::engine::specification::TestedApplication;
+use seaworthy_engine::engine::world::{Options, Settings};
+use seaworthy_engine::interface::replica::ReplicaType;
 use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
+use seaworthy_search::generators::{MEMBERSHIP, STAGED, SWARM};
+use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_test_support::test_size::plain_or_gate;
 
 type Raft = RaftReplica<Store, InjectedBugs>;

@@ -1,10 +1,11 @@
 //! A cluster that is only slow is not called stalled, and one that is stalled still is.
 
-use crate::base::property::Property;
-use crate::base::time::Span;
-use crate::engine::report::{RunReport, Verdict};
-use crate::scenarios::{Scenario, parse};
-use crate::search::built_in::run;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::built_in::run;
+use seaworthy_search::scenarios::parse;
 
 fn scenario(fields: &str) -> Scenario {
     parse("a.json", &format!(r#"{{"name": "a", "claim": "It holds.", {fields}}}"#)).unwrap()

@@ -1,7 +1,7 @@
 //! The expectations `leaderless_at_most` and `answered_within`.
 
-use crate::scenarios::parse;
-use crate::search::built_in::run;
+use seaworthy_search::built_in::run;
+use seaworthy_search::scenarios::parse;
 
 /// What is missed in a run with an action at 1 s, and a write to node 1, the leader, right after it.
 fn missed(action: &str, expectation: &str) -> Option<String> {

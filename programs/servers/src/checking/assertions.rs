@@ -3,10 +3,10 @@
 use super::{ServerJudge, ServerSituation};
 use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_printed::log_template::template;
+use seaworthy_printed::printable;
 use seaworthy_terms::HostId;
 
 /// The most characters of an assertion's text in a report.

@@ -9,7 +9,7 @@ use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent};
 use seaworthy_engine::base::property::{Evidence, PropertyRule, Subjects, Violation, rule};
-use seaworthy_engine::base::short_text::{first_items, listed, printable};
+use seaworthy_engine::base::short_text::{first_items, listed};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::{Answer, Carrier, Command};
 use seaworthy_engine::checking::checker_without;
@@ -18,6 +18,7 @@ use seaworthy_engine::engine::judging::late_answers::{CheckerInput, LateAnswers}
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_history::Outcome;
 use seaworthy_history::workloads::{Checker, Rule};
+use seaworthy_printed::printable;
 use std::cmp::Ordering;
 
 const ANSWER_MAX: usize = 60;

@@ -9,7 +9,6 @@ use super::circumstances::Circumstances;
 use super::{ServerJudge, ServerSituation};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{About, PropertyRule, Quoted, Violation, rule};
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::judging::Situation;
@@ -19,7 +18,7 @@ use seaworthy_engine::interface::replica::Replica;
 use seaworthy_printed::log_template::template;
 use seaworthy_printed::phrases::Excerpt;
 use seaworthy_printed::signature::Signature;
-use seaworthy_printed::{Mistake, MistakeKind, Reason, mistakes, without_colors};
+use seaworthy_printed::{Mistake, MistakeKind, Reason, mistakes, printable, without_colors};
 use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 use std::collections::BTreeMap;
 

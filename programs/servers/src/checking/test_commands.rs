@@ -3,14 +3,14 @@
 use super::{ServerJudge, ServerSituation};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
-use seaworthy_engine::base::short_text::{first_items, printable};
+use seaworthy_engine::base::short_text::first_items;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_printed::cause::{
     failed_assertion, failed_tests, further_failed_tests, templates_of_exit, templates_of_failed_tests,
 };
 use seaworthy_printed::log_template::{DualTemplates, template};
-use seaworthy_printed::{TestTally, without_colors};
+use seaworthy_printed::{TestTally, printable, without_colors};
 use seaworthy_terms::{SUITE, TestKind};
 use seaworthy_wire::test_commands::{SUITE_OUTPUT_BYTES_MAX, is_whole_output};
 use std::fmt;

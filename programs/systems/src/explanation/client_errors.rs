@@ -2,10 +2,10 @@
 
 use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent, command_name};
 use seaworthy_engine::base::property::rule;
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{Recording, TraceEvent};
+use seaworthy_printed::printable;
 use std::collections::BTreeSet;
 
 /// The most lines that are quoted, and the most characters of each.

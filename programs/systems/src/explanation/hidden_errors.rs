@@ -3,10 +3,10 @@
 use super::lead::Lead;
 use super::lines::ends_process;
 use super::operations::Operation;
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::workloads::{Kind, KindExt};
 use seaworthy_engine::engine::report::FoundViolation;
 use seaworthy_engine::engine::trace::{Note, Record, Recording, TraceEvent, TraceLine};
+use seaworthy_printed::printable;
 use std::ops::Range;
 
 /// The most lines of a client that are quoted, and the most characters of each.

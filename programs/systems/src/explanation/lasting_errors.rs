@@ -1,7 +1,7 @@
 //! The part of a report that quotes the errors which nodes were still logging when the run failed.
 
 use seaworthy_engine::base::property::{Evidence, LastingError};
-use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::printable;
 
 const QUOTED_ERRORS_MAX: usize = 5;
 const CHARACTERS_MAX: usize = 400;

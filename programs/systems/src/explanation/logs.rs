@@ -2,10 +2,9 @@
 
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::engine::trace::{TraceEvent, TraceLine};
-use seaworthy_printed::is_alarm;
 use seaworthy_printed::log_template::template;
+use seaworthy_printed::{is_alarm, printable};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most lines that are chosen because they name a value.

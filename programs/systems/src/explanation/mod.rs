@@ -42,6 +42,7 @@ use operations::{Operation, operations};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::property::Subjects;
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
@@ -51,7 +52,7 @@ use seaworthy_engine::engine::trace::{
 };
 use seaworthy_printed::without_stacks;
 use seaworthy_search::output::explanation::{
-    Explanation, ShownStep, Subjects, line_with_names, subjects_of, with_names,
+    Explanation, ShownStep, line_with_names, subjects_of, with_names,
 };
 use seaworthy_servers::recording::{Needs, ServerRecording};
 use seaworthy_terms::TestKind;

@@ -4,7 +4,6 @@ use super::exchanges::{Exchanges, Work};
 use super::lines::{is_lossy_crash, seconds};
 use super::lost_files::telling_losses;
 use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::FoundViolation;
 use seaworthy_engine::engine::trace::{
@@ -12,6 +11,7 @@ use seaworthy_engine::engine::trace::{
 };
 use seaworthy_engine::scenarios::exchange::{Effect, Exchange};
 use seaworthy_engine::scenarios::model::{ExchangeFault, Purpose};
+use seaworthy_printed::printable;
 use seaworthy_search::output::explanation::{line_with_names, with_names};
 use seaworthy_servers::is_error_reply;
 use seaworthy_servers::recording::NeededFaults;

@@ -25,7 +25,7 @@ pub(crate) fn write(script: &mut Script<'_>) {
 /// The number of runs that try all interruptions, and a line for each exchange.
 pub fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
     use super::parts::outages::number_of;
-    use seaworthy_engine::base::short_text::printable;
+    use seaworthy_printed::printable;
     const REQUEST_MAX: usize = 100;
     let (mut runs, mut lines) = (0, Vec::new());
     for start in starts(system) {

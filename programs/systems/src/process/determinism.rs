@@ -2,7 +2,6 @@
 
 use super::batch::exchange_batch;
 use super::child::Child;
-use super::connection::Placement;
 use super::input::{RESET, append_to_batch};
 use super::line::{internal_error_in, quote, quote_line};
 use super::{Exchange, ProcessSystem, SAMPLE_BYTES_MAX, TRANSCRIPT_BYTES_MAX};
@@ -17,6 +16,7 @@ use seaworthy_engine::engine::world::Settings;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, TimelineEvent, Workload};
 use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_process::connection::Placement;
 use seaworthy_search::simulator::DeterminismCheck;
 use serde_json::Value;
 

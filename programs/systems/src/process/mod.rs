@@ -38,14 +38,12 @@ use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::engine::world::{ProcessUse, Settings};
 use seaworthy_engine::interface::replica::InjectedBug;
 use seaworthy_engine::scenarios::Scenario;
-pub use seaworthy_process::host_traps::HostTraps;
-pub use seaworthy_process::input::HELLO;
 use seaworthy_process::time_meter::TimeMeter;
 use seaworthy_process::{
     any_system, batch, child, design, hello, input, kind, line, output, pool, promises, shared_fields,
     workloads,
 };
-pub use seaworthy_process::{connection, debugger};
+use seaworthy_process::{connection, debugger};
 use seaworthy_search::scenarios::{Diagnostics, SystemDescription};
 use seaworthy_search::simulator::Simulator;
 use seaworthy_servers::recording::ServerRecording;

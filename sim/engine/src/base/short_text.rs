@@ -1,6 +1,5 @@
 //! Values of any size as a part of one line.
 
-pub use seaworthy_printed::{printable, printable_character};
 use std::fmt::{self, Debug, Write};
 
 /// The most bytes of a value in a line.

@@ -8,11 +8,11 @@ use super::language::schedule::Impairment;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
 use super::long_endings::{Load, lose_leader_for_long, serve_until_stall_shows};
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Link};
-use crate::scenarios::scalar::{Ppm, Target};
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Link};
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 use std::ops::RangeInclusive;
 
 /// One in this many seeds has a [long history](super::long_histories) instead.

@@ -5,11 +5,11 @@ use super::language::draw::Odds::{Always, Never};
 use super::language::draw::Weighted;
 use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
-use crate::base::capabilities::Feature;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, CommandName, CpuOfNode, Distribution, Link, Workload};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, CommandName, CpuOfNode, Distribution, Link, Workload};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// Enough keys to make the state about a kilobyte in size.
 const KEYS: u32 = 32;

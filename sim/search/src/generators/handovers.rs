@@ -6,10 +6,10 @@ use super::language::draw::Weighted;
 use super::language::schedule::{Impairment, Messages, millis};
 use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
-use crate::base::capabilities::Feature;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Workload};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Workload};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 const ELECTION_TIMEOUT: Span = Span::millis(100);

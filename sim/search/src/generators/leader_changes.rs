@@ -12,11 +12,11 @@ use super::language::draw::Weighted;
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{FIRST_LEADER, LATENCY, Script};
 use super::language::settings::Setting::*;
-use crate::base::capabilities::Feature;
-use crate::base::quorums;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, ReadModeName};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::quorums;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, ReadModeName};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 /// The run has [short-lived leaders](super::short_lived_leaders) instead. This generator's share is smaller for a Raft, so

@@ -12,11 +12,11 @@ use super::language::schedule::Impairment;
 use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
 use super::long_endings::{Load, lose_leader_for_long, serve_until_stall_shows};
-use crate::base::capabilities::Feature;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Span;
-use crate::scenarios::model::{CommandName, Distribution, ReadModeName, Workload};
-use crate::scenarios::scalar::{Ppm, Target};
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{CommandName, Distribution, ReadModeName, Workload};
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 use std::ops::RangeInclusive;
 
 const ELECTION_TIMEOUT: Span = Span::millis(300);

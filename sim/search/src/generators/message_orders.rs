@@ -12,10 +12,10 @@ use super::language::schedule::{millis, rule_for_all};
 use super::language::script::Script;
 use super::language::settings::Setting::*;
 use super::language::timed_runs::Operations;
-use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, Distribution, Lasting, Rule, Verdict};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::model::{Action, Distribution, Lasting, Rule, Verdict};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 const ELECTIONS: Weighted<Elections> = &[

@@ -33,17 +33,18 @@ pub mod sample_systems;
 #[cfg(test)]
 mod tests;
 
-use crate::base::capabilities::{Capabilities, Feature};
-use crate::base::declaration::Declaration;
-use crate::base::design::Design;
-use crate::base::fault::FaultKind;
-use crate::engine::specification::TestedApplication;
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
 use language::draw::Draw;
 use language::script::Script;
 pub use language::situation_table::SituationTable;
 use language::timed_runs;
 use seaworthy_core::kv::Store;
+use seaworthy_engine::base::capabilities::{Capabilities, Feature};
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::design::Design;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::engine::specification::TestedApplication;
+use seaworthy_engine::scenarios::Scenario;
 pub use single_windows::SINGLE_WINDOWS;
 use std::sync::{Arc, LazyLock};
 use swarm::fault_classes;

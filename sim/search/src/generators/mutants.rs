@@ -11,9 +11,10 @@ use super::language::draw::{Draw, whole_micros};
 use super::language::script::{FIRST_LEADER, Script};
 use super::language::settings::Setting::*;
 use super::{GENERATORS, Generator, RECOVERIES, SWARM, UPGRADES};
-use crate::base::capabilities::Feature;
-use crate::base::time::Span;
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
 
 /// How many mutants a long search makes for each seed, beside up to 100 runs of the mix. They take about four fifths of its time.
 pub(crate) const RUNS_PER_SEED: u64 = 200;

@@ -7,10 +7,10 @@ use super::language::moves::Activity;
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
-use crate::base::capabilities::Feature;
-use crate::base::time::Span;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 const SHORT_TIMEOUT: Span = Span::millis(100);

@@ -6,11 +6,11 @@ use super::language::draw::Odds::{self, AllButOneIn, Always, OneIn};
 use super::language::draw::Weighted;
 use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
-use crate::base::capabilities::Feature;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, CommandName, Distribution, ReadModeName, Workload};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, CommandName, Distribution, ReadModeName, Workload};
+use seaworthy_engine::scenarios::scalar::Target;
 
 const ELECTION_TIMEOUT: Span = Span::millis(100);
 const NODES: Weighted<u64> = &[(3, 5), (5, 1)];

@@ -3,10 +3,10 @@
 use super::FULL_RAFT;
 use super::language::draw::Draw;
 use super::language::draw::Odds::{self, AllButOneIn, OneIn};
-use crate::base::capabilities::{Capabilities, Feature, Shows};
-use crate::base::design::{DeclaredDesign, Design};
-use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::capabilities::{Capabilities, Feature, Shows};
+use seaworthy_engine::base::design::{DeclaredDesign, Design};
+use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
 use std::time::Duration;
 
 // Random capabilities.

@@ -7,10 +7,10 @@ use super::language::draw::Odds::{self, Never, OneIn};
 use super::language::draw::Weighted;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution, NodeSituation, Wait, Workload};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Distribution, NodeSituation, Wait, Workload};
+use seaworthy_engine::scenarios::scalar::Target;
 
 const ELECTION_TIMEOUT: Span = Span::millis(200);
 const NODES: Weighted<u64> = &[(3, 5), (5, 1)];

@@ -9,12 +9,12 @@ use super::language::draw::Weighted;
 use super::language::schedule::{Impairment, Messages, SYNC};
 use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, CRASH_POINTS, FaultPointRule};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::model::{Action, CRASH_POINTS, FaultPointRule};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 /// This is so long that the leader changes only when the schedule says so.

@@ -7,14 +7,14 @@ use super::language::draw::Odds::{self, AllButOneIn, Never, OneIn};
 use super::language::draw::Weighted;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Span;
-use crate::scenarios::model::{
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{
     Action, CommandName, Distribution, Fault, Link, Nemesis, ReadModeName, Workload,
 };
-use crate::scenarios::scalar::{Ppm, Target};
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 use std::ops::RangeInclusive;
 
 const TIMEOUT: Span = Span::millis(150);

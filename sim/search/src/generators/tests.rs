@@ -1,11 +1,11 @@
 use super::sample_systems::{any_design, system_with, systems};
 use super::*;
-use crate::base::fault::FaultKind;
 use crate::built_in::run;
-use crate::engine::report::{RunReport, Verdict};
-use crate::scenarios::CommandText;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::scenarios::CommandText;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 
 #[test]
@@ -121,15 +121,15 @@ fn messages_are_held_on_ordered_links_too() {
     let over_tcp = Capabilities { assumes_ordered_links: true, ..Capabilities::BASIC };
     let holds = |seed: &u64| {
         let rules = STAGED.scenario(*seed, &system_with(over_tcp)).rules;
-        rules.iter().any(|rule| matches!(rule.verdict, crate::scenarios::model::Verdict::Delay(_)))
+        rules.iter().any(|rule| matches!(rule.verdict, seaworthy_engine::scenarios::model::Verdict::Delay(_)))
     };
     assert!(20 <= (0..100).filter(holds).count());
 }
 
 #[test]
 fn an_impairment_of_a_given_length_delays_the_messages_of_its_window_by_that() {
-    use crate::base::time::Span;
     use language::schedule::{Impairment, Messages, Schedule};
+    use seaworthy_engine::base::time::Span;
     let system = Declaration::new(Capabilities::BASIC);
     let mut schedule = Schedule::new(&system);
     schedule.wait(Span::millis(10));
@@ -143,7 +143,7 @@ fn an_impairment_of_a_given_length_delays_the_messages_of_its_window_by_that() {
         (
             Some(Target::Node(to)),
             Some(Span::millis(before)),
-            crate::scenarios::model::Verdict::Delay(Span::millis(delay)),
+            seaworthy_engine::scenarios::model::Verdict::Delay(Span::millis(delay)),
         )
     });
     assert_eq!(Vec::from_iter(rules), expected);
@@ -151,7 +151,7 @@ fn an_impairment_of_a_given_length_delays_the_messages_of_its_window_by_that() {
 
 #[test]
 fn every_generator_of_the_mix_has_learners_even_clusters_and_demotions() {
-    use crate::scenarios::model::Fault;
+    use seaworthy_engine::scenarios::model::Fault;
     for generator in GENERATORS.iter().filter(|generator| 0 < generator.shares.raft) {
         let scenarios = Vec::from_iter((0..500).map(|seed| generator.scenario(seed, &FULL_RAFT)));
         let demotes_in_a_joint_change = |action: &Action| matches!(action, Action::ChangeMembership { add, learn, remove, .. } if !learn.is_empty() && 1 < add.len() + learn.len() + remove.len());
@@ -191,7 +191,7 @@ fn a_mutant_keeps_the_actions_of_its_parent_in_their_order_and_adds_more() {
 fn mutants_are_valid_with_the_shortest_and_the_longest_timeouts() {
     for millis in [[1, 2, 2], [60_000, 120_000, 120_000]] {
         let [heartbeat, min, max] = millis.map(std::time::Duration::from_millis);
-        let design = crate::base::design::Design::new().timeouts(heartbeat, min, max);
+        let design = seaworthy_engine::base::design::Design::new().timeouts(heartbeat, min, max);
         let mut system = FULL_RAFT.clone();
         system.declaration = system.declaration.with_design(design).unwrap();
         for seed in 0..short_or_full(100, 3_000) {

@@ -11,9 +11,9 @@ use super::language::schedule::{FIRST_CLIENT, millis};
 use super::language::script::Script;
 use super::language::settings::Setting::*;
 use super::language::timed_runs::Operations;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, CRASH_POINTS, Distribution, InitialDisk, ReadModeName};
-use crate::scenarios::scalar::{Ppm, Target};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, CRASH_POINTS, Distribution, InitialDisk, ReadModeName};
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 use std::ops::RangeInclusive;
 
 /// The run is about a follower that catches up, and not about a contested election.

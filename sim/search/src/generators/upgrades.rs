@@ -12,13 +12,13 @@ use super::language::script::Script;
 use super::language::settings::Setting::*;
 use super::language::timed_runs::Operations;
 use super::{handovers, leader_changes, reconfigurations, staged, storage_histories};
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution, Fault, Nemesis};
-use crate::scenarios::scalar::Target;
 pub use rollout::HUNG_SYNC_TIME;
 use rollout::Rollout;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Distribution, Fault, Nemesis};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// A run may have one of these faults beside its upgrades.
 const FAULTS: [Fault; 8] = [

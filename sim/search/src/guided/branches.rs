@@ -4,12 +4,12 @@
 //! repeated under a [`Watch`]. A branch is the system's if it is only taken while a node starts or takes a step.
 
 use super::continuation::any_command;
-use crate::base::time::Time;
-use crate::engine::call_watcher::CallWatcher;
 use crate::generators::language::draw::Draw;
 use seaworthy_core::application::Application;
 use seaworthy_core::kv::{Command, Store};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::call_watcher::CallWatcher;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 

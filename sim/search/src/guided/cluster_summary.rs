@@ -1,12 +1,12 @@
 //! The state of a cluster at the moment from which mutants begin, as far as the records of its run show it.
 
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Time;
-use crate::engine::host::position;
-use crate::engine::trace::Record;
 use crate::generators::language::amendments::StartingPoint;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, NodeId};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::host::position;
+use seaworthy_engine::engine::trace::Record;
 
 #[derive(Clone, Debug)]
 pub(crate) struct ClusterSummary {

@@ -1,7 +1,5 @@
 //! Moves that begin in the middle of a run. They target the leader and one other node of that moment.
 
-use crate::base::capabilities::Feature;
-use crate::base::time::Span;
 use crate::generators::language::amendments::JUST_AFTER;
 use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::generators::language::draw::{Draw, Weighted};
@@ -9,9 +7,12 @@ use crate::generators::language::moves::Activity;
 use crate::generators::language::schedule::{Impairment, Messages};
 use crate::generators::language::script::{SETTLE_TIME, Script};
 use crate::generators::leader_changes::BY_CAMPAIGN;
-use crate::scenarios::model::{Action, CRASH_POINTS};
-use crate::scenarios::scalar::Target;
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, CRASH_POINTS};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 /// The commands of the key-value store, each with the number of arguments after its key.

@@ -4,11 +4,11 @@
 use super::cluster_summary::SummaryReader;
 use super::mutation::{Change, Parent};
 use super::{GuidedSearch, STEPS_PER_INPUT, run_with_records};
-use crate::base::time::Time;
 use crate::generators::language::draw::Odds::{self, AllButOneIn};
 use crate::generators::language::draw::{Draw, Weighted};
 use crate::output::artifact::FuzzInput;
 use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::time::Time;
 
 /// How many steps the mutants of one iteration may take together.
 const STEPS_PER_ITERATION: u64 = 10_000;

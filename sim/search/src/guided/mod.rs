@@ -17,10 +17,6 @@ pub mod harm;
 #[cfg(test)]
 mod tests;
 
-use crate::base::time::Time;
-use crate::engine::call_watcher::CallWatcher;
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::Record;
 use crate::generators::language::draw::Draw;
 use crate::generators::language::draw::Odds::{self, OneIn};
 use crate::generators::mutants;
@@ -33,6 +29,10 @@ use branches::Branches;
 use continuation::fault_free;
 use goals::{Goals, PassedRun};
 use iteration::FuzzIteration;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::call_watcher::CallWatcher;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::engine::trace::Record;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use xxhash_rust::xxh3::xxh3_64_with_seed;

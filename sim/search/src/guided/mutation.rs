@@ -2,14 +2,15 @@
 
 use super::cluster_summary::ClusterSummary;
 use super::splits::splits;
-use crate::base::time::Span;
 use crate::generators::language::amendments::{JUST_AFTER, StartingPoint, truncate};
 use crate::generators::language::draw::Draw;
 use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::generators::language::script::Script;
 use crate::generators::mutants::add_fault_burst;
-use crate::scenarios::model::FaultPointRule;
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::FaultPointRule;
 
 /// The most events on a timeline, so that inputs stay small and their runs short.
 const EVENTS_MAX: usize = 400;

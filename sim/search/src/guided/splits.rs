@@ -5,19 +5,20 @@
 //! first split comes at once, before any message or sync can repair what the node has done.
 
 use super::cluster_summary::ClusterSummary;
-use crate::base::capabilities::Feature;
-use crate::base::quorums::Quorum;
-use crate::base::time::Span;
 use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::generators::language::draw::Weighted;
 use crate::generators::language::moves::Activity;
 /// Any of the generators' usual impairments.
 use crate::generators::language::schedule::{Impairment, Messages};
 use crate::generators::language::script::{LATENCY, SETTLE_TIME, Script};
-use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, ReadModeName};
-use crate::scenarios::scalar::{Target, targets};
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::quorums::Quorum;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, ReadModeName};
+use seaworthy_engine::scenarios::scalar::{Target, targets};
 use std::ops::RangeInclusive;
 
 // The whole continuation.

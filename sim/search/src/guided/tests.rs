@@ -1,12 +1,13 @@
 use super::cluster_summary::SummaryReader;
 use super::mutation::{Change, Parent};
 use super::*;
-use crate::base::capabilities::Capabilities;
-use crate::base::declaration::Declaration;
-use crate::base::property::Property;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, TimelineEvent};
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::capabilities::Capabilities;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
 
 const CHANGES: [Change; 3] = [Change::FaultBurst, Change::Splits, Change::FaultPoint];
 
@@ -77,7 +78,7 @@ fn a_mutant_of_a_run_that_loses_a_disk_loses_no_other_and_need_not_recover() {
     let is_loss = |event: &&TimelineEvent| matches!(event.action, Action::Wipe(_));
     let losses = |scenario: &Scenario| Vec::from_iter(scenario.timeline.iter().filter(is_loss).cloned());
     let mut parent = fault_free(1, &system);
-    let wipe = Action::Wipe(crate::scenarios::scalar::Target::Node(2));
+    let wipe = Action::Wipe(seaworthy_engine::scenarios::scalar::Target::Node(2));
     parent.timeline.insert(1, TimelineEvent { at: parent.timeline[0].at, action: wipe });
     let (start, _) = start(&parent, 1);
     let mutants =

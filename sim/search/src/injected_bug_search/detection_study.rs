@@ -3,13 +3,13 @@
 
 use super::results::{MedianAndWorst, SuccessfulSearches, bases, longest};
 use super::{BugSearch, SearchEnd, SearchResult};
-use crate::base::property::Property;
-use crate::base::shared_sort::SharedSort;
-use crate::checking::{VISIBILITIES, Visibility};
-use crate::engine::report::{SCHEMA_VERSION, Verdict};
-use crate::interface::replica::InjectedBug;
 use crate::simulator::Simulator;
 use crate::sweep::Mix;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::checking::{VISIBILITIES, Visibility};
+use seaworthy_engine::engine::report::{SCHEMA_VERSION, Verdict};
+use seaworthy_engine::interface::replica::InjectedBug;
 use serde::Serialize;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -4,15 +4,16 @@ pub mod results;
 pub mod shrunk_sizes;
 pub mod detection_study;
 
-use crate::base::interleaving::{Need, run_tasks};
-use crate::base::property::Property;
-use crate::checking::Visibility;
-use crate::engine::report::{FoundViolation, RunReport};
-use crate::engine::world::Options;
-use crate::interface::replica::InjectedBug;
-use crate::scenarios::Scenario;
 use crate::simulator::{RunRequest, Simulator};
-use crate::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
+use crate::sweep::{Mix, SWARM, Source, SourceError};
+use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
+use seaworthy_engine::base::interleaving::{Need, run_tasks};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::checking::Visibility;
+use seaworthy_engine::engine::report::{FoundViolation, RunReport};
+use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::interface::replica::InjectedBug;
+use seaworthy_engine::scenarios::Scenario;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
@@ -289,7 +290,7 @@ pub fn run_within_limit(simulator: &Simulator, scenario: &Scenario, seed: u64) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::report::Verdict;
+    use seaworthy_engine::engine::report::Verdict;
     use seaworthy_engine::testing::sample;
 
     /// The result of a search in a system whose runs fail if `fails` says so for their scenario.

@@ -2,11 +2,11 @@
 
 use super::shrunk_sizes::{ShrinkResult, ShrinkSummary};
 use super::{BugSearch, SearchEnd, SearchResult};
-use crate::base::property::Property;
-use crate::base::shared_sort::SharedSort;
-use crate::engine::report::SCHEMA_VERSION;
-use crate::interface::replica::InjectedBug;
 use crate::sweep::SWARM;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::engine::report::SCHEMA_VERSION;
+use seaworthy_engine::interface::replica::InjectedBug;
 use serde::Serialize;
 use std::ops::Range;
 use std::time::Duration;
@@ -287,10 +287,10 @@ impl BugsReport {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::time::Time;
-    use crate::engine::report::FoundViolation;
     use crate::shrink::Size;
-    use crate::sweep::Panic;
+    use seaworthy_engine::base::catch_panic::Panic;
+    use seaworthy_engine::base::time::Time;
+    use seaworthy_engine::engine::report::FoundViolation;
     use seaworthy_engine::systems::builtin::bug_catalogue::find;
 
     /// The result for a bug that `vote_once` must find, of searches that ended in these ways.

@@ -1,10 +1,10 @@
 //! The Raft of `seaworthy-core` as a system under test.
 
-use crate::engine::specification::Specification;
-use crate::interface::replica::InjectedBug;
 use crate::scenarios::SystemDescription;
-use crate::scenarios::model::HoldsFor;
 use seaworthy_core::Application;
+use seaworthy_engine::engine::specification::Specification;
+use seaworthy_engine::interface::replica::InjectedBug;
+use seaworthy_engine::scenarios::model::HoldsFor;
 
 /// Completes the description of this Raft with an application.
 pub(crate) fn describe<A: Application>(

@@ -3,12 +3,12 @@
 //! Both crates are switched on only while a run is recorded for a reader. At all other times, their macros skip each line as they
 //! do in a program without a logger.
 
-use crate::base::library_lines::{self, Collector};
-use crate::base::property::Property;
-use crate::base::randomness::Randomness;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::engine::world::{Options, Settings};
+use seaworthy_engine::base::library_lines::{self, Collector};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::world::{Options, Settings};
 use std::fmt::{self, Write};
 use std::sync::{LazyLock, Mutex};
 use tracing_core::dispatcher::{self, Dispatch};

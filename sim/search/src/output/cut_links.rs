@@ -1,10 +1,10 @@
 //! Cut links, as periods of the timeline in which the same links were cut.
 
-use crate::base::shared_sort::tree_of;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Time;
-use crate::engine::network::Owner;
-use crate::engine::trace::{Record, TraceLine};
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::network::Owner;
+use seaworthy_engine::engine::trace::{Record, TraceLine};
 use serde::Serialize;
 use std::collections::BTreeSet;
 

@@ -4,11 +4,11 @@
 //! `SCENARIO` is the scenario's text, compressed with zlib (RFC 1950) and encoded as base64url without padding. The
 //! fingerprint is optional. Other fields, such as `&t=3.52`, belong to the viewer.
 
-use crate::engine::report::Fingerprint;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_zlib_with_limit};
+use seaworthy_engine::engine::report::Fingerprint;
 
 /// The limit of scenario files. Without it, a small link could expand to gigabytes.
 const SCENARIO_BYTES_MAX: usize = 4 << 20;

@@ -2,14 +2,14 @@
 //!
 //! Users commit this text, so its wording must not change. It has no times, no version, and no sentence of a report.
 
-use crate::base::history::{Completion, HistoryEvent};
-use crate::base::time::Time;
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::{Record, Recording};
-use crate::scenarios::Scenario;
-use crate::scenarios::model::Action;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::Term;
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::engine::trace::{Record, Recording};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Action;
 use std::collections::BTreeMap;
 
 /// The actions, the leaders and the operations of the timeline in their order, and then the counts and the verdict.

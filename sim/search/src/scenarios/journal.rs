@@ -2,7 +2,7 @@
 //!
 //! Nothing is noted until a folder is named. A note that cannot be written is left out: the runs matter more.
 
-use super::model::Scenario;
+use seaworthy_engine::scenarios::model::Scenario;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;

@@ -28,16 +28,13 @@ pub use diagnostic::{Diagnostic, Diagnostics, Problem};
 pub(crate) use reading::expectation_place::line_of_expectation;
 pub use reading::schema::schema;
 pub use reading::unused::warnings_about;
-pub use seaworthy_engine::scenarios::{
-    CommandText, Scenario, Unused, UnusedPart, exchange, json_text, message_wording, model,
-    random_operations, restrictions, scalar, shown, survey_event,
-};
+use seaworthy_engine::scenarios::Scenario;
 pub use system_description::SystemDescription;
 pub use system_description::UsedImage;
 pub use template::template;
 pub use template::template_for;
 pub use template::{name_for, schema_for};
-pub use validation::{MAX_CLIENT, MAX_NODES, MAX_TIMELINE_EVENTS};
+pub use validation::{MAX_CLIENT, MAX_TIMELINE_EVENTS};
 
 /// Reads a scenario for the built-in system, for which the bundled ones are written.
 #[inline]

@@ -1,10 +1,10 @@
 //! Lets a generator observe a system before it writes a scenario.
 
-use super::Scenario;
-use super::model::NodeSituation;
-use super::survey_event::SurveyEvent;
-use crate::base::time::{Span, Time};
-use crate::interface::replica::MessageFacts;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::interface::replica::MessageFacts;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::NodeSituation;
+use seaworthy_engine::scenarios::survey_event::SurveyEvent;
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};

@@ -1,21 +1,23 @@
 //! What scenarios need to know about the system for which they are read or generated.
 
-use super::CommandText;
-use super::model::{Action, FaultPointRule, HoldsFor, Operations, Scenario, TimelineEvent, Workload};
-use super::random_operations::RandomOperations;
-use super::restrictions::restrict;
-use super::scalar::Ppm;
 use super::surveyor::Surveyor;
-use crate::base::capabilities::Feature;
-use crate::base::declaration::Declaration;
-use crate::base::fault::FaultKind;
-use crate::base::nearest_name::nearest;
-use crate::base::program::program;
-use crate::base::property::{Property, PropertyRule};
 use crate::files::tested::TestedFiles;
-use crate::interface::custom_property::When;
-use crate::interface::replica::InjectedBug;
 use crate::subject::{StateMachines, Subject};
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::property::{Property, PropertyRule};
+use seaworthy_engine::interface::custom_property::When;
+use seaworthy_engine::interface::replica::InjectedBug;
+use seaworthy_engine::scenarios::CommandText;
+use seaworthy_engine::scenarios::model::{
+    Action, FaultPointRule, HoldsFor, Operations, Scenario, TimelineEvent, Workload,
+};
+use seaworthy_engine::scenarios::random_operations::RandomOperations;
+use seaworthy_engine::scenarios::restrictions::restrict;
+use seaworthy_engine::scenarios::scalar::Ppm;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -157,7 +159,7 @@ impl SystemDescription {
     /// The name, the properties that the user has switched off, and the rules that are off.
     #[doc(hidden)]
     pub fn name_with_unchecked(&self) -> String {
-        let unchecked: crate::base::sorted_map::SortedSet<_> =
+        let unchecked: seaworthy_engine::base::sorted_map::SortedSet<_> =
             self.declaration.unchecked.by_user.iter().collect();
         let text =
             unchecked.iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"));
@@ -186,7 +188,7 @@ impl SystemDescription {
     /// The properties that are checked: the built-in ones, and then the custom ones.
     #[doc(hidden)]
     pub fn checked_properties(&self) -> impl Iterator<Item = Property> {
-        let built_in = crate::base::property::TABLE.iter().map(|row| row.property);
+        let built_in = seaworthy_engine::base::property::TABLE.iter().map(|row| row.property);
         built_in.chain(self.custom_properties()).filter(|property| self.checks(*property))
     }
 

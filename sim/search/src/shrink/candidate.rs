@@ -1,11 +1,11 @@
 //! A failing run that the search has found, and the order of preference among such runs.
 
 use super::{Size, steps_of_wait};
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::engine::world::Options;
-use crate::scenarios::model::Scenario;
 use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::scenarios::model::Scenario;
 use std::sync::Arc;
 
 /// The most faults and operations of a small scenario.

@@ -1,14 +1,14 @@
 //! Runs a candidate, and the variants of it that the search compares. No run is made twice.
 
 use super::effort::STEPS_PER_START;
-use crate::base::property::Property;
-use crate::base::property::rule::NO_LIVELOCK;
-use crate::base::time::{Span, Time};
-use crate::engine::report::{Cutoff, RunReport};
-use crate::engine::trace::Recording;
-use crate::engine::world::Options as WorldOptions;
-use crate::scenarios::model::Scenario;
 use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::property::rule::NO_LIVELOCK;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::report::{Cutoff, RunReport};
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::world::Options as WorldOptions;
+use seaworthy_engine::scenarios::model::Scenario;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};

@@ -3,10 +3,9 @@
 //!
 //! No step adds or changes a clock, so clocks need no check.
 
-use crate::base::time::Span;
-use crate::scenarios::model::{Distribution, Network, Rule, Scenario, Verdict};
-use crate::scenarios::scalar::Ppm;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Distribution, Network, Rule, Scenario, Verdict};
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 
 /// Returns `wanted`, unless that would be slower than `before`. Then it returns the median of `before`, rounded down to one digit.
 pub(super) fn constant_at_most(wanted: Span, before: &Distribution) -> Span {

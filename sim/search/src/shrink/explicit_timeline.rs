@@ -11,17 +11,17 @@ use super::recording_to_scenario::{
 use super::search::Search;
 use super::simplify_scenario::{CLIENT_LATENCY, drop_clients, drop_nodes, drop_slow_disks, reset_settings};
 use super::versions::drop_versions;
-use crate::base::property::Property;
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::scenarios::model::{
-    Action, Disk, Distribution, Liveness, Rule, Scenario, TimelineEvent, Workload,
-};
-use crate::scenarios::scalar::Ppm;
 use crate::scenarios::validation::MAX_TIMELINE_EVENTS;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::model::{
+    Action, Disk, Distribution, Liveness, Rule, Scenario, TimelineEvent, Workload,
+};
+use seaworthy_engine::scenarios::scalar::Ppm;
 use std::cell::OnceCell;
 
 /// An election timeout that never elapses in a run that is short enough to read.

@@ -5,9 +5,9 @@
 
 use super::drop_events::{drop_rules, drop_timeline_events};
 use super::search::Search;
-use crate::interface::replica::Firing;
-use crate::scenarios::model::{FaultPointRule, Scenario};
-use crate::scenarios::scalar::Ppm;
+use seaworthy_engine::interface::replica::Firing;
+use seaworthy_engine::scenarios::model::{FaultPointRule, Scenario};
+use seaworthy_engine::scenarios::scalar::Ppm;
 
 /// The most firings that are written out.
 const MAX_FIRINGS: usize = 900;

@@ -2,10 +2,10 @@
 //! that more clearly.
 
 use super::search::Search;
-use crate::base::time::{Span, Time};
-use crate::engine::trace::{Record, Recording};
-use crate::scenarios::model::{Action, Scenario};
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::trace::{Record, Recording};
+use seaworthy_engine::scenarios::model::{Action, Scenario};
 
 /// The times that may pass instead of a campaign.
 const WAITS: [Span; 3] = [Span::millis(100), Span::millis(300), Span::seconds(1)];

@@ -4,8 +4,8 @@
 //! So a candidate keeps its cluster and its speeds, and must *meet* the expectation under the change that lets the
 //! original meet it.
 
-use crate::engine::report::{RunReport, Verdict};
-use crate::scenarios::model::{Purpose, Scenario};
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::scenarios::model::{Purpose, Scenario};
 
 /// How many seeds are tried in search of one that meets the expectation.
 const SEEDS: u64 = 16;

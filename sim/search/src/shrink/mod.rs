@@ -59,13 +59,13 @@ pub mod simplify_scenario;
 #[cfg(test)]
 mod tests;
 
-use crate::base::property::Property;
-use crate::scenarios::model::{Expectation, Liveness, Predicate};
-use crate::scenarios::{Scenario, json_text};
 use crate::simulator::Simulator;
-use crate::sweep::Panic;
 use candidate::Candidate;
 use search::{SEEDS_PER_ATTEMPT, Search};
+use seaworthy_engine::base::catch_panic::Panic;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::scenarios::model::{Expectation, Liveness, Predicate};
+use seaworthy_engine::scenarios::{Scenario, json_text};
 pub use size::Size;
 pub use size::steps_of_wait;
 use std::fmt;

@@ -1,12 +1,12 @@
 //! Writes the name and the claim of a shrunk scenario.
 
-use crate::base::property::Property;
-use crate::base::serialized_name::serialized_name;
-use crate::engine::report::{FoundViolation, RunReport};
-use crate::interface::replica::InjectedBug;
 use crate::output::explanation::statement_for;
-use crate::scenarios::model::{Action, Scenario, TimelineEvent, Verdict};
 use crate::scenarios::{SystemDescription, name_for};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::engine::report::{FoundViolation, RunReport};
+use seaworthy_engine::interface::replica::InjectedBug;
+use seaworthy_engine::scenarios::model::{Action, Scenario, TimelineEvent, Verdict};
 
 /// The most characters of the violation's detail in a claim.
 const MAX_DETAIL: usize = 300;

@@ -1,9 +1,9 @@
 //! Takes the settings of Raft out of a shrunk scenario for another system.
 
-use crate::base::catch_panic::catch_panic;
-use crate::engine::report::RunReport;
-use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::scenarios::Scenario;
 
 /// Restores the defaults of PreVote and CheckQuorum if the system is not a Raft, and its run stays the same.
 pub(super) fn without_raft_settings(

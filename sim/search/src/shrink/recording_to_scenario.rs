@@ -1,16 +1,18 @@
 //! Converts the events of a recorded run into the parts of a scenario: actions, operations, campaigns and rules.
 
-use crate::base::history::{ClientId, HistoryEvent, RecordedEvent};
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::{Span, Time};
-use crate::engine::network::{LossCause, Owner};
-use crate::engine::trace::{AppliedAction, Detail, MessageLabel, Record, Recording};
-use crate::interface::replica::{MessageFacts, MessageKind};
-use crate::scenarios::model::{Action, Lasting, ReadModeName, Rule, Scenario, TimelineEvent, Verdict};
-use crate::scenarios::scalar::Target;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::{ClientId, HistoryEvent, RecordedEvent};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::network::{LossCause, Owner};
+use seaworthy_engine::engine::trace::{AppliedAction, Detail, MessageLabel, Record, Recording};
+use seaworthy_engine::interface::replica::{MessageFacts, MessageKind};
+use seaworthy_engine::scenarios::model::{
+    Action, Lasting, ReadModeName, Rule, Scenario, TimelineEvent, Verdict,
+};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// The applied actions with their times, with or without those of the recovery check.
 ///
@@ -67,7 +69,7 @@ pub(super) fn healing(recording: &Recording) -> Vec<TimelineEvent> {
 
 /// Replaces membership changes, which operators retry, by the single requests that they sent.
 pub(super) fn write_instructions(events: &mut Vec<TimelineEvent>, recording: &Recording) {
-    use crate::engine::trace::InstructionName::ChangeMembership;
+    use seaworthy_engine::engine::trace::InstructionName::ChangeMembership;
     let changes: Vec<TimelineEvent> =
         events.extract_if(.., |event| is_retried_change(&event.action)).collect();
     let requests = recording.trace.iter().filter_map(|line| match line.record {
@@ -332,7 +334,7 @@ fn rule_for(message: &MessageFacts, nth: u64, verdict: Verdict) -> Rule {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenarios::model::Workload;
+    use seaworthy_engine::scenarios::model::Workload;
 
     fn cut(client: u32) -> Action {
         Action::CutClient { client, from: vec![Target::Node(1)] }

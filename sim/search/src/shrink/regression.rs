@@ -3,16 +3,16 @@
 use super::name_and_claim::{labelled, regression_claim, regression_name};
 use super::size::repairs_of_run;
 use super::{Failure, ShrunkScenario, Size};
-use crate::base::catch_panic::catch_panic;
-use crate::base::interruption::has_ended_a_run;
-use crate::base::property::Property;
-use crate::base::time::Span;
-use crate::engine::report::RunReport;
-use crate::engine::trace::RecordingLimit;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::Expectation;
-use crate::scenarios::scalar::MAX_SPAN;
 use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::interruption::has_ended_a_run;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::RecordingLimit;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Expectation;
+use seaworthy_engine::scenarios::scalar::MAX_SPAN;
 
 /// How many seeds are tried in search of some at which the scenario fails.
 const SEEDS_TRIED: u64 = 200;

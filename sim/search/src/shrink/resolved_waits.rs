@@ -1,8 +1,8 @@
 //! Replaces a timeline's waits and names with the times and nodes of one run, because the passes move and remove single events.
 
-use crate::base::catch_panic::catch_panic;
-use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::scenarios::Scenario;
 
 pub(super) struct ResolvedRun {
     pub(super) scenario: Scenario,

@@ -3,13 +3,13 @@
 use super::candidate_runs::{CandidateRuns, without_bug};
 use super::missed_expectation::{Control, misses_alike};
 use super::{Failure, Premise};
-use crate::base::history::HistoryEvent;
-use crate::base::time::Time;
-use crate::base::workloads::{Kind, KindExt};
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::Recording;
-use crate::scenarios::model::Scenario;
 use crate::simulator::Simulator;
+use seaworthy_engine::base::history::HistoryEvent;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::base::workloads::{Kind, KindExt};
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::model::Scenario;
 
 pub(super) struct SameFailure<'a> {
     /// How candidates must fail.

@@ -4,9 +4,9 @@
 use super::drop_events::{drop_rules, drop_timeline_events};
 use super::recording_to_scenario::{SentMessage, sent_messages};
 use super::search::Search;
-use crate::base::time::{Span, Time};
-use crate::engine::network::rule::matches;
-use crate::scenarios::model::{Rule, Scenario};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::network::rule::matches;
+use seaworthy_engine::scenarios::model::{Rule, Scenario};
 
 /// With more rules, trying each of them would take too many candidates.
 const MAX_RULES: usize = 12;

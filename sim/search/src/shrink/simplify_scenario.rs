@@ -5,15 +5,15 @@ use super::firings::{drop_firings, drop_points};
 use super::recording_to_scenario::without_cuts_of_absent_clients;
 use super::search::Search;
 use super::tail::truncated;
-use crate::base::property::Property;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::model::{
     Cluster, CommandName, Cpus, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Scenario,
     TimelineEvent, Workload,
 };
-use crate::scenarios::scalar::{Ppm, Target};
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 
 /// The number of seeds among which the one with the shortest run is chosen.
 const SEEDS_TRIED: u64 = 160;
@@ -387,7 +387,7 @@ fn renumbered_rule(rule: &Rule, renumbered: &dyn Fn(u64) -> Option<u64>) -> Opti
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenarios::model::Action;
+    use seaworthy_engine::scenarios::model::Action;
 
     #[test]
     fn removing_a_node_keeps_the_names_of_a_wait() {

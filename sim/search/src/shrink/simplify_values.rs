@@ -7,9 +7,9 @@ use super::search::Search;
 use super::simplify_rules::simplify_rules;
 use super::simplify_scenario::{drop_nodes, reset_settings};
 use super::timing::{Timing, reduce_causal_events, simplify_timing, space_evenly};
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Scenario, Verdict};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Scenario, Verdict};
 
 /// The units to which times are rounded, the coarsest first.
 const GRAINS: [Span; 4] = [Span::millis(100), Span::millis(10), Span::millis(1), Span::micros(100)];

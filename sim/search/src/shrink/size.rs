@@ -1,14 +1,14 @@
 //! The size of a failing run.
 
-use crate::base::counted_faults::injected_faults;
-use crate::base::history::HistoryEvent;
-use crate::engine::network::Owner;
-use crate::engine::report::{OperationCounts, RunReport};
-use crate::engine::trace::{AppliedAction, Record, Recording};
 use crate::output::explanation::causal_depth;
-use crate::scenarios::Scenario;
-use crate::scenarios::message_wording::count;
-use crate::scenarios::model::Action;
+use seaworthy_engine::base::counted_faults::injected_faults;
+use seaworthy_engine::base::history::HistoryEvent;
+use seaworthy_engine::engine::network::Owner;
+use seaworthy_engine::engine::report::{OperationCounts, RunReport};
+use seaworthy_engine::engine::trace::{AppliedAction, Record, Recording};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::message_wording::count;
+use seaworthy_engine::scenarios::model::Action;
 use std::fmt;
 
 /// The size of a failing run up to its violation, which measures how much there is to read.

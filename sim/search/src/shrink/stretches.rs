@@ -7,11 +7,11 @@
 use super::environment::median;
 use super::search::Search;
 use super::tail::truncated;
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
 use crate::moved_times::with_times;
 use crate::output::artifact::long_runs::is_long;
-use crate::scenarios::model::{Distribution, Scenario};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Distribution, Scenario};
 use std::ops::Range;
 
 /// The least time that stays at both ends of a stretch, for the cluster to settle.

@@ -1,9 +1,9 @@
 //! Ends a scenario soon after its failure. The failing run stops there anyway, but each run that passes would go on to the end.
 
-use crate::base::time::Span;
-use crate::engine::report::RunReport;
-use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::scenarios::Scenario;
 
 /// The tail is the time from the failure to the end of the scenario's `duration`. A tail up to this length is left as it is.
 const TAIL_MAX: Span = Span::seconds(10);

@@ -1,8 +1,8 @@
 //! Protects the setup of a run with the user's own tests from being shrunk. A test command that finds no service fails under the
 //! same name as one that finds the bug. The order among the kinds of test commands needs no check here, because the run enforces it.
 
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Scenario, TimelineEvent};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Scenario, TimelineEvent};
 
 /// The time before which nothing may change. It is zero if the scenario has neither a setup nor tests.
 pub fn end_of_setup(scenario: &Scenario) -> Span {

@@ -1,12 +1,13 @@
 //! What the shrinker asks of a system. These tests watch the runs of our Raft, and change some of them.
 
 use super::{Options, ShrunkScenario, shrink};
-use crate::base::property::{Evidence, Property};
-use crate::base::randomness::Stream;
-use crate::base::time::Span;
-use crate::engine::report::RunReport;
-use crate::scenarios::{Scenario, parse};
+use crate::scenarios::parse;
 use crate::simulator::Simulator;
+use seaworthy_engine::base::property::{Evidence, Property};
+use seaworthy_engine::base::randomness::Stream;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::scenarios::Scenario;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::sync::{Arc, Mutex};

@@ -1,9 +1,9 @@
 //! Simplifies the timing of a shrunk scenario: the times of events, the heartbeats, and the nodes that clients ask.
 
 use super::search::Search;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Cluster, Scenario};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Cluster, Scenario};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// Intervals between two events, in order of preference.
 const SPACINGS: [Span; 7] = [

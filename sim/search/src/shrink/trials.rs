@@ -2,11 +2,11 @@
 
 use super::Options;
 use super::candidate_runs::NewRuns;
-use crate::base::time::Time;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::scenarios::model::Scenario;
 use crate::sweep::spawn_job;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::model::Scenario;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 

@@ -1,10 +1,10 @@
 //! Removes the old version, as far as a failure does not need it.
 
 use super::search::Search;
-use crate::base::fault::FaultKind;
-use crate::base::version::Version;
-use crate::scenarios::model::{Action, Scenario, TimelineEvent};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::scenarios::model::{Action, Scenario, TimelineEvent};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// Tries the new version alone. If the failure needs the old one, as many nodes as possible begin with the new version. It also
 /// tries to let all nodes start on time.

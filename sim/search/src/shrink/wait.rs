@@ -2,8 +2,8 @@
 //! that fails would otherwise simulate all of it.
 
 use super::search::Search;
-use crate::base::time::Span;
-use crate::scenarios::model::{Liveness, Scenario};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Liveness, Scenario};
 
 /// The short wait, in the longest election timeouts. Most clusters that recover at all have done so by then.
 const TIMEOUTS: u64 = 8;

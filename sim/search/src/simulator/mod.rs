@@ -6,15 +6,17 @@ mod survey_runs;
 
 pub use request::RunRequest;
 
-use crate::base::property::{Property, broken_rules::BrokenRules};
-use crate::base::randomness::Randomness;
-use crate::checking::Visibility;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::engine::world::{Options, Settings};
+use crate::scenarios::SystemDescription;
 use crate::scenarios::journal::{self, NotedRun};
-use crate::scenarios::{Scenario, SystemDescription};
 use crate::subject::{Subject, set_subject};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::property::broken_rules::BrokenRules;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::checking::Visibility;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::world::{Options, Settings};
+use seaworthy_engine::scenarios::Scenario;
 use std::any::Any;
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -80,7 +82,7 @@ impl Simulator {
     }
 
     /// Disables one rule.
-    pub fn without_rule(mut self, rule: &'static crate::base::property::PropertyRule) -> Self {
+    pub fn without_rule(mut self, rule: &'static seaworthy_engine::base::property::PropertyRule) -> Self {
         self.system.declaration.unchecked.rules.push(rule);
         self
     }

@@ -1,11 +1,11 @@
 //! Describes a run for [`Simulator::execute`](super::Simulator::execute): what to run, and what to observe.
 
-use crate::base::randomness::Randomness;
-use crate::engine::call_watcher::CallWatcher;
-use crate::engine::driver::Driver;
-use crate::engine::trace::RecordingLimit;
-use crate::engine::world::{Options, ProcessUse, Settings};
-use crate::scenarios::Scenario;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::engine::call_watcher::CallWatcher;
+use seaworthy_engine::engine::driver::Driver;
+use seaworthy_engine::engine::trace::RecordingLimit;
+use seaworthy_engine::engine::world::{Options, ProcessUse, Settings};
+use seaworthy_engine::scenarios::Scenario;
 
 #[must_use]
 pub struct RunRequest<'a> {

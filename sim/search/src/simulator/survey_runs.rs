@@ -1,17 +1,17 @@
 //! Makes the runs in which the generators observe a system. They are not judged.
 
 use super::Simulator;
-use crate::base::interleaving::alone;
-use crate::base::randomness::Randomness;
-use crate::base::shared_sort::SharedSort;
-use crate::engine::breakpoint::Handover;
-use crate::engine::trace::Record;
-use crate::engine::world::{Options, ProcessUse, Settings};
-use crate::scenarios::Scenario;
 use crate::scenarios::journal::{self, NotedRun};
-use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::{SurveyRun, Surveyor};
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::interleaving::alone;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::engine::breakpoint::Handover;
+use seaworthy_engine::engine::trace::Record;
+use seaworthy_engine::engine::world::{Options, ProcessUse, Settings};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use std::borrow::Cow;
 use std::sync::Arc;
 

@@ -4,15 +4,16 @@ mod state_machines;
 
 pub use state_machines::StateMachines;
 
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
 use crate::generators::Generator;
 use crate::generators::language::script::Script;
-use crate::output::explanation::{Explanation, Subjects};
+use crate::output::explanation::Explanation;
 use crate::scenarios::SystemDescription;
 use crate::shrink::Shrinker;
 use crate::simulator::{RunRequest, Simulator};
 use crate::sweep::Controls;
+use seaworthy_engine::base::property::Subjects;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
 
 /// The part of a search that depends on the kind of system.
 ///

@@ -1,15 +1,16 @@
 //! How a state machine is searched, whether it is written in Rust or runs in another process.
 
 use super::Subject;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
 use crate::generators::Generator;
 use crate::generators::language::script::Script;
-use crate::output::explanation::{Explanation, Subjects};
+use crate::output::explanation::Explanation;
 use crate::scenarios::SystemDescription;
 use crate::shrink::{self, Shrinker};
 use crate::simulator::{RunRequest, Simulator};
 use crate::sweep::Controls;
+use seaworthy_engine::base::property::Subjects;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
 
 /// Systems whose nodes take one input at a time, and answer with messages and writes.
 pub struct StateMachines;

@@ -5,9 +5,9 @@
 //! failure's current id may be another failure's older id, or listing the first would hide the second.
 
 use super::{Failure, FailureCause};
-use crate::base::property::{Evidence, Property};
-use crate::base::serialized_name::serialized_name;
-use crate::engine::report::{former_suspect_id, suspect_id};
+use seaworthy_engine::base::property::{Evidence, Property};
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::engine::report::{former_suspect_id, suspect_id};
 use seaworthy_printed::signature::Signature;
 use seaworthy_terms::SUITE;
 use std::collections::BTreeSet;

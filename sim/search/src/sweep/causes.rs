@@ -1,12 +1,12 @@
 //! Groups the failures of a sweep by their cause, so that a bug which many runs hit is reported once.
 
 use super::{Failure, FailureCause, Summary};
-use crate::base::property::Property;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::printable;
-use crate::base::sorted_map::SortedMap;
-use crate::engine::report::kind_of_panic;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::engine::report::kind_of_panic;
 use seaworthy_history::workloads::Rule;
+use seaworthy_printed::printable;
 use serde::Serialize;
 
 /// How many characters of the lasting errors fit into the title of a cause.
@@ -153,7 +153,7 @@ impl Failure {
     }
 }
 
-/// Appends a failure's [lasting errors](crate::base::property::Evidence::lasting_cause) to a line that describes it.
+/// Appends a failure's [lasting errors](seaworthy_engine::base::property::Evidence::lasting_cause) to a line that describes it.
 pub(super) fn with_lasting_error(line: String, error: Option<&str>) -> String {
     match error {
         Some(error) => format!("{line}; lasting error: {}", printable(error, LASTING_ERROR_MAX)),
@@ -272,11 +272,12 @@ fn relate(groups: &mut [CauseGroup]) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Batch, Panic, Source};
+    use super::super::{Batch, Source};
     use super::*;
-    use crate::engine::report::{Missed, RunReport, Verdict};
-    use crate::scenarios::Scenario;
     use crate::sweep::Outcome;
+    use seaworthy_engine::base::catch_panic::Panic;
+    use seaworthy_engine::engine::report::{Missed, RunReport, Verdict};
+    use seaworthy_engine::scenarios::Scenario;
     use seaworthy_engine::testing::sample;
 
     fn violation(property: Property, step: u64, detail: &str) -> Outcome {

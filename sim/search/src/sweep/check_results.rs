@@ -2,9 +2,9 @@
 
 use super::checks::violated_names;
 use super::{Failure, Summary};
-use crate::base::excuse::Excuse;
-use crate::base::property::PropertyRule;
-use crate::base::shared_sort::{SharedSort, tree_of};
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::property::PropertyRule;
+use seaworthy_engine::base::shared_sort::{SharedSort, tree_of};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The counts of one check. Together they are the runs that have ended with a verdict.

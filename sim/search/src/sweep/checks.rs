@@ -1,16 +1,16 @@
 //! What a sweep checks. The result of a shard carries it, because the machine that merges may lack the system.
 
-use crate::base::capabilities::Shows;
-use crate::base::declaration::Declaration;
-use crate::base::missing_checks::MissingChecks;
-use crate::base::program::program;
-use crate::base::property::{Property, PropertyRule, rule};
-use crate::base::workloads::promises;
-use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::files::tested::TestedProgram;
 use crate::generators::SituationTable;
 use crate::scenarios::{SystemDescription, UsedImage};
 use crate::sweep::ruled_out_faults::RuledOutFaults;
+use seaworthy_engine::base::capabilities::Shows;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::missing_checks::MissingChecks;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::property::{Property, PropertyRule, rule};
+use seaworthy_engine::base::workloads::promises;
+use seaworthy_engine::engine::report::{FoundViolation, RunReport, Verdict};
 use seaworthy_history::workloads::Rule;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -165,8 +165,8 @@ fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::server_design::ServerDesign;
-    use crate::base::workloads::Workload;
+    use seaworthy_engine::base::server_design::ServerDesign;
+    use seaworthy_engine::base::workloads::Workload;
 
     #[test]
     fn a_rule_that_a_weaker_promise_waives_is_not_listed() {

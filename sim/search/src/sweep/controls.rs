@@ -2,10 +2,10 @@
 
 use super::one_version::compare_with_one_version;
 use super::without_bugs::failure_without_bugs;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
 
 /// The control runs that only one kind of system has.
 pub struct Controls {

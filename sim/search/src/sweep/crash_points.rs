@@ -1,11 +1,11 @@
 //! Tries every crash point of a server's run in turn. The run with a crash is the same as that without, up to the crash.
 
 use super::scenario_source::Source;
-use crate::base::time::Span;
 use crate::scenarios::SystemDescription;
-use crate::scenarios::model::{Action, FileFault, TimelineEvent};
-use crate::scenarios::scalar::Target;
 use crate::simulator::RunRequest;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, FileFault, TimelineEvent};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// After the name of a scenario file, and before a number, this selects the scenario with a crash at that point.
 pub(super) const CRASH_POINT: &str = "#crash=";
@@ -59,7 +59,7 @@ impl Source {
         seed: u64,
     ) -> Result<u32, String> {
         let never = self.with_crash_point(u32::MAX, simulator.system())?;
-        let random = crate::base::randomness::Randomness::seeded(seed);
+        let random = seaworthy_engine::base::randomness::Randomness::seeded(seed);
         let (_, recording) =
             simulator.execute(RunRequest::new(&never.scenario(seed), seed).with_random(random));
         Ok(recording.file_operations)

@@ -3,20 +3,21 @@
 
 use super::repetition::{difference_of_traces, explain_difference, is_linked_state_machine};
 use super::{
-    Failure, Outcome, Panic, Source, catch_panic, changed_files_text, compare_with_controls, difference,
-    replay_command, verify_command,
+    Failure, Outcome, Source, changed_files_text, compare_with_controls, difference, replay_command,
+    verify_command,
 };
-use crate::base::program::{program, test_command};
-use crate::base::safe_text::path_argument;
-use crate::engine::report::{RunReport, headline, run_identity};
-use crate::engine::trace::{Recording, RecordingLimit};
-use crate::engine::world::ProcessUse;
 use crate::generators::has_fault_in_first_start;
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{ArtifactError, is_repetition, next_commands, write_or_renew};
 use crate::output::explanation::{Brief, Explanation, explanation_text};
 use crate::scenarios::journal;
 use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
+use seaworthy_engine::base::program::{program, test_command};
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::engine::report::{RunReport, headline, run_identity};
+use seaworthy_engine::engine::trace::{Recording, RecordingLimit};
+use seaworthy_engine::engine::world::ProcessUse;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 

@@ -1,10 +1,10 @@
 //! A failed run of a sweep, and the command that repeats it.
 
 use super::{Outcome, Source, difference};
-use crate::base::program::program;
-use crate::base::property::Evidence;
-use crate::base::safe_text::path_argument;
-use crate::engine::report::{Fingerprint, FoundViolation, Missed, Verdict, evidence_of_panic};
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::property::Evidence;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::engine::report::{Fingerprint, FoundViolation, Missed, Verdict, evidence_of_panic};
 use std::path::PathBuf;
 
 /// A failed run.

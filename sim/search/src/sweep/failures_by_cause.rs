@@ -1,9 +1,9 @@
 //! Collects the failures of a sweep while it runs, and chooses the run that explains each cause.
 
 use super::{Batch, CauseGroup, ExaminedRun, Failure, FailureCause, Outcome, Source, Summary, source_in};
-use crate::base::property::Evidence;
 use crate::output::artifact::has_trace;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::property::Evidence;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

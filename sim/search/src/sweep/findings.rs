@@ -2,10 +2,10 @@
 
 use super::checks::Checks;
 use super::{Batch, KnownFile, Seeds, Source, Summary};
-use crate::base::counted_faults::injected_faults;
-use crate::engine::report::{Extent, Findings, Gap, RunReport};
 use crate::generators::{EACH_EXCHANGE, Generator};
 use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::counted_faults::injected_faults;
+use seaworthy_engine::engine::report::{Extent, Findings, Gap, RunReport};
 
 /// If so many random runs in a row end at a known cause, that is no longer chance.
 const KNOWN_RUNS_MIN: u64 = 5;

@@ -1,13 +1,13 @@
 //! The parts of a handwritten scenario that never happened in any of its runs, so that its passes don't show what it claims.
 
 use super::Source;
-use crate::base::safe_text::path_argument;
-use crate::base::serialized_name::serialized_name;
-use crate::engine::report::Gap;
 use crate::generators::Generator;
-use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, Purpose};
-use crate::scenarios::{Scenario, Unused, UnusedPart};
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::model::{Action, Purpose};
+use seaworthy_engine::scenarios::{Scenario, Unused, UnusedPart};
 
 const SEE_WARNING: &str = "The warning about that place says why.";
 

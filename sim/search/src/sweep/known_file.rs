@@ -1,8 +1,8 @@
 //! The file that lists known causes: in each line an id, and the reason why that cause does not fail a sweep.
 
 use super::cause_id::{EXACT, is_id};
-use crate::base::short_text::printable;
 use seaworthy_history::formats::decode_text;
+use seaworthy_printed::printable;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read;

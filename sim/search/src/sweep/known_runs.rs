@@ -6,8 +6,8 @@ use super::causes::with_lasting_error;
 use super::checks::violated_names;
 use super::known_cause::{Form, KnownCause, KnownRun};
 use super::{Failure, KnownFile, Outcome, Source, Summary, Tally};
-use crate::base::short_text::listed;
-use crate::engine::report::{Gap, HiddenFailure, RunReport};
+use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::engine::report::{Gap, HiddenFailure, RunReport};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,13 +1,13 @@
 //! A listed cause for people, with each form of the failures that its id covers.
 
 use super::cause_id::{EXACT, is_wordless};
-use super::known_cause::{Form, KnownCause, KnownRun};
+use super::known_cause::{FORMS_MAX, Form, KnownCause, KnownRun};
 use super::replay_command;
-use crate::base::program::program;
-use crate::base::safe_text::path_argument;
-use crate::base::short_text::printable;
-use crate::scenarios::message_wording::count;
-use {super::known_cause::FORMS_MAX, crate::engine::report::Gap};
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_engine::scenarios::message_wording::count;
+use seaworthy_printed::printable;
 
 const REASON_MAX: usize = 300;
 const LINE_MAX: usize = 600;

@@ -4,8 +4,8 @@ use super::checks::Checks;
 use super::summary::UNDECIDED_KEPT;
 use super::tested_files::{image_differences, program_differences};
 use super::{Failure, Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary, observed};
-use crate::base::shared_sort::SharedSort;
-use crate::base::sorted_map::SortedMap;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::sorted_map::SortedMap;
 use std::time::Duration;
 use std::{iter, slice};
 

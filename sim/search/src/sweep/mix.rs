@@ -3,7 +3,9 @@
 use super::scenario_source::Source;
 use super::turns::Turns;
 use crate::generators::{GENERATORS, Generator, MUTANTS, RUNS_PER_SEED, SERVERS, SWARM};
-use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::scenarios::Scenario;
 use std::ops::Range;
 
 /// Sources of scenarios. Each seed of the mix stands for some runs of each source, whose seeds no other seed has.
@@ -81,8 +83,8 @@ impl Mix {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::capabilities::Feature;
     use crate::generators::sample_systems::systems;
+    use seaworthy_engine::base::capabilities::Feature;
 
     #[test]
     fn runs_in_turns_are_the_runs_of_the_parts() {

@@ -58,8 +58,6 @@ mod planned_runs;
 mod shard_result;
 mod merge_shards;
 
-pub use crate::base::catch_panic::{Panic, catch_panic};
-pub use crate::base::counted_faults::{CountedAs, injected_faults};
 pub use causes::CauseGroup;
 pub use check_results::CheckResult;
 pub use checks::TestedFile;
@@ -87,6 +85,7 @@ pub use run_difference::difference;
 pub use scenario_names::built_in_names;
 pub use scenario_source::SWARM;
 pub use scenario_source::{Origin, Source};
+use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
 pub use seeds_and_shards::{Seeds, Shard, ShardError};
 pub use shard_result::ShardResult;
 pub use source_lookup::bundled_sources;
@@ -100,8 +99,9 @@ pub use suspects::{SuspectSources, SuspectText};
 pub use tested_files::{image_differences, named_list, program_differences, tested_programs};
 pub use undecided::changed_files_text;
 
-use crate::engine::report::{RunReport, Verdict};
-use crate::scenarios::{Scenario, journal};
+use crate::scenarios::journal;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::scenarios::Scenario;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;

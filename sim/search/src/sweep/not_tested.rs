@@ -5,12 +5,13 @@
 
 use super::Summary;
 use super::turns::FIRST_FAULTS_AT_ONCE;
-use crate::base::counted_faults::{CountedAs, injected_faults};
-use crate::base::fault::FaultKind;
-use crate::base::missing_checks::MissingChecks;
-use crate::base::short_text::{first_items, grouped, printable};
-use crate::engine::report::{ExchangeChoice, Gap};
 use crate::generators::{EACH_EXCHANGE, FIRST_FAULTS, Generator, LATE_MESSAGES};
+use seaworthy_engine::base::counted_faults::{CountedAs, injected_faults};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::missing_checks::MissingChecks;
+use seaworthy_engine::base::short_text::{first_items, grouped};
+use seaworthy_engine::engine::report::{ExchangeChoice, Gap};
+use seaworthy_printed::printable;
 use seaworthy_terms::{ADVICE_ON_MARKS, STALL_POINTS};
 use std::collections::BTreeMap;
 

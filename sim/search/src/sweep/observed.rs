@@ -1,6 +1,6 @@
 //! What a sweep has observed besides its verdicts, such as the lines in a server's logs. The search only passes it on.
 
-use crate::engine::report::Gap;
+use seaworthy_engine::engine::report::Gap;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use std::any::Any;

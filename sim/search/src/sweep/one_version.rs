@@ -1,12 +1,12 @@
 //! Finds out whether a failure of a run with two versions also shows with one of them alone.
 
-use crate::base::catch_panic::catch_panic;
-use crate::base::declaration::Declaration;
-use crate::base::version::Version;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::scenarios::Scenario;
 use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
 
 /// Runs a failing scenario with each version alone, and adds the results to its recording. Does nothing unless the old version has
 /// run.

@@ -1,7 +1,7 @@
 //! Parallel work with one consumer that receives the results in order.
 
-use crate::base::interleaving::{Need, run_tasks};
-use crate::base::sorted_map::SortedMap;
+use seaworthy_engine::base::interleaving::{Need, run_tasks};
+use seaworthy_engine::base::sorted_map::SortedMap;
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};

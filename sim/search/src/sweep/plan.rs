@@ -1,8 +1,8 @@
 //! What all shards of a sweep have in common. Each result carries it, so that one of another sweep is recognised.
 
 use super::{Seeds, Shard, Source};
-use crate::base::time::Span;
-use crate::engine::report::Fingerprint;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::Fingerprint;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use xxhash_rust::xxh3::xxh3_64;

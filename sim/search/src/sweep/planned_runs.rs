@@ -2,8 +2,8 @@
 
 use super::turns::{FIRST_FAULTS_AT_ONCE, Turns};
 use super::{Batch, PlannedBatch, Seeds, Shard, Source};
-use crate::base::shared_sort::{SharedSort, tree_of};
 use crate::generators::FIRST_FAULTS;
+use seaworthy_engine::base::shared_sort::{SharedSort, tree_of};
 use std::collections::BTreeSet;
 use std::ops::Range;
 

@@ -2,10 +2,10 @@
 
 use super::checks::Checks;
 use super::{Source, Summary};
-use crate::base::fault::FAULT_KINDS;
-use crate::engine::report::{Reached, RunReport};
 use crate::generators::{Generator, LATE_MESSAGES, late_messages};
 use crate::scenarios::{Diagnostics, SystemDescription, warnings_about};
+use seaworthy_engine::base::fault::FAULT_KINDS;
+use seaworthy_engine::engine::report::{Reached, RunReport};
 
 impl Summary {
     /// Registers the marks and fault points that `system` declares, so that unreached ones appear with a count of 0.
@@ -19,7 +19,7 @@ impl Summary {
     }
 
     /// The checks that the system does not get.
-    pub fn missing_checks(&self) -> &[crate::base::missing_checks::MissingChecks] {
+    pub fn missing_checks(&self) -> &[seaworthy_engine::base::missing_checks::MissingChecks] {
         self.checks.as_ref().map_or(&[], |checks| &checks.missing)
     }
 

@@ -3,16 +3,17 @@
 //! A quick repetition reveals the order of a hash map, random numbers and shared state. But a whole run takes only milliseconds,
 //! so code that measures a timeout with the real clock behaves the same each time. To reveal that, a repetition can pause halfway.
 
-use super::{Outcome, Source, catch_panic};
-use crate::base::property::Property;
-use crate::base::time::Time;
-use crate::engine::call_watcher::CallWatcher;
-use crate::engine::report::RunReport;
-use crate::engine::trace::{Recording, RecordingLimit};
+use super::{Outcome, Source};
 use crate::output::artifact::compare_traces;
-use crate::scenarios::Scenario;
 use crate::simulator::{RunRequest, Simulator};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::call_watcher::CallWatcher;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{Recording, RecordingLimit};
+use seaworthy_engine::scenarios::Scenario;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 

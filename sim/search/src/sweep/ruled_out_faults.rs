@@ -1,7 +1,7 @@
 //! The main faults that a server rules out. A compose conversion rules out many of them, so its user may never have chosen that.
 
-use crate::base::declaration::Declaration;
-use crate::base::fault::FaultKind;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::fault::FaultKind;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! Describes a run that does not repeat.
 
-use crate::base::property::Property;
-use crate::engine::report::{Fingerprint, RunReport};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::engine::report::{Fingerprint, RunReport};
 
 /// How two runs of the same seed differ, as text.
 pub fn difference(first: &RunReport, second: &RunReport) -> String {

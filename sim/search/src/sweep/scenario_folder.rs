@@ -1,8 +1,8 @@
 //! The scenario files in a folder, and the entries that are left out.
 
-use crate::base::safe_text::portable_path;
-use crate::base::short_text::printable;
 use crate::output::artifact::{RESULT, SCENARIO};
+use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_printed::printable;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use walkdir::{DirEntry, WalkDir};

@@ -1,11 +1,12 @@
 //! The names by which scenarios are selected: of bundled and random ones, and of their topics.
 
 use super::scenario_folder::ScenarioFolder;
-use crate::base::program::program;
-use crate::base::safe_text::path_argument;
 use crate::generators::{GENERATORS, Generator};
 use crate::output::artifact::{RESULT, program_of, system_of};
-use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
+use crate::scenarios::{Bundled, Diagnostics, SystemDescription, bundled};
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::scenarios::Scenario;
 use std::path::Path;
 
 /// Whether a system supports a bundled scenario, and must pass it.
@@ -105,6 +106,7 @@ pub(super) fn stem(name: &str) -> &str {
 /// The name whose last part is most similar to that of `wanted`, if one is similar.
 pub(super) fn nearest<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
     let names: Vec<&str> = names.collect();
-    let near = crate::base::nearest_name::nearest(stem(wanted), names.iter().map(|name| stem(name)))?;
+    let near =
+        seaworthy_engine::base::nearest_name::nearest(stem(wanted), names.iter().map(|name| stem(name)))?;
     names.into_iter().find(|name| stem(name) == near).map(str::to_owned)
 }

@@ -3,8 +3,9 @@
 use super::selection::{RandomSelection, inject};
 use crate::generators::{self, Generator};
 use crate::moved_times::with_varied_times;
-use crate::scenarios::model::Expectation;
-use crate::scenarios::{Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation};
+use crate::scenarios::{Diagnostics, SystemDescription, bundled, line_of_expectation};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Expectation;
 use std::borrow::Cow;
 
 /// The argument that selects the swarm.

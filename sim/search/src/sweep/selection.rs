@@ -1,7 +1,8 @@
 //! The random scenarios that an argument selects.
 
 use crate::generators::{Generator, MUTANTS, mutants};
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::scenarios::Scenario;
 use std::borrow::Cow;
 
 /// A scenario for each seed.

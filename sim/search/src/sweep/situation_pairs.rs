@@ -1,11 +1,11 @@
 //! Which pairs of a situation and a move a sweep reached. A pair only counts if the wait for its situation succeeded.
 
 use super::{Batch, Lists, Summary};
-use crate::base::serialized_name::serialized_name;
-use crate::base::short_text::printable;
-use crate::engine::report::Gap;
 use crate::generators::{Generator, SITUATIONS, SituationTable};
 use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_printed::printable;
 
 /// The most characters of a move's label.
 const LABEL_MAX: usize = 60;

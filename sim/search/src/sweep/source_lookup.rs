@@ -6,10 +6,11 @@ use super::scenario_names::{
     bare, folder, name_in_path, names_in_topic, names_where, nearest, parse_if_it_holds, stem, topic_of,
 };
 use super::scenario_source::{INJECT, Source, WITHOUT_BUGS};
-use crate::base::safe_text::portable_path;
 use crate::generators::{GENERATORS, Generator, SINGLE_WINDOWS, UPGRADES};
-use crate::scenarios::model::Expectation;
-use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
+use crate::scenarios::{Bundled, Diagnostics, SystemDescription, bundled};
+use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Expectation;
 use std::path::Path;
 
 /// Why an argument selects no scenario.

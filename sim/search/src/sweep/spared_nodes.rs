@@ -1,10 +1,10 @@
 //! The faults that the random scenarios of a sweep kept away from a server, or from some of its services.
 
 use super::Summary;
-use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::short_text::listed;
-use crate::engine::report::{Activity, Gap};
 use crate::sweep::ruled_out_faults::RuledOutFaults;
+use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
+use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::engine::report::{Activity, Gap};
 use std::collections::BTreeMap;
 
 /// The plain ways to end a process.

@@ -7,8 +7,8 @@
 use super::parallel::{run_parallel_ordered, spawn_for_runs, spawn_job};
 use super::repetition::{PAUSE, repeat, repeat_failure, repetitions_of};
 use super::{Batch, Outcome};
-use crate::engine::report::RunReport;
 use crate::simulator::Simulator;
+use seaworthy_engine::engine::report::RunReport;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
@@ -209,7 +209,7 @@ impl Sample {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::report::Verdict;
+    use seaworthy_engine::engine::report::Verdict;
     use seaworthy_engine::testing::sample;
 
     /// The seeds that are repeated after a sweep of one batch, whose reports `change` adjusts.

@@ -1,12 +1,13 @@
 //! Checks the determinism of a server with the shared start of a run, which the sweep has made already.
 
-use super::{catch_panic, difference};
-use crate::base::time::Span;
-use crate::engine::report::RunReport;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::{Action, TimelineEvent};
-use crate::scenarios::scalar::Target;
+use super::difference;
 use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// Whether a run has gone on after a shared start.
 pub fn has_left_shared_start(scenario: &Scenario, report: &RunReport) -> bool {

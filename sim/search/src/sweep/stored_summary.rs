@@ -4,9 +4,10 @@
 use super::checks::Checks;
 use super::earlier_runs::EarlierRuns;
 use super::{Batch, KnownCause, PlannedBatch, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
-use crate::engine::report::{Fingerprint, Reached};
 use crate::protocol_coverage::Coverage;
-use crate::scenarios::{SystemDescription, Unused};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::engine::report::{Fingerprint, Reached};
+use seaworthy_engine::scenarios::Unused;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;

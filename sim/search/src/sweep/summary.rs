@@ -5,16 +5,16 @@ use super::earlier_runs::EarlierRuns;
 use super::handwritten::{Handwritten, Runs};
 use super::observed::Observed;
 use super::{Batch, Failure, KnownCause, Outcome, Shard, Speed, replay_command, runs};
-use crate::base::counted_faults::injected_faults;
-use crate::base::shared_sort::tree_of;
-use crate::engine::report::{
-    Cutoff, Fingerprint, Gap, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION, Verdict,
-};
-use crate::engine::trace;
 use crate::output::explanation::Brief;
 use crate::protocol_coverage::Coverage;
-use crate::scenarios::Unused;
 use crate::simulator::cpu_part::CpuSeconds;
+use seaworthy_engine::base::counted_faults::injected_faults;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::engine::report::{
+    Cutoff, Fingerprint, Gap, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION, Verdict,
+};
+use seaworthy_engine::engine::trace;
+use seaworthy_engine::scenarios::Unused;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -146,10 +146,10 @@ pub struct Tally {
     /// Elections won.
     pub elections: u64,
     /// How often each kind of fault happened.
-    #[serde(deserialize_with = "crate::base::fault_counts::counts_by_name")]
+    #[serde(deserialize_with = "seaworthy_engine::base::fault_counts::counts_by_name")]
     pub faults: BTreeMap<&'static str, u64>,
     /// Each kind of fault that was enabled but never happened, and the number of runs in which it was enabled.
-    #[serde(deserialize_with = "crate::base::fault_counts::counts_by_name")]
+    #[serde(deserialize_with = "seaworthy_engine::base::fault_counts::counts_by_name")]
     pub never_fired: BTreeMap<&'static str, u64>,
 }
 

@@ -2,9 +2,9 @@
 
 use super::observed::ObservedRecord;
 use super::{Failure, KnownCause, ScenarioFigures, Shard, Speed, Summary, Tally, UndecidedRun};
-use crate::base::counted_faults::injected_faults;
-use crate::engine::report::{Conclusion, Fingerprint, Gap, Reached};
 use crate::protocol_coverage::Coverage;
+use seaworthy_engine::base::counted_faults::injected_faults;
+use seaworthy_engine::engine::report::{Conclusion, Fingerprint, Gap, Reached};
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -5,17 +5,18 @@
 
 use super::controls::compare_with_controls;
 use super::known_runs::listed_id;
-use super::{Source, Summary, catch_panic};
-use crate::base::property::Property;
-use crate::base::safe_text::{path_argument, portable_path};
-use crate::base::short_text::grouped;
-use crate::engine::report::{RunReport, Suspect};
-use crate::engine::trace::Recording;
+use super::{Source, Summary};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{self, SUSPECTS};
 use crate::output::explanation::{Brief, Explanation};
 use crate::scenarios::journal;
 use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::safe_text::{path_argument, portable_path};
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::report::{RunReport, Suspect};
+use seaworthy_engine::engine::trace::Recording;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 

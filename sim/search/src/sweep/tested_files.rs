@@ -2,9 +2,10 @@
 
 use super::Summary;
 use super::checks::TestedFile;
-use crate::base::short_text::{first_items, printable};
 use crate::files::tested::{Differences, FileState, TestedFiles, TestedProgram};
 use crate::scenarios::{SystemDescription, UsedImage};
+use seaworthy_engine::base::short_text::first_items;
+use seaworthy_printed::printable;
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -1,9 +1,9 @@
 use super::parallel::AHEAD_MAX;
 use super::*;
-use crate::base::fault::FaultKind;
-use crate::engine::report::Verdict;
 use crate::generators::{FULL_RAFT, SWARM};
 use crate::scenarios::parse;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::engine::report::Verdict;
 use seaworthy_engine::testing::sample;
 use std::ops::Range;
 use std::sync::atomic::Ordering;

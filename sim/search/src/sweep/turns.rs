@@ -3,8 +3,8 @@
 //! minutes, so each of its generators is spread over the whole round.
 
 use super::Source;
-use crate::base::shared_sort::SharedSort;
 use crate::generators::{FIRST_FAULTS, RUNS_PER_SEED};
+use seaworthy_engine::base::shared_sort::SharedSort;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -164,7 +164,7 @@ impl FiniteTurns {
 mod tests {
     use super::*;
     use crate::generators::{FULL_RAFT, HANDOVERS, MESSAGE_ORDERS, SWARM, TRANSITIONS};
-    use crate::scenarios::Scenario;
+    use seaworthy_engine::scenarios::Scenario;
 
     fn turns() -> Turns {
         Turns::of(

@@ -3,9 +3,10 @@
 use super::known_runs::id_of_withdrawn_failure;
 use super::summary::UNDECIDED_KEPT;
 use super::{Summary, UndecidedRun};
-use crate::base::short_text::{first_items, printable};
-use crate::engine::report::{Gap, RunReport};
+use seaworthy_engine::base::short_text::first_items;
+use seaworthy_engine::engine::report::{Gap, RunReport};
 use seaworthy_printed::log_template::template;
+use seaworthy_printed::printable;
 
 /// Roughly the most characters of a list of files.
 const FILES_WIDTH: usize = 300;

@@ -1,11 +1,11 @@
 //! Finds out whether a run with injected bugs also fails without them. Its failure would otherwise pass for proof that the checkers
 //! catch those bugs, and the system's own bug would go unnoticed.
 
-use crate::base::catch_panic::catch_panic;
-use crate::engine::report::RunReport;
-use crate::scenarios::Scenario;
-use crate::scenarios::message_wording::alternatives;
 use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::message_wording::alternatives;
 
 /// Repeats a failing run without its injected bugs, and returns a sentence if it still fails.
 pub(super) fn failure_without_bugs(

@@ -2,8 +2,8 @@
 //!
 //! A test cannot be moved to another process. So a shell waits until a pipe from this one is closed, and then prints a file.
 
-use crate::base::program::{command_of_test, test_name};
-use crate::base::short_text::printable;
+use seaworthy_engine::base::program::{command_of_test, test_name};
+use seaworthy_printed::printable;
 use std::fs::File;
 use std::process::{Child, Command, Stdio};
 use std::sync::Mutex;

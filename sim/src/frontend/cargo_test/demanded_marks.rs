@@ -1,8 +1,8 @@
 //! The marks that a test demands of its sweep.
 
-use crate::base::nearest_name::nearest;
-use crate::engine::report::Reached;
-use crate::scenarios::message_wording::quoted;
+use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::engine::report::Reached;
+use seaworthy_engine::scenarios::message_wording::quoted;
 
 /// The marks that at least one run must reach.
 #[derive(Debug, Default)]

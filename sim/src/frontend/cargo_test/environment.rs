@@ -1,7 +1,7 @@
 //! The variables that choose the runs of a test, and its threads.
 
-use crate::base::time::Span;
 use crate::frontend::seed_text;
+use seaworthy_engine::base::time::Span;
 use std::env::VarError;
 use std::num::NonZeroUsize;
 use std::ops::Range;

@@ -1,19 +1,20 @@
 //! The message of a test that fails, and the files that it names.
 
 use super::crash_notice::CrashNotice;
-use crate::base::program::test_command;
-use crate::base::property::Unchecked;
-use crate::base::safe_text::{path_argument, shell_quoted};
-use crate::engine::report::{Verdict, headline, run_identity};
-use crate::engine::trace::{Recording, RecordingLimit};
-use crate::files::OutputKind;
-use crate::output::artifact::long_runs::WHOLE_HISTORY;
-use crate::output::explanation::explain;
-use crate::output::viewer;
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::shrink;
-use crate::search::sweep::{ExaminedRun, Failure, Outcome, Source, compare_with_controls, explanation};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::program::test_command;
+use seaworthy_engine::base::property::Unchecked;
+use seaworthy_engine::base::safe_text::{path_argument, shell_quoted};
+use seaworthy_engine::engine::report::{Verdict, headline, run_identity};
+use seaworthy_engine::engine::trace::{Recording, RecordingLimit};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::files::OutputKind;
+use seaworthy_search::output::artifact::long_runs::WHOLE_HISTORY;
+use seaworthy_search::output::explanation::explain;
+use seaworthy_search::output::viewer;
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::shrink;
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{ExaminedRun, Failure, Outcome, Source, compare_with_controls, explanation};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -6,12 +6,12 @@
 
 use super::failure_message::{absolute_folder, cause_line, command_line};
 use super::test_runs::{Effort, Repeats};
-use crate::base::program::test_name;
-use crate::base::safe_text::path_argument;
-use crate::engine::report::{headline, run_identity};
-use crate::output::artifact::has_trace;
-use crate::search::sweep::{Batch, ExaminedRun, Outcome, Source, runs};
-use crate::simulator::Simulator;
+use seaworthy_engine::base::program::test_name;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::engine::report::{headline, run_identity};
+use seaworthy_search::output::artifact::has_trace;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{Batch, ExaminedRun, Outcome, Source, runs};
 use std::cell::Cell;
 use std::panic::Location;
 use std::path::{Path, PathBuf};

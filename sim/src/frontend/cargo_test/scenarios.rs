@@ -1,12 +1,12 @@
 //! The scenarios and seeds that a test runs.
 
 use super::assertions::print_now;
-use crate::scenarios::Scenario;
-use crate::search::sweep::{
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{
     Batch, Mix, Origin, Seeds, Source, bundled_name, bundled_sources, find_sources, refuse_topic,
     skipped_paths,
 };
-use crate::simulator::Simulator;
 use std::ops::Range;
 
 /// The scenarios of a sweep. They are read when the system is complete.

@@ -2,13 +2,13 @@
 
 use super::assertions::print_now;
 use super::{Runs, Sweep};
-use crate::base::property::Property;
-use crate::base::safe_text::safe_text;
-use crate::base::time::Span;
-use crate::engine::report::FoundViolation;
 use crate::frontend::system::System;
-use crate::simulator::Simulator;
 use seaworthy_core::Raft;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::FoundViolation;
+use seaworthy_search::simulator::Simulator;
 use seaworthy_systems::process::system_file::{FILE_TIMEOUT, SystemFile};
 use std::path::Path;
 

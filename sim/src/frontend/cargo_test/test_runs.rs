@@ -3,13 +3,13 @@
 
 use super::cores::{Claim, DEMAND_OF_PROCESS, Jobs};
 use super::crash_notice::CrashNotice;
-use crate::engine::report::{RunReport, Verdict};
-use crate::scenarios::Scenario;
-use crate::search::sweep::{
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{
     Batch, Limits, NumberedRuns, Outcome, Runner, RunsInTurns, Source, SpotChecks, Summary,
     is_linked_state_machine, run_seed, runs,
 };
-use crate::simulator::{RunRequest, Simulator};
 use std::num::NonZeroU64;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

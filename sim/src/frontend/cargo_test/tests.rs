@@ -1,14 +1,15 @@
 use super::failure_message::failure_message;
 use super::*;
-use crate::base::property::PropertyRule;
-use crate::base::safe_text::portable_path;
-use crate::engine::report::Verdict;
-use crate::engine::trace::Recording;
-use crate::scenarios::{Scenario, parse};
-use crate::search::generators::GENERATORS;
-use crate::search::sweep::{Batch, Outcome, Source};
-use crate::simulator::Simulator;
+use seaworthy_engine::base::property::PropertyRule;
+use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::engine::report::Verdict;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::testing::{line, sample};
+use seaworthy_search::generators::GENERATORS;
+use seaworthy_search::scenarios::parse;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{Batch, Outcome, Source};
 use std::fs;
 
 fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
@@ -94,9 +95,9 @@ fn a_failure_names_the_property_the_seed_and_the_command() {
 #[test]
 fn a_broken_rule_names_the_command_that_follows_it_with_the_checks_of_the_test() {
     let harm_line = |program| {
-        let mut system = crate::scenarios::SystemDescription { program, ..Default::default() };
+        let mut system = seaworthy_search::scenarios::SystemDescription { program, ..Default::default() };
         system.declaration.unchecked.by_user.push(Property::custom("no debt"));
-        system.declaration.unchecked.rules.push(crate::base::property::rule::VOTE_STAYS);
+        system.declaration.unchecked.rules.push(seaworthy_engine::base::property::rule::VOTE_STAYS);
         let simulator = Simulator::new(system, |_, _, _| {
             let mut report = sample(5, Verdict::Violation);
             report.violation.as_mut().unwrap().evidence.rule =

@@ -2,8 +2,8 @@
 
 use super::arguments::{Arguments, Command};
 use super::{Error, Exit};
-use crate::engine::breakpoint::{self, NextStep};
 use crate::frontend::cli::terminal::output::stderr_line;
+use seaworthy_engine::engine::breakpoint::{self, NextStep};
 
 /// Sets the breakpoint, if the command has one. Returns its step.
 pub(super) fn set_breakpoint(arguments: &Arguments) -> Option<u64> {
@@ -11,7 +11,7 @@ pub(super) fn set_breakpoint(arguments: &Arguments) -> Option<u64> {
     let step = replay.break_at?.get();
     #[cfg(feature = "process")]
     if arguments.system.system.is_some() {
-        seaworthy_systems::process::debugger::enable();
+        seaworthy_process::debugger::enable();
         breakpoint::request(step, None);
         return Some(step);
     }

@@ -1,8 +1,8 @@
 //! The exit codes, on which scripts may rely.
 
-use crate::engine::report::{Conclusion, RunReport};
-use crate::search::injected_bug_search::results::BugVerdict;
-use crate::search::sweep::Summary;
+use seaworthy_engine::engine::report::{Conclusion, RunReport};
+use seaworthy_search::injected_bug_search::results::BugVerdict;
+use seaworthy_search::sweep::Summary;
 use std::process::ExitCode;
 
 /// How a command ended, in ascending order of severity. If several apply, the most severe one is reported.

@@ -1,9 +1,9 @@
 //! The files that options name as outputs. One replaces only an unedited output of its kind, and never an input.
 
 use super::Error;
-use crate::files;
-pub(super) use crate::files::OutputKind;
-use crate::output::artifact::find_artifact;
+use seaworthy_search::files;
+pub(super) use seaworthy_search::files::OutputKind;
+use seaworthy_search::output::artifact::find_artifact;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;

@@ -1,13 +1,13 @@
 //! "Held" means tested: for each kind of system, a property that nothing has fed is listed as not judged.
 
 use super::{excuse, scenario_for};
-use crate::base::excuse::Excuse;
-use crate::base::property::rule::RULES;
-use crate::base::property::{Property, TABLE};
-use crate::engine::report::{RunReport, Verdict};
 use crate::prelude::*;
-use crate::search::sweep::Mix;
-use crate::simulator::Simulator;
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::property::rule::RULES;
+use seaworthy_engine::base::property::{Property, TABLE};
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::Mix;
 use seaworthy_test_support::test_size::short_or_full;
 use std::collections::BTreeSet;
 

@@ -6,10 +6,10 @@ mod held;
 mod reasons;
 mod recovery;
 
-use crate::base::excuse::Excuse;
-use crate::engine::report::RunReport;
-use crate::scenarios::Scenario;
-use crate::simulator::Simulator;
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::Simulator;
 
 /// A scenario with these further fields.
 fn scenario_for(simulator: &Simulator, fields: &str) -> Scenario {

@@ -1,16 +1,16 @@
 //! A reason is true: the records of a run show what each of its excuses names.
 
 use super::{excuse, scenario_for};
-use crate::base::excuse::Excuse::{self, *};
-use crate::base::fault::FaultKind;
-use crate::base::time::Time;
-use crate::engine::duration_sampler::Sampler;
-use crate::engine::network::LossCause;
-use crate::engine::report::RunReport;
-use crate::engine::trace::{InstructionName, Record};
-use crate::scenarios::Scenario;
-use crate::search::sweep::Mix;
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::excuse::Excuse::{self, *};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::duration_sampler::Sampler;
+use seaworthy_engine::engine::network::LossCause;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{InstructionName, Record};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::Mix;
 use seaworthy_test_support::test_size::{part_or_whole, short_or_full};
 use std::collections::BTreeSet;
 
@@ -68,7 +68,8 @@ impl Run<'_> {
                         Record::Lost { cause: LossCause::Random | LossCause::Rule | LossCause::Full, .. }
                     )
                 });
-                scenario.duration.0 <= 5 * lost * crate::engine::judging::patience(scenario).answer.0
+                scenario.duration.0
+                    <= 5 * lost * seaworthy_engine::engine::judging::patience(scenario).answer.0
             }
             SlowLink => {
                 let is_late = |(at, record): &(Time, Record)| matches!(record, Record::Sent { arrival, .. } | Record::Duplicated { arrival, .. } if timeout.0 / 16 < arrival.0 - at.0);
@@ -183,7 +184,7 @@ fn a_fault_is_blamed_if_it_lasts_and_not_if_it_is_short() {
 #[test]
 fn a_check_that_a_run_passes_to_reach_its_expected_violation_is_not_called_switched_off() {
     let simulator = Simulator::default();
-    let sources = crate::search::sweep::Source::find_all("injected", simulator.system()).unwrap();
+    let sources = seaworthy_search::sweep::Source::find_all("injected", simulator.system()).unwrap();
     for source in sources.iter().step_by(part_or_whole(5, 1)) {
         let report = simulator.run(&source.scenario(0), 0);
         let mut excuses = report.reached.not_judged.excuses.values();

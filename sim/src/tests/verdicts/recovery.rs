@@ -1,11 +1,11 @@
 //! A cluster is blamed for a standstill only if its living nodes were asked, and could have answered.
 
 use super::{excuse, scenario_for};
-use crate::base::excuse::Excuse;
-use crate::base::property::rule;
-use crate::engine::report::{RunReport, Verdict};
-use crate::simulator::Simulator;
 use crate::{Raft, System};
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::property::rule;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_search::simulator::Simulator;
 
 fn run(fields: &str, seed: u64) -> RunReport {
     let simulator = Simulator::default();

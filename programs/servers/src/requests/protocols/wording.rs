@@ -5,7 +5,7 @@
 use super::plain_text::{Answer, read_reply, read_request};
 use super::text_in_bytes::text_in;
 use super::{postgres, redis};
-use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::printable;
 
 /// Such as `SET lock:invoices 7 NX`, `POST /orders {"id": 7}` or `409 Conflict`. Of another protocol, only the text in it.
 pub fn readable(data: &[u8], characters_max: usize) -> String {

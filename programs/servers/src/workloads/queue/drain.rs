@@ -5,10 +5,10 @@
 //! the queue if it has come too often while others were due, and no new one has come within the time limit of the final reads.
 
 use seaworthy_engine::base::property::{PropertyRule, Violation};
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_history::workloads::Rule;
+use seaworthy_printed::printable;
 
 /// The most characters of a message in a violation.
 const MESSAGE_MAX: usize = 40;

@@ -3,10 +3,10 @@
 use super::ServerRun;
 use super::survey_results::Occasion;
 use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::quorums::MAX_NODES;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, FileFault};
 use seaworthy_engine::scenarios::scalar::{Target, targets};
-use seaworthy_search::scenarios::MAX_NODES;
 
 /// The most nodes that join a cluster besides its founders.
 const SPARES_MAX: u64 = 2;

@@ -3,8 +3,9 @@
 
 use super::model::{Project, Service};
 use super::source::{Source, variables_in};
-use seaworthy_engine::base::short_text::{listed, printable};
+use seaworthy_engine::base::short_text::listed;
 use seaworthy_history::formats::decode_text;
+use seaworthy_printed::printable;
 use seaworthy_search::files::{note_input, note_private_input};
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! What the system file lacks of a compose file, and what cannot work.
 
 use super::model::Service;
-use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::printable;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,7 +3,6 @@
 
 use super::step::Step;
 use crate::process::ProcessSystem;
-use crate::process::connection::{Connection, Exchange, Placement};
 use crate::process::hello::ProcessFeature;
 use crate::process::input::MICROSECOND;
 use crate::process::line::quote;
@@ -12,6 +11,7 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::capabilities::Feature;
 use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_process::connection::{Connection, Exchange, Placement};
 use serde_json::{Value, json};
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;

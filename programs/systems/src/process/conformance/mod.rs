@@ -16,9 +16,9 @@ mod cluster;
 mod step;
 
 use super::ProcessSystem;
-use super::connection::Exchange;
 use super::shared_fields::NodeCount;
 use rules::RULES;
+use seaworthy_process::connection::Exchange;
 use step::Step;
 
 /// The result of one check.

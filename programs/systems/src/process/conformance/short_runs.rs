@@ -2,7 +2,6 @@
 
 use super::{CheckResult, Results};
 use crate::process::any_system::NodeOutput;
-use crate::process::connection::{Connection, Exchange, Placement};
 use crate::process::line::{quote, quote_exchange};
 use crate::process::promises::Promises;
 use crate::process::{ProcessSystem, SAMPLE_BYTES_MAX};
@@ -13,6 +12,7 @@ use seaworthy_engine::base::version::Version;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::world::Settings;
 use seaworthy_engine::scenarios::Scenario;
+use seaworthy_process::connection::{Connection, Exchange, Placement};
 use serde_json::{Value, json};
 
 /// The checks of a process that has declared a guarantee. Returns whether its nodes start.

@@ -2,7 +2,6 @@
 
 use super::CheckResult;
 use crate::process::any_system::NodeOutput;
-use crate::process::connection::Exchange;
 use crate::process::design::DesignJson;
 use crate::process::hello::{Hello, ProcessFeature};
 use crate::process::input::HELLO;
@@ -10,7 +9,8 @@ use crate::process::line::quote_exchange;
 use crate::process::output::Output;
 use crate::process::promises::Promises;
 use seaworthy_engine::base::nearest_name::nearest;
-use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::printable;
+use seaworthy_process::connection::Exchange;
 use serde::de::{self, DeserializeOwned, Visitor};
 use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
 use serde_json::Value;

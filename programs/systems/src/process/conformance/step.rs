@@ -1,11 +1,11 @@
 //! An input for a Raft and its outputs, in the form in which the checks read them.
 
-use crate::process::connection::Exchange;
 use crate::process::line::quote_exchange;
 use crate::process::output::{Output, Record};
 use crate::process::shared_fields::{EntryJson, NodeCount};
 use seaworthy_core::types::EntryId;
 use seaworthy_engine::interface::replica::{MessageFacts, MessageKind};
+use seaworthy_process::connection::Exchange;
 use serde_json::Value;
 
 pub(super) struct Step {

@@ -2,11 +2,11 @@
 
 use super::CheckResult;
 use crate::scenarios::suite::{Suite, SuiteScenarios, TestCommand, as_on_one_machine};
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::Reached;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::SharedStart;
+use seaworthy_printed::printable;
 use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_search::simulator::{RunRequest, Simulator};
 use seaworthy_terms::{TestKind, template_of};

@@ -2,9 +2,9 @@
 
 use seaworthy_engine::base::safe_text::path_argument;
 use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_printed::phrases::contains_phrase;
+use seaworthy_printed::printable;
 use seaworthy_servers::features::{RunFeatures, Severity, Template};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -19,8 +19,9 @@ pub use marked_programs::MarkedPrograms;
 
 use log_lines::LogLines;
 use reached_code::ReachedCode;
-use seaworthy_engine::base::short_text::{listed, printable};
+use seaworthy_engine::base::short_text::listed;
 use seaworthy_engine::engine::report::Gap;
+use seaworthy_printed::printable;
 use seaworthy_search::simulator::RunRequest;
 use seaworthy_search::sweep::{Observed, ObservedRecord, Summary};
 use seaworthy_servers::features::RunFeatures;

@@ -4,7 +4,7 @@ use super::{
     BYTES_MAX, Checks, EXTENSION, FORMAT, INDEX, INDEX_BYTES_MAX, Index, LIMITS, PackedSystem, SAVED,
 };
 use crate::process::system_file::PackedFile;
-use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::printable;
 use seaworthy_wire::inputs::Entry;
 use std::fs::{self, File};
 use std::io::{self, Read};

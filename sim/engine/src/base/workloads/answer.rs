@@ -2,11 +2,11 @@
 
 use super::command::Command;
 use super::values::{self, checked_value};
-use crate::base::short_text::printable;
 use seaworthy_history::workloads::AnswerKind;
 use seaworthy_history::workloads::json::Access;
 use seaworthy_history::workloads::json::values::{from_json, to_json};
 use seaworthy_history::{Value, workloads as checked};
+use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 use std::num::NonZeroU64;

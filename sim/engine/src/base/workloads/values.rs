@@ -1,8 +1,8 @@
 //! Values, which are text for a server. Scenarios and histories write a large one as `7_4096`: the value 7, padded to 4,096 bytes.
 
-use crate::base::short_text::printable;
 use seaworthy_history::Value;
 use seaworthy_history::workloads::json::values::number;
+use seaworthy_printed::printable;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The most bytes of a value.

@@ -1,7 +1,7 @@
 //! The operations of a server as people read them: `write b 7`.
 
 use super::{Answer, Command, Start};
-use crate::base::short_text::printable;
+use seaworthy_printed::printable;
 
 /// The most characters of a key.
 const KEY_MAX: usize = 32;

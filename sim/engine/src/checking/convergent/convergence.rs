@@ -6,10 +6,10 @@
 
 use super::{ConvergentHistory, Update};
 use crate::base::property::{About, Property, Quoted, Sentence, Unchecked, Violation};
-use crate::base::short_text::printable;
 use crate::base::time::Time;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
+use seaworthy_printed::printable;
 
 /// The number of bytes that a report quotes before the first difference of two values.
 const CONTEXT_BYTES: usize = 40;

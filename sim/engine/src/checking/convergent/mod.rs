@@ -13,10 +13,10 @@ use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{About, Property, Quoted, Sentence, Violation};
 use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::printable;
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;
+use seaworthy_printed::printable;
 use std::collections::BTreeMap;
 
 /// The most characters of a command or an answer in a report.

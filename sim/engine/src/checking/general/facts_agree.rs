@@ -1,11 +1,11 @@
 //! Facts agree: all nodes state the same value for a key, for the whole run.
 
 use crate::base::property::{About, Evidence, Property, Quoted, Violation};
-use crate::base::short_text::printable;
 use crate::base::time::Time;
 use crate::checking::violation;
 use seaworthy_core::types::NodeId;
 use seaworthy_printed::log_template::{Masks, is_non_latin, with_non_latin_words};
+use seaworthy_printed::printable;
 use std::collections::BTreeMap;
 
 /// The most characters of a key or a value in a line.

@@ -5,11 +5,11 @@ use super::late_answers::{CheckerInput, LateAnswer, LateAnswers};
 use super::{Judge, Situation, setup};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Violation, rule};
-use crate::base::short_text::printable;
 use crate::engine::report::LateAnswerCounts;
 use crate::interface::replica::Replica;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
+use seaworthy_printed::printable;
 use std::collections::BTreeMap;
 
 /// The most characters of a command or an answer in a sentence.

@@ -2,9 +2,9 @@
 
 use super::{Judge, Situation};
 use crate::base::property::{About, Property, Violation, rule};
-use crate::base::short_text::printable;
 use crate::engine::report::{Suspect, Suspects, former_suspect_id, suspect_id};
 use crate::interface::replica::Replica;
+use seaworthy_printed::printable;
 
 /// The most characters in a suspect's headline.
 const HEADLINE_MAX: usize = 600;

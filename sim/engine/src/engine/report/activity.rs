@@ -9,7 +9,8 @@ use super::tried_settings::TriedSettings;
 use super::unclear_checks::UnclearChecks;
 use super::uptime::Uptime;
 use crate::base::service::{FinalAnswers, Tries};
-use crate::base::short_text::{grouped, listed, printable};
+use crate::base::short_text::{grouped, listed};
+use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

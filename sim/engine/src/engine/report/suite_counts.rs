@@ -2,8 +2,8 @@
 
 use super::not_judged::Gap;
 use crate::base::service::Tries;
-use crate::base::short_text::{grouped, printable};
-use seaworthy_printed::TestTally;
+use crate::base::short_text::grouped;
+use seaworthy_printed::{TestTally, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -3,7 +3,8 @@
 use super::not_judged::Gap;
 use crate::base::safe_text::Shell;
 use crate::base::server_design::DeclaredServer;
-use crate::base::short_text::{first_items, grouped, listed, printable};
+use crate::base::short_text::{first_items, grouped, listed};
+use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

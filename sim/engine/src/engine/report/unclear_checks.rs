@@ -4,7 +4,7 @@
 //! has had time to recover, the run is undecided. The counts here also cover the runs in which the node did not have to recover.
 
 use super::not_judged::Gap;
-use crate::base::short_text::printable;
+use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

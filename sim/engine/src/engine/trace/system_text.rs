@@ -4,9 +4,10 @@ use super::Record;
 use super::bracketed_text::Outline;
 use super::shortened::{Width, shortened, shortened_outline};
 use crate::base::catch_panic::catch_panic;
-use crate::base::short_text::{debug_up_to, entry_count, ordinal, printable};
+use crate::base::short_text::{debug_up_to, entry_count, ordinal};
 use crate::interface::replica::MessageName;
 use seaworthy_core::types::{NodeId, Term};
+use seaworthy_printed::printable;
 use std::fmt::Debug;
 
 /// The most characters of a value in a line.

@@ -10,11 +10,12 @@ use crate::base::history::{ClientId, OperationId};
 use crate::base::node_sets::{NodeSet, members, only};
 use crate::base::property::{About, Violation, rule};
 use crate::base::service::{FinalAnswers, Service};
-use crate::base::short_text::{listed, printable};
+use crate::base::short_text::listed;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
 use crate::scenarios::Scenario;
 use seaworthy_core::types::NodeId;
+use seaworthy_printed::printable;
 use std::collections::VecDeque;
 
 /// The pauses before a call is repeated.

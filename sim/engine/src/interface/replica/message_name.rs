@@ -1,7 +1,7 @@
 //! The name of a kind of message that Raft does not have.
 
 use crate::base::interned_text::interned;
-use crate::base::short_text::printable;
+use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::fmt::{self, Write};

@@ -5,9 +5,9 @@ use super::draw::Weighted;
 use super::moves::Activity;
 use super::schedule::{Impairment, Messages};
 use super::script::{SETTLE_TIME, Script};
-use crate::base::capabilities::Feature;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 const MISSED_WRITES: RangeInclusive<u64> = 1..=4;

@@ -3,11 +3,12 @@
 
 use super::schedule::{FIRST_CLIENT, SYNC, Schedule};
 use super::script::{LATENCY, Script};
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution, Rule, TimelineEvent, Verdict, Workload};
-use crate::scenarios::scalar::{MAX_SPAN, Ppm, Target};
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, Distribution, Rule, TimelineEvent, Verdict, Workload};
+use seaworthy_engine::scenarios::scalar::{MAX_SPAN, Ppm, Target};
 
 /// At equal times, an action comes before a node's step. To follow a step, an action must be this much later.
 pub(crate) const JUST_AFTER: Span = Span::micros(1);

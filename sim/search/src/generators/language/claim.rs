@@ -1,12 +1,13 @@
 //! The claim of a random scenario, which lists its features.
 
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::base::serialized_name::serialized_name;
-use crate::scenarios::message_wording::count;
-use crate::scenarios::model::{Action, Cluster, ReadModeName, TimelineEvent, Verdict, Workload};
-use crate::scenarios::scalar::Ppm;
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::message_wording::count;
+use seaworthy_engine::scenarios::model::{Action, Cluster, ReadModeName, TimelineEvent, Verdict, Workload};
+use seaworthy_engine::scenarios::scalar::Ppm;
 use std::fmt::Write;
 
 pub(crate) fn claim(system: &SystemDescription, scenario: &Scenario) -> String {

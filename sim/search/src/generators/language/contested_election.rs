@@ -10,9 +10,9 @@ use super::schedule::{FIRST_CLIENT, millis};
 use super::script::Script;
 use super::settings::Setting::*;
 use super::timed_runs::Operations;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, ReadModeName};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, ReadModeName};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 // The times of the run, in milliseconds.

@@ -1,8 +1,8 @@
 //! The random choices of a generator.
 
-use crate::base::randomness::{Randomness, Stream};
-use crate::base::time::Span;
-use crate::scenarios::scalar::Ppm;
+use seaworthy_engine::base::randomness::{Randomness, Stream};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::scalar::Ppm;
 use std::iter::repeat_n;
 use std::ops::RangeInclusive;
 

@@ -4,9 +4,9 @@ use super::draw::Odds::{self, OneIn};
 use super::draw::Weighted;
 use super::schedule::{Impairment, Messages, SYNC};
 use super::script::{LATENCY, SETTLE_TIME, Script};
-use crate::base::capabilities::Feature;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 
 const OLD_LEADERS: Weighted<OldLeader> =
     &[(OldLeader::Healthy, 2), (OldLeader::DownOrPaused, 1), (OldLeader::Deposed, 3)];

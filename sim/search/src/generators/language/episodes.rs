@@ -7,13 +7,13 @@ use super::draw::Weighted;
 use super::moves::Activity;
 use super::schedule::{Impairment, Messages, millis};
 use super::script::{SETTLE_TIME, Script};
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
 use crate::scenarios::SystemDescription;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 // Any episode.

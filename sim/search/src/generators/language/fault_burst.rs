@@ -9,11 +9,11 @@ use super::draw::{Weighted, whole_micros};
 use super::schedule::{Impairment, Messages};
 use super::script::Script;
 use super::traffic::KEYS;
-use crate::base::capabilities::Feature;
-use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, Distribution, ReadModeName};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::model::{Action, Distribution, ReadModeName};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// The usual longest latency, in percent of the election timeout.
 const LATENCIES: [u64; 4] = [15, 40, 100, 250];

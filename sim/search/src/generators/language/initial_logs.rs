@@ -3,8 +3,8 @@
 use super::draw::Odds::{self, OneIn};
 use super::draw::{Draw, Weighted};
 use super::script::Script;
-use crate::base::capabilities::Feature;
-use crate::scenarios::model::{Cluster, InitialDisk};
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::scenarios::model::{Cluster, InitialDisk};
 use std::iter::repeat_n;
 use std::ops::RangeInclusive;
 

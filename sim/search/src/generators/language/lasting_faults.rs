@@ -6,10 +6,10 @@ use super::draw::Odds::{self, AllButOneIn, OneIn};
 use super::draw::{Draw, Weighted};
 use super::schedule::Impairment;
 use super::script::Script;
-use crate::base::capabilities::Feature;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Cluster, Distribution};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Cluster, Distribution};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// How long a stalled cluster must stay unchanged until the checkers detect it, in longest election timeouts.
 const TIMEOUTS_TO_DETECT_STALL: u64 = 20;

@@ -9,11 +9,11 @@ use super::episodes::Episode;
 use super::schedule::{Messages, rule_for_all};
 use super::script::{LATENCY, SETTLE_TIME, Script};
 use super::traffic::KEYS;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Rule, Verdict};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::model::{Rule, Verdict};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::{Range, RangeInclusive};
 
 /// A rule delays all its messages by the same time. To make the messages of a long period arrive together, the period is cut into

@@ -4,11 +4,12 @@
 use super::draw::Weighted;
 use super::schedule::rule_for_all;
 use super::script::{FIRST_LEADER, Script};
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::scenarios::model::{Action, Rule, Verdict};
-use crate::scenarios::scalar::{Target, targets};
-use crate::scenarios::{MAX_NODES, Scenario};
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, Rule, Verdict};
+use seaworthy_engine::scenarios::scalar::{Target, targets};
 
 const LEARNERS: Weighted<u64> = &[(1, 3), (2, 1)];
 

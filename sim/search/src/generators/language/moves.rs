@@ -5,11 +5,11 @@ use super::draw::Odds::{self, AllButOneIn, OneIn};
 use super::draw::Weighted;
 use super::schedule::{Impairment, Messages};
 use super::script::{LATENCY, SETTLE_TIME, Script};
-use crate::base::capabilities::Feature;
-use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, ReadModeName};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::model::{Action, ReadModeName};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 // Impairments.

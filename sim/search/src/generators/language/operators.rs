@@ -2,10 +2,10 @@
 
 use super::draw::Odds::{self, AllButOneIn};
 use super::script::Script;
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::scenarios::model::{Action, ReadModeName};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::scenarios::model::{Action, ReadModeName};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 const ROLES_CHANGED_AT_ONCE: RangeInclusive<u64> = 1..=2;

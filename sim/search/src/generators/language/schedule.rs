@@ -5,15 +5,17 @@
 
 mod period;
 
-use crate::base::declaration::Declaration;
-use crate::base::fault::FaultKind;
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, Lasting, Purpose, ReadModeName, Rule, TimelineEvent, Verdict};
-use crate::scenarios::random_operations::COLD_KEY;
-use crate::scenarios::scalar::Target;
 use period::Period;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::model::{
+    Action, Lasting, Purpose, ReadModeName, Rule, TimelineEvent, Verdict,
+};
+use seaworthy_engine::scenarios::random_operations::COLD_KEY;
+use seaworthy_engine::scenarios::scalar::Target;
 use std::collections::BTreeSet;
 
 /// How long a sync takes on a disk that is not slow.

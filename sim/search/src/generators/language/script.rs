@@ -5,10 +5,12 @@ use super::draw::Draw;
 use super::draw::Odds::{self, AllButOneIn};
 use super::schedule::{SYNC, Schedule, rule_for_all};
 use super::situation_table::SituationTable;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Fault, Nemesis, Verdict, Workload};
-use crate::scenarios::scalar::Target;
-use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, Fault, Nemesis, Verdict, Workload};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// The longest time that a message takes on a healthy link.
 pub(crate) const LATENCY: Span = Span::millis(5);

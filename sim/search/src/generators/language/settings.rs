@@ -5,13 +5,14 @@ use super::draw::Odds::{self, Always, OneIn};
 use super::draw::{Weighted, whole_micros};
 use super::schedule::{SYNC, millis};
 use super::script::{LATENCY, Script};
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::scenarios::model::{Clock, Distribution, ReadModeName, Workload};
-use crate::scenarios::scalar::Ppm;
-use crate::scenarios::{MAX_NODES, Scenario};
 use Setting::*;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Clock, Distribution, ReadModeName, Workload};
+use seaworthy_engine::scenarios::scalar::Ppm;
 
 /// The bound on the drift of clocks that leases assume. Any bound would do, because no clock drifts in these scenarios.
 const LEASE_DRIFT: Ppm = Ppm::new(10_000);
@@ -27,7 +28,7 @@ const RANDOM_LATENCY: Odds = OneIn(3);
 
 const FAST_CLOCK_DRIFTS_PPM: Weighted<i64> = &[(500_000, 1), (1_000_000, 3)];
 
-/// How one setting is drawn. Most stand for the field of a similar name in [`Cluster`](crate::scenarios::model::Cluster).
+/// How one setting is drawn. Most stand for the field of a similar name in [`Cluster`](seaworthy_engine::scenarios::model::Cluster).
 #[derive(Clone, Copy)]
 pub(crate) enum Setting<'a> {
     /// Draws one of these sizes that the system allows, or else takes the nearest size that it allows.

@@ -7,9 +7,9 @@ use super::draw::Odds::{self, OneIn};
 use super::draw::{Weighted, whole_micros};
 use super::schedule::SYNC;
 use super::script::{LATENCY, Script};
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution, TimelineEvent, Workload};
-use crate::scenarios::scalar::{MAX_SPAN, Target};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Distribution, TimelineEvent, Workload};
+use seaworthy_engine::scenarios::scalar::{MAX_SPAN, Target};
 
 /// How many messages fit into the shortest election timeout, or into a client's attempt if that is shorter. With fewer than
 /// eight, a network is no longer healthy, because an election might never finish.

@@ -6,11 +6,11 @@ use super::draw::Weighted;
 use super::schedule::rule_for_all;
 use super::script::Script;
 use super::settings::Setting::*;
-use crate::base::fault::FaultKind;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution, ReadModeName, Verdict, Workload};
-use crate::scenarios::scalar::{Ppm, Target};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Distribution, ReadModeName, Verdict, Workload};
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 
 /// The most nodes that a timed run has, not counting spares.
 pub(crate) const NODES_MAX: u64 = 5;

@@ -2,10 +2,10 @@
 
 use super::draw::Odds::{self, OneIn};
 use super::script::{SETTLE_TIME, Script};
-use crate::base::capabilities::Feature;
-use crate::base::time::Span;
-use crate::scenarios::model::ReadModeName;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::ReadModeName;
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 /// The clients use the keys `a0` to `a2`. With more than one key, some values are old enough to be in a snapshot.

@@ -14,15 +14,15 @@ use super::draw::Odds::{self, OneIn};
 use super::operators::is_operator_request;
 use super::schedule::{Schedule, millis};
 use super::script::{LATENCY, SETTLE_TIME, Script};
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::base::shared_sort::{SharedSort, tree_of};
-use crate::base::time::Span;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::{
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::shared_sort::{SharedSort, tree_of};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{
     Action, CommandName, Distribution, ReadModeName, Rule, TimelineEvent, Verdict,
 };
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::scenarios::scalar::Target;
 
 const LEARNERS_IN_LONG_RUN: Odds = OneIn(3);
 const LEARNERS_IN_SHORT_RUN: Odds = OneIn(8);

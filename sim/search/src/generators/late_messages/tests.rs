@@ -1,11 +1,11 @@
 use super::*;
-use crate::base::capabilities::Capabilities;
-use crate::engine::trace::Record;
 use crate::generators::LATE_MESSAGES;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::Verdict;
 use crate::simulator::{RunRequest, Simulator};
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::capabilities::Capabilities;
+use seaworthy_engine::engine::trace::Record;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Verdict;
 
 fn records(simulator: &Simulator, mut scenario: Scenario, seed: u64) -> Vec<Record> {
     scenario.liveness.check = false;

@@ -1,13 +1,13 @@
 //! The plot in which a transfer of leadership meets faults.
 
-use crate::base::time::Span;
 use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::generators::language::draw::Weighted;
 use crate::generators::language::moves::Activity;
 use crate::generators::language::schedule::{Impairment, Messages};
 use crate::generators::language::script::{SETTLE_TIME, Script};
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 
 const BEFORE_TRANSFER: Weighted<BeforeTransfer> = &[
     (BeforeTransfer::Target, 1),

@@ -1,15 +1,15 @@
 //! Draws the cluster: the number of nodes, and their settings.
 
 use super::EACH_EXTREME;
-use crate::base::fault::FaultKind;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Span;
 use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::generators::language::draw::Weighted;
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::*;
-use crate::scenarios::model::ReadModeName;
-use crate::scenarios::scalar::Ppm;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::ReadModeName;
+use seaworthy_engine::scenarios::scalar::Ppm;
 
 /// Most clusters have 3 or 5 nodes, because their majorities are small and split votes are rare. An even number has other
 /// majorities, and a single node commits alone.

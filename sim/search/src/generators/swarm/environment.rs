@@ -1,14 +1,14 @@
 //! Draws the environment of the nodes: network, disks and clocks.
 
 use super::{EACH_EXTREME, STEPS};
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
 use crate::generators::language::draw::Odds::{self, OneIn};
 use crate::generators::language::draw::{Draw, Weighted, whole_micros};
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::*;
-use crate::scenarios::model::{Clock, Cluster, CpuOfNode, Cpus, Disk, Disks, Distribution, Link};
-use crate::scenarios::scalar::Ppm;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Clock, Cluster, CpuOfNode, Cpus, Disk, Disks, Distribution, Link};
+use seaworthy_engine::scenarios::scalar::Ppm;
 
 // The network.
 const TAIL_IN_TIMEOUTS: Weighted<u64> = &[(1, 3), (5, 2), (30, 1)];

@@ -2,14 +2,14 @@
 //! which class a system does not survive. Every system gets the same scenario for a seed.
 
 use super::faults::{Intensity, nemesis_of};
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
 use crate::generators::language::draw::Odds::{self, Always, Never, OneIn};
 use crate::generators::language::draw::{Weighted, whole_micros};
 use crate::generators::language::lasting_faults::LastingFault;
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::*;
-use crate::scenarios::model::{Distribution, Fault};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Distribution, Fault};
 
 const NODES: Weighted<u64> = &[(3, 6), (4, 1), (5, 3)];
 const LATENCIES_PER_TIMEOUT: [u64; 2] = [10, 50];

@@ -1,13 +1,13 @@
 //! Draws the faults that happen at random, their frequency and their duration.
 
-use crate::base::fault::{FaultProperties, SWARM_FAULTS};
-use crate::base::time::Span;
 use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::generators::language::draw::{Draw, Weighted};
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::*;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::{Action, Cluster, Distribution, Fault, Nemesis, Rule};
+use seaworthy_engine::base::fault::{FaultProperties, SWARM_FAULTS};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, Cluster, Distribution, Fault, Nemesis, Rule};
 
 const FAULT_MIXES: Weighted<FaultMix> =
     &[(FaultMix::NoFaults, 2), (FaultMix::OneHeavyFault, 4), (FaultMix::Varied, 14)];

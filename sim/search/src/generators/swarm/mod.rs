@@ -27,9 +27,9 @@ use super::language::draw::Weighted;
 use super::language::lasting_faults::LastingFault;
 use super::language::schedule::millis;
 use super::language::script::Script;
-use crate::base::time::Span;
-use crate::scenarios::model::Fault;
 use faults::ShortFaults;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Fault;
 
 /// The approximate maximum of steps in a run.
 const STEPS: u64 = 60_000;

@@ -2,15 +2,15 @@
 //! terms too late, and clients that keep writing to a leader without a quorum.
 
 use super::faults::{Intensity, ShortFaults, nemesis_of};
-use crate::base::time::Span;
 use crate::generators::language::draw::Odds::{self, Always, OneIn};
 use crate::generators::language::draw::{Draw, Weighted};
 use crate::generators::language::schedule::{millis, rule_for_all};
 use crate::generators::language::script::Script;
-use crate::interface::replica::MessageKind;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::{Action, Cluster, Fault, Rule, Verdict};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, Cluster, Fault, Rule, Verdict};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 /// The kinds of messages whose delay or duplication can reveal a bug, with the weights by which they are drawn.

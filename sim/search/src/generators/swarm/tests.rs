@@ -1,12 +1,12 @@
 use super::*;
-use crate::base::fault::SWARM_FAULTS;
 use crate::built_in::generate;
 use crate::generators::language::claim::describe;
 use crate::generators::{FULL_RAFT, MESSAGE_ORDERS, TRANSITIONS};
-use crate::interface::replica::MessageKind;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::{Distribution, Fault, InitialDisk, ReadModeName, Rule, Verdict};
-use crate::scenarios::scalar::Ppm;
+use seaworthy_engine::base::fault::SWARM_FAULTS;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Distribution, Fault, InitialDisk, ReadModeName, Rule, Verdict};
+use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_test_support::test_size::short_or_full;
 use std::collections::{BTreeMap, BTreeSet};
 

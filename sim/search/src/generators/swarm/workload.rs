@@ -1,13 +1,13 @@
 //! Draws the workload: the clients, their commands and their frequency.
 
 use super::STEPS;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Span;
 use crate::generators::language::draw::Odds::{self, OneIn};
 use crate::generators::language::draw::{Draw, Weighted, whole_micros};
 use crate::generators::language::script::Script;
-use crate::scenarios::model::{Cluster, CommandName, Distribution, Workload};
-use crate::scenarios::scalar::Ppm;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Cluster, CommandName, Distribution, Workload};
+use seaworthy_engine::scenarios::scalar::Ppm;
 use std::collections::BTreeMap;
 
 const CLIENTS: Weighted<u32> = &[(1, 1), (2, 2), (3, 4), (4, 4), (6, 2), (8, 1)];

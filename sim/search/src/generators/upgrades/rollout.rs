@@ -2,17 +2,17 @@
 
 mod tasks;
 
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::base::version::Version;
 use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::generators::language::draw::Weighted;
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::SurvivingQuorum;
-use crate::scenarios::model::{Action, CRASH_POINTS, Distribution, FileFault};
-use crate::scenarios::random_operations::COLD_KEY;
-use crate::scenarios::scalar::{Target, targets};
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::scenarios::model::{Action, CRASH_POINTS, Distribution, FileFault};
+use seaworthy_engine::scenarios::random_operations::COLD_KEY;
+use seaworthy_engine::scenarios::scalar::{Target, targets};
 use std::ops::RangeInclusive;
 
 /// How long a sync hangs. This outlasts the 5 s after which ext4 has committed all names, but not the 30 s after which Linux writes

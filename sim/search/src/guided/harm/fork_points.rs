@@ -4,15 +4,16 @@
 use super::super::ATTEMPTS;
 use super::super::cluster_summary::{ClusterSummary, SummaryReader};
 use super::super::mutation::{Change, Parent};
-use crate::base::property::broken_rules::BrokenRule;
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Time;
-use crate::engine::report::FoundViolation;
-use crate::engine::trace::Record;
 use crate::generators::language::draw::Draw;
 use crate::generators::language::draw::Odds::{self, OneIn};
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::property::broken_rules::BrokenRule;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::FoundViolation;
+use seaworthy_engine::engine::trace::Record;
+use seaworthy_engine::scenarios::Scenario;
 use std::sync::Arc;
 
 /// How many records a fork point may come after the first one, because each continuation has to repeat them.

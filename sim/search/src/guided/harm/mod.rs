@@ -9,17 +9,17 @@
 
 mod fork_points;
 
-use crate::base::catch_panic::catch_panic;
-use crate::base::property::{Property, PropertyRule};
-use crate::base::time::Span;
-use crate::engine::report::{FoundViolation, Verdict};
 use crate::generators::language::draw::Draw;
 use crate::injected_bug_search::MAX_STEPS;
-use crate::scenarios::Scenario;
-use crate::scenarios::scalar::MAX_SPAN;
 use crate::simulator::{RunRequest, Simulator};
-use crate::sweep::{Panic, run_parallel_ordered};
+use crate::sweep::run_parallel_ordered;
 use fork_points::{ForkPoint, ForkPoints};
+use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
+use seaworthy_engine::base::property::{Property, PropertyRule};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::{FoundViolation, Verdict};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::scalar::MAX_SPAN;
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::sync::atomic::AtomicBool;

@@ -1,8 +1,8 @@
 //! The first difference between two traces, as text.
 
 use super::Difference;
-use crate::base::short_text::grouped;
-use crate::engine::trace::TraceLine;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::trace::TraceLine;
 use std::fmt;
 
 impl fmt::Display for Difference {

@@ -2,7 +2,8 @@
 //! small. The run uses the scenario's first seed. A plain scenario file is an input, too.
 
 use super::platform;
-use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
+use crate::scenarios::{Diagnostics, SystemDescription};
+use seaworthy_engine::scenarios::Scenario;
 
 /// The first bytes of all compressed data (RFC 8878 §3.1.1).
 const MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];

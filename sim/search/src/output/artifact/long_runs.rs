@@ -1,8 +1,8 @@
 //! The history and the trace of a run that is too long to be recorded whole. Their older parts are compressed JSON lines.
 
 use super::{HistoryRecord, compressed_lines, platform, write_lines};
-use crate::engine::report::RunReport;
-use crate::engine::trace::{Recording, RecordingLimit};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{Recording, RecordingLimit};
 use std::io::{self, Write};
 
 const IN_MEMORY: &str = "plain data is compressed into memory";
@@ -42,7 +42,7 @@ pub fn write_history(recording: &Recording, file: &mut dyn Write) -> io::Result<
 /// Visits the lines of the trace, with those that [`WHOLE_TRACE`] has compressed.
 pub fn for_each_line(
     recording: &Recording,
-    visit: &mut dyn FnMut(&crate::engine::trace::TraceLine) -> io::Result<()>,
+    visit: &mut dyn FnMut(&seaworthy_engine::engine::trace::TraceLine) -> io::Result<()>,
 ) -> io::Result<()> {
     for part in &recording.omitted.trace {
         for line in io::read_to_string(platform::decompress(&part[..])?)?.lines() {
@@ -56,13 +56,13 @@ pub fn for_each_line(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::time::Span;
     use crate::built_in::generate;
     use crate::output::explanation::Explanation;
     use crate::output::viewer;
     use crate::scenarios::parse;
     use crate::shrink::Size;
     use crate::simulator::{RunRequest, Simulator};
+    use seaworthy_engine::base::time::Span;
     use seaworthy_test_support::test_size::plain_or_gate;
 
     fn history_and_trace(recording: &Recording) -> Vec<u8> {

@@ -3,10 +3,11 @@
 use super::{
     ArtifactError, HISTORY, HistoryRecord, JsonLines, RESULT, ResultRecord, SCENARIO, TRACE, TraceRecord, at,
 };
-use crate::base::property::Evidence;
-use crate::base::short_text::printable;
-use crate::engine::report::{VERSION, check_schema_version};
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::property::Evidence;
+use seaworthy_engine::engine::report::{VERSION, check_schema_version};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_printed::printable;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};

@@ -1,13 +1,13 @@
 //! The JSON objects in the files of an artifact.
 
-use crate::base::history::{CommandText, Completion, HistoryEvent, OperationId, RecordedEvent};
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::{Span, Time};
-use crate::engine::report::RunRecord;
-use crate::engine::trace::TraceLine;
-use crate::scenarios::model::ReadModeName;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::{CommandText, Completion, HistoryEvent, OperationId, RecordedEvent};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::report::RunRecord;
+use seaworthy_engine::engine::trace::TraceLine;
+use seaworthy_engine::scenarios::model::ReadModeName;
 use serde::{Deserialize, Serialize};
 
 /// The content of `result.json`.

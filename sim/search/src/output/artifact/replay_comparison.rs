@@ -1,9 +1,9 @@
 //! Compares a saved run with a repetition of it.
 
 use super::{Artifact, ArtifactError, TraceRecord};
-use crate::base::property::Property;
-use crate::engine::report::{RunRecord, RunReport, Verdict};
-use crate::engine::trace::TraceLine;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::engine::report::{RunRecord, RunReport, Verdict};
+use seaworthy_engine::engine::trace::TraceLine;
 use std::convert::Infallible;
 
 /// How a replay's verdict compares with the saved one.
@@ -187,7 +187,7 @@ mod tests {
         let different = RunReport { fingerprint: 1, ..failing.clone() };
         assert_eq!(outcome(&saved, &different), ReplayOutcome::SameFailure);
         let mut other = failing.clone();
-        other.violation.as_mut().unwrap().property = crate::base::property::Property::LogMatching;
+        other.violation.as_mut().unwrap().property = seaworthy_engine::base::property::Property::LogMatching;
         assert_eq!(outcome(&saved, &other), ReplayOutcome::OtherFailure);
         assert_eq!(outcome(&saved, &sample(7, Verdict::Expectation)), ReplayOutcome::OtherFailure);
         let holds = sample(7, Verdict::Ok);

@@ -1,12 +1,12 @@
 use super::*;
-use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
-use crate::base::time::Time;
-use crate::engine::report::{Missed, Verdict};
-use crate::engine::trace::TraceLine;
 use crate::scenarios::parse;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::Bytes;
+use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::{Missed, Verdict};
+use seaworthy_engine::engine::trace::TraceLine;
 use seaworthy_engine::testing::{line, sample};
 
 fn scenario() -> Scenario {

@@ -2,9 +2,9 @@
 
 use super::property_text::harm_or_rule;
 use super::{Explanation, LEAD, NODES_OF_SERVICES, ShownStep};
-use crate::base::property::{Property, PropertyRule};
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
+use seaworthy_engine::base::property::{Property, PropertyRule};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
 
 /// Each list begins with its most important item, so that a report can leave out the end.
 #[derive(Clone, Debug, Default)]

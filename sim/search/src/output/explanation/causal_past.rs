@@ -3,12 +3,12 @@
 //! An event happened before another one if it came earlier at the same node or client, or sent the message that arrived
 //! there (Lamport 1978).
 
-use crate::base::history::ClientId;
-use crate::base::sorted_map::SortedMap;
-use crate::engine::report::{FoundViolation, RunReport};
-use crate::engine::trace::arrows::sending_lines;
-use crate::engine::trace::{Record, Recording, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::ClientId;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::engine::report::{FoundViolation, RunReport};
+use seaworthy_engine::engine::trace::arrows::sending_lines;
+use seaworthy_engine::engine::trace::{Record, Recording, TraceEvent, TraceLine};
 
 /// Counts the events that led to the violation: received messages, timeouts, requests, instructions, crashes and
 /// restarts. This corresponds to a model checker's depth.

@@ -3,9 +3,9 @@
 use super::selection::Rank::{Cause, Context, Fact};
 use super::selection::Selection;
 use super::steps::{Effect, Step, Steps};
-use crate::checking::Disagreement;
-use crate::engine::trace::TraceEvent;
 use seaworthy_core::role::Role;
+use seaworthy_engine::checking::Disagreement;
+use seaworthy_engine::engine::trace::TraceEvent;
 
 impl Steps<'_> {
     /// Puts the two statements into their steps, in place of all other facts of these steps, which could be thousands.

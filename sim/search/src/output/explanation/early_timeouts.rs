@@ -2,9 +2,9 @@
 //! are no steps of an explanation.
 
 use super::steps::{Step, Steps};
-use crate::base::time::{Span, Time};
-use crate::engine::trace::Record;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::trace::Record;
 
 impl Steps<'_> {
     /// Removes the last steps if they have only led to a timeout of `node` now. Returns how far its clock has jumped in them.

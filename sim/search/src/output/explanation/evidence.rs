@@ -6,18 +6,17 @@
 use super::selection::Rank::{self, Cause, Context, Fact};
 use super::selection::Selection;
 use super::steps::{Effect, Input, Step, Steps, match_index};
-use super::subjects::Subjects;
-use crate::base::history::{ClientId, OperationId};
-use crate::base::observation::{Promise, RequestKind, View};
-use crate::base::property::Property;
-use crate::base::shared_sort::SharedSort;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Time;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Write;
-use crate::interface::replica::MessageKind;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
+use seaworthy_engine::base::history::{ClientId, OperationId};
+use seaworthy_engine::base::observation::{Promise, RequestKind, View};
+use seaworthy_engine::base::property::{Property, Subjects};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Write;
+use seaworthy_engine::interface::replica::MessageKind;
 use std::collections::BTreeMap;
 
 /// The most entries, terms or operations of a violation that are followed through the run.

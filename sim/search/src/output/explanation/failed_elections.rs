@@ -5,9 +5,9 @@
 use super::selection::Rank::Origin;
 use super::selection::Selection;
 use super::steps::{Step, Steps};
-use crate::base::sorted_map::SortedMap;
-use crate::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::interface::replica::{MessageFacts, MessageKind};
 
 /// The most requests for votes that are shown before all other causes.
 const REQUESTS_MAX: usize = 4;

@@ -3,13 +3,15 @@
 //! A checker leaves such a write out of the history, so its violation names only the later operation that saw the effect.
 
 use super::steps::{Effect, Input, Steps};
-use super::subjects::Subjects;
 use super::summary::clock;
-use crate::base::history::{ClientId, CommandText, Completion, HistoryEvent, OperationId, RecordedEvent};
-use crate::base::observation::RequestKind;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::printable;
 use seaworthy_core::types::SessionId;
+use seaworthy_engine::base::history::{
+    ClientId, CommandText, Completion, HistoryEvent, OperationId, RecordedEvent,
+};
+use seaworthy_engine::base::observation::RequestKind;
+use seaworthy_engine::base::property::Subjects;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_printed::printable;
 use std::collections::BTreeMap;
 
 /// The most writes that an explanation names.

@@ -1,20 +1,20 @@
 //! Groups the lines and the details of a recording into steps, and links each step to its cause.
 
 use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps, TextWrite};
-use crate::base::history::{ClientId, HistoryEvent, OperationId, RecordedEvent};
-use crate::base::shared_sort::SharedSort;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Time;
-use crate::engine::trace::arrows::sending_lines;
-use crate::engine::trace::bracketed_text::RequestId;
-use crate::engine::trace::waiting_messages::WaitingMessages;
-use crate::engine::trace::{
+use crate::output::cut_links::cut_periods;
+use seaworthy_core::types::{NodeId, Term, Token};
+use seaworthy_engine::base::history::{ClientId, HistoryEvent, OperationId, RecordedEvent};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::trace::arrows::sending_lines;
+use seaworthy_engine::engine::trace::bracketed_text::RequestId;
+use seaworthy_engine::engine::trace::waiting_messages::WaitingMessages;
+use seaworthy_engine::engine::trace::{
     AppliedAction, Detail, MessageLabel, NodeSoFar, Record, Recording, ReplyNotation, TraceEvent, Write,
     WrittenLog,
 };
-use crate::interface::replica::MessageFacts;
-use crate::output::cut_links::cut_periods;
-use seaworthy_core::types::{NodeId, Term, Token};
+use seaworthy_engine::interface::replica::MessageFacts;
 use std::collections::{BTreeMap, VecDeque};
 use std::slice::Iter;
 

@@ -8,9 +8,9 @@ use super::selection::Rank::{Cause, Origin};
 use super::selection::Selection;
 use super::steps::{Input, Step};
 use super::summary::{LATE, clock};
-use crate::base::history::OperationId;
-use crate::base::observation::RequestKind;
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::history::OperationId;
+use seaworthy_engine::base::observation::RequestKind;
 
 /// The most late messages that are shown.
 const SHOWN_MAX: usize = 2;

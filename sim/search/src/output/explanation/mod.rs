@@ -48,20 +48,21 @@ pub(crate) use property_text::statement;
 pub use property_text::statement_for;
 pub use services::{line_with_names, with_names};
 
-use crate::base::history::OperationId;
-use crate::base::property::Property;
-use crate::base::property::rule::{OF_APPLICATIONS, OF_LAGGING_NODES, OF_LIVELOCKS};
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Time;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
 use crate::output::wrapping;
 use crate::subject::subject_of;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::OperationId;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::property::Subjects;
+use seaworthy_engine::base::property::rule::{OF_APPLICATIONS, OF_LAGGING_NODES, OF_LIVELOCKS};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
 use selection::Rank;
 use std::time::Duration;
 use steps::Steps;
-pub use subjects::{Subjects, subjects_of};
+pub use subjects::subjects_of;
 
 /// The most lines that the steps of an explanation take, unless the facts alone need more.
 const STEP_LINES_MAX: usize = 32;

@@ -7,11 +7,11 @@ use super::selection::Rank::{Background, Cause, Context, Fact, Origin};
 use super::selection::Selection;
 use super::steps::{Effect, Input, Step, TextWrite};
 use super::summary::LATE;
-use crate::base::observation::RequestKind;
-use crate::base::time::Time;
-use crate::engine::trace::bracketed_text::RequestId;
-use crate::interface::replica::{MessageKind, MessageName};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::observation::RequestKind;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::trace::bracketed_text::RequestId;
+use seaworthy_engine::interface::replica::{MessageKind, MessageName};
 
 /// The most requests, and the most values, that are followed through the run.
 const FOLLOWED_MAX: usize = 3;

@@ -1,7 +1,7 @@
 //! The definitions of the properties as sentences.
 
-use crate::base::property::{Property, PropertyRule};
-use crate::engine::report::RunReport;
+use seaworthy_engine::base::property::{Property, PropertyRule};
+use seaworthy_engine::engine::report::RunReport;
 
 /// The definition of `property` as a sentence, with its source.
 pub(crate) fn statement(property: Property) -> String {

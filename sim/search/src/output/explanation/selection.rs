@@ -2,11 +2,11 @@
 
 use super::causal_past::CausalPast;
 use super::steps::{Effect, Input, Step, Steps};
-use super::subjects::Subjects;
-use crate::base::shared_sort::SharedSort;
-use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::engine::trace::{TraceEvent, UNKNOWN_WRITE};
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::property::Subjects;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::engine::trace::{TraceEvent, UNKNOWN_WRITE};
 use std::cmp::Reverse;
 
 /// The most steps of a run that was probably shrunk or written by hand, so that all of it matters.

@@ -1,6 +1,6 @@
 //! Puts the names of services in place of `n1`, `n2` and so on.
 
-use crate::engine::trace::{Record, TraceEvent, TraceLine};
+use seaworthy_engine::engine::trace::{Record, TraceEvent, TraceLine};
 
 /// `text` is that of the line, or a short form of it. What a program has printed, written or sent stays as it is.
 pub fn line_with_names(line: &TraceLine, text: &str, names: &[String]) -> String {

@@ -1,7 +1,7 @@
 //! What is left of a run after shrinking is needed for its failure. So its explanation has all of that, whatever the ranks are.
 
 use super::steps::{Effect, Fate, Input, Step, Steps};
-use crate::engine::network::LossCause;
+use seaworthy_engine::engine::network::LossCause;
 
 /// The most operations that are all shown. More would hide the steps of the nodes.
 const OPERATIONS_MAX: usize = 8;

@@ -7,9 +7,9 @@ use super::selection::Rank::{Cause, Origin};
 use super::selection::Selection;
 use super::steps::{Input, Step};
 use super::summary::clock;
-use crate::engine::trace::{InstructionName, Record};
-use crate::interface::replica::MessageKind;
 use seaworthy_core::role::Role;
+use seaworthy_engine::engine::trace::{InstructionName, Record};
+use seaworthy_engine::interface::replica::MessageKind;
 
 impl Selection<'_> {
     /// Adds the transfer that a node began without giving up its role since, and returns a sentence about it.

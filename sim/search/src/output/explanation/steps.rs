@@ -1,18 +1,18 @@
 //! A recorded run as steps: each is one input with all its effects.
 
-use crate::base::history::{ClientId, OperationId};
-use crate::base::observation::{HardStateFact, RequestKind, View};
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::{Span, Time};
-use crate::base::work_counter::count_work;
-use crate::engine::network::LossCause;
-use crate::engine::trace::bracketed_text::RequestId;
-use crate::engine::trace::{MessageLabel, Recording, ReplyNotation, TraceLine, Write, WrittenLog};
-use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::output::cut_links::CutPeriod;
-use crate::scenarios::model::Action;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
+use seaworthy_engine::base::history::{ClientId, OperationId};
+use seaworthy_engine::base::observation::{HardStateFact, RequestKind, View};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::base::work_counter::count_work;
+use seaworthy_engine::engine::network::LossCause;
+use seaworthy_engine::engine::trace::bracketed_text::RequestId;
+use seaworthy_engine::engine::trace::{MessageLabel, Recording, ReplyNotation, TraceLine, Write, WrittenLog};
+use seaworthy_engine::interface::replica::{MessageFacts, MessageKind};
+use seaworthy_engine::scenarios::model::Action;
 use std::collections::VecDeque;
 
 /// The steps of a run. A step is named by its position in `steps`.

@@ -1,11 +1,11 @@
 //! What the report of a failure is about.
 
-use crate::base::history::HistoryEvent;
-use crate::base::property::Property;
-pub use crate::base::property::Subjects;
-use crate::base::workloads::{Kind, KindExt};
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
+use seaworthy_engine::base::history::HistoryEvent;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::property::Subjects;
+use seaworthy_engine::base::workloads::{Kind, KindExt};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
 
 pub fn subjects_of(report: &RunReport, recording: &Recording) -> Subjects {
     let (Some(property), evidence) = (report.violated(), report.evidence()) else {

@@ -1,17 +1,17 @@
 //! The sentences above the steps of an explanation, and the states of the nodes below them.
 
 use super::steps::{Effect, Input, Node, Step, Steps};
-use super::subjects::Subjects;
-use crate::base::observation::View;
-use crate::base::short_text::entry_count;
-use crate::base::time::{Span, Time};
-use crate::checking::{MembershipText, list_nodes};
-use crate::engine::report::RunReport;
-use crate::engine::trace::{Record, Recording, UNKNOWN_WRITE};
 use crate::output::cut_links::CutPeriod;
-use crate::scenarios::message_wording::count;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::observation::View;
+use seaworthy_engine::base::property::Subjects;
+use seaworthy_engine::base::short_text::entry_count;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::checking::{MembershipText, list_nodes};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{Record, Recording, UNKNOWN_WRITE};
+use seaworthy_engine::scenarios::message_wording::count;
 use std::time::Duration;
 
 /// The age of a message or a sync is shown if it takes this long.

@@ -1,15 +1,15 @@
 use super::causal_past::CausalPast;
 use super::steps::{Effect, Fate};
 use super::*;
-use crate::base::history::{Completion, HistoryEvent};
-use crate::base::property::{Quoted, Subjects};
-use crate::base::work_counter::work_of;
 use crate::built_in::run_recorded;
-use crate::engine::report::{FoundViolation, MessageCounts};
-use crate::engine::trace::{Detail, TraceLine};
 use crate::scenarios::{bundled, parse};
 use crate::simulator::Simulator;
 use seaworthy_core::types::{EntryId, LogIndex, Term};
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::property::{Quoted, Subjects};
+use seaworthy_engine::base::work_counter::work_of;
+use seaworthy_engine::engine::report::{FoundViolation, MessageCounts};
+use seaworthy_engine::engine::trace::{Detail, TraceLine};
 use seaworthy_test_support::test_size::plain_or_gate;
 
 /// A bundled scenario's run. It goes on past the rules of reads, so that a client receives the wrong answer.
@@ -25,7 +25,7 @@ fn recorded(path: &str) -> (RunReport, Recording) {
 /// The verdict and the explanation of a bundled scenario's run, as they are printed.
 fn explained(path: &str) -> String {
     let (report, recording) = recorded(path);
-    let (word, rest) = crate::engine::report::headline(&report);
+    let (word, rest) = seaworthy_engine::engine::report::headline(&report);
     let (text, events) = (explain(&report, &recording).join("\n"), causal_depth(&report, &recording));
     format!("{word} {rest}\n{text}\n({events} events, {} lines of trace)", recording.trace.len())
 }
@@ -185,7 +185,7 @@ fn a_line_of_text_at_a_node_is_shown_with_its_step() {
 
 #[test]
 fn events_without_a_message_to_a_node_are_not_in_its_causal_past() {
-    let calm = crate::scenarios::Scenario::named("calm", "Nothing happens.");
+    let calm = seaworthy_engine::scenarios::Scenario::named("calm", "Nothing happens.");
     let (report, recording) = run_recorded(&calm, 1);
     let all = CausalPast::of(None, &[], &recording);
     assert!(all.inside.iter().all(|inside| *inside), "without a violation, every line is included");

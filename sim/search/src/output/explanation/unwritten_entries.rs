@@ -4,9 +4,9 @@
 //! what its author sees in a debugger, unless the report says so.
 
 use super::steps::{Effect, Step, Steps};
-use crate::engine::trace::{Write, WrittenLog};
-use crate::interface::replica::MessageKind;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId};
+use seaworthy_engine::engine::trace::{Write, WrittenLog};
+use seaworthy_engine::interface::replica::MessageKind;
 
 const REMARK: &str = "The logs in this report are reconstructed from each node's writes.";
 

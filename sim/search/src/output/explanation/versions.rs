@@ -2,15 +2,15 @@
 
 use super::steps::{Input, Steps};
 use super::summary::clock;
-use crate::base::property::Property;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Time;
-use crate::base::version::Version;
-use crate::checking::list_nodes;
-use crate::engine::report::RunReport;
-use crate::engine::trace::arrows::sending_lines;
-use crate::engine::trace::{NodeStart, Record, Recording};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::checking::list_nodes;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::arrows::sending_lines;
+use seaworthy_engine::engine::trace::{NodeStart, Record, Recording};
 
 /// The most changes of version that are shown only because they are such.
 const CHANGES_MAX: usize = 5;

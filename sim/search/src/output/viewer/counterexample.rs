@@ -3,9 +3,9 @@
 use super::cycle::cycle;
 use super::line_kinds::Kind;
 use super::page_data::{Line, Operation, PageData, Source};
-use crate::base::shared_sort::SharedSort;
-use crate::engine::report::{Conclusion, Fingerprint, SCHEMA_VERSION, VERSION, Verdict};
 use crate::output::artifact::HistoryKind;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::engine::report::{Conclusion, Fingerprint, SCHEMA_VERSION, VERSION, Verdict};
 use seaworthy_history::CycleStep;
 use seaworthy_history::formats::{Place, Quotation};
 use seaworthy_history::report::{Counterexample, ShownOperation};

@@ -1,6 +1,6 @@
 //! The kind of a line of the trace.
 
-use crate::engine::trace::{FileCall, TraceEvent};
+use seaworthy_engine::engine::trace::{FileCall, TraceEvent};
 use serde::Serialize;
 
 /// The kind of a line, which gives it its mark and its filter.

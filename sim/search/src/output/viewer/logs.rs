@@ -1,8 +1,8 @@
 //! The logs of the nodes over time, as changes that the page replays up to its cursor.
 
-use crate::base::sorted_map::SortedMap;
-use crate::engine::trace::{Detail, Record, Recording, Write, WrittenLog};
 use seaworthy_core::types::{EntryId, NodeId};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::engine::trace::{Detail, Record, Recording, Write, WrittenLog};
 use serde::Serialize;
 
 /// A change of a node's log. It holds from `line` on.

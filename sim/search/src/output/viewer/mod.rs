@@ -19,10 +19,10 @@ mod why;
 
 pub use counterexample::BrokenHistory;
 
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::scenarios::Scenario;
 use page_data::PageData;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
 
 /// About the most bytes that the lines of a page take, and those of one line without its text.
 const LINE_BYTES_MAX: usize = 8 << 20;

@@ -1,6 +1,6 @@
 //! The whole texts of packets, which a line of the trace shortens.
 
-use crate::engine::trace::{Recording, TraceEvent};
+use seaworthy_engine::engine::trace::{Recording, TraceEvent};
 
 /// The most bytes of the whole texts of packets.
 const PACKET_BYTES_MAX: usize = 4 << 20;

@@ -7,20 +7,22 @@ use super::packets::whole_packets;
 use super::remarks::{headline_with_suspects, remarks};
 use super::states::{StateChange, state_changes};
 use super::why::{Order, Why};
-use crate::base::history::OperationId;
-use crate::base::property::Property;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Time;
-use crate::base::workloads::{answer_words, command_words};
-use crate::engine::report::{Conclusion, Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict};
-use crate::engine::trace::arrows::{DrawnArrow, arrows};
-use crate::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
 use crate::output::cut_links::{CutPeriod, cut_periods};
 use crate::output::explanation::{Explanation, line_with_names, subjects_of};
-use crate::scenarios::Scenario;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::OperationId;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::base::workloads::{answer_words, command_words};
+use seaworthy_engine::engine::report::{
+    Conclusion, Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict,
+};
+use seaworthy_engine::engine::trace::arrows::{DrawnArrow, arrows};
+use seaworthy_engine::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
+use seaworthy_engine::scenarios::Scenario;
 use serde::Serialize;
 
 /// A run as a timeline. Times are nanoseconds since its start; lines of the trace are numbered from 0.

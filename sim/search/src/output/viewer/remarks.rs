@@ -1,9 +1,9 @@
 //! What a reader must know to match the page with the terminal's report and the scenario's claim.
 
-use crate::engine::report::{RunReport, headline};
-use crate::engine::trace::Recording;
 use crate::output::explanation::omission;
-use crate::scenarios::Scenario;
+use seaworthy_engine::engine::report::{RunReport, headline};
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
 
 /// `clients` has the client of each operation.
 pub(super) fn remarks(

@@ -1,6 +1,6 @@
 //! The states of the nodes over time in the words of their system, which the page shows at its cursor.
 
-use crate::engine::trace::{Detail, Recording};
+use seaworthy_engine::engine::trace::{Detail, Recording};
 use serde::Serialize;
 
 /// A part of the state of a node from `line` on.

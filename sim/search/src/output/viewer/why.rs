@@ -1,7 +1,7 @@
 //! The explanation of a failure as data of the page.
 
-use crate::engine::trace::{Note, Recording, TraceEvent, TraceLine};
 use crate::output::explanation::{Explanation, LEAD, PathItem, ShownStep, with_names};
+use seaworthy_engine::engine::trace::{Note, Recording, TraceEvent, TraceLine};
 use seaworthy_history::FailedOrder;
 use serde::Serialize;
 

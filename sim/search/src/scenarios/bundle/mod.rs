@@ -1,7 +1,7 @@
 //! The scenarios that come with the program, and their index.
 
-use super::model::HoldsFor;
 use super::parse;
+use seaworthy_engine::scenarios::model::HoldsFor;
 use std::fmt::Write;
 
 /// A scenario of the folder `scenarios`, compiled into the program.
@@ -72,7 +72,7 @@ pub fn index() -> String {
 mod tests {
     use super::*;
     use crate::scenarios::SystemDescription;
-    use crate::scenarios::model::Predicate;
+    use seaworthy_engine::scenarios::model::Predicate;
 
     /// Such a scenario has only a timeline, so a reader can follow it to the mark.
     #[test]

@@ -2,11 +2,11 @@
 
 pub(super) mod json_path;
 
-use super::shown;
-use crate::base::safe_text::safe_text;
-use crate::base::short_text::printable_character;
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{AnnotationKind, Group, Level, Origin, Renderer, Report, Snippet};
+use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_engine::scenarios::shown;
+use seaworthy_printed::printable_character;
 use serde::Serialize;
 use std::fmt;
 use std::ops::Range;

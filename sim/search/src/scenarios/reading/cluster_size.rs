@@ -1,10 +1,10 @@
 //! The number of nodes of a scenario that does not state it, for a system whose `cluster_sizes` rule out the default.
 
 use super::node_roles::NUMBERS;
-use crate::base::declaration::Declaration;
-use crate::scenarios::model::Cluster;
 use jsonc_parser::ast::{NumberLit, Object, ObjectProp, ObjectPropName, StringLit, Value};
 use jsonc_parser::common::Range;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::scenarios::model::Cluster;
 
 /// Writes the nearest size that the system supports into `tree`, whose short forms are expanded.
 pub(super) fn fill_in(tree: &mut Value<'_>, declaration: &Declaration) {

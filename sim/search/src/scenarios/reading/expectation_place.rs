@@ -4,7 +4,7 @@ use super::normalize::{normalize, to_text};
 use super::{json_syntax, schema_tree};
 use crate::scenarios::Diagnostics;
 use crate::scenarios::diagnostic::json_path;
-use crate::scenarios::model::Expectation;
+use seaworthy_engine::scenarios::model::Expectation;
 
 /// The number of its line. Searches by content, because a scenario that runs without its injected bugs has fewer expectations than its file.
 pub(crate) fn line_of_expectation(text: &str, expectation: &Expectation) -> Option<usize> {

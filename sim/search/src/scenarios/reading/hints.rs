@@ -1,7 +1,7 @@
 //! What was meant by a word that scenarios do not have. The most similar name can mean something else, so these go by meaning.
 
-use crate::base::nearest_name::words;
-use crate::base::time::Span;
+use seaworthy_engine::base::nearest_name::words;
+use seaworthy_engine::base::time::Span;
 
 /// The fields that mean what other tools call `name`. A place has at most one of them.
 pub(super) fn fields_for(name: &str) -> &'static [&'static str] {

@@ -1,11 +1,11 @@
 //! Parses the text to a JSON tree, or reports the first syntax error.
 
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
-use crate::scenarios::message_wording::count;
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::Ranged;
 use jsonc_parser::errors::ParseErrorKind;
 use jsonc_parser::{CollectOptions, ParseOptions, ParseStringErrorKind, parse_to_ast};
+use seaworthy_engine::scenarios::message_wording::count;
 
 /// The largest scenario file that is read, in bytes.
 pub(super) const MAX_BYTES: u64 = 4 << 20;

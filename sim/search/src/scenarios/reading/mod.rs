@@ -17,8 +17,9 @@ pub(super) mod expectation_place;
 pub(super) mod unused;
 
 use super::diagnostic::json_path;
-use super::{Diagnostics, Problem, Scenario, SystemDescription, bundled, validation};
+use super::{Diagnostics, Problem, SystemDescription, bundled, validation};
 use crate::files::note_input;
+use seaworthy_engine::scenarios::Scenario;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;

@@ -5,13 +5,13 @@
 
 use super::hints::target_for;
 use super::schema_tree::{Kind, SchemaNode};
-use crate::base::node_role::NodeRoles;
 use crate::scenarios::diagnostic::json_path::bytes;
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
-use crate::scenarios::message_wording::{alternatives, count, quoted};
-use crate::scenarios::model::Cluster;
 use jsonc_parser::ast::{NumberLit, Value};
 use jsonc_parser::common::Ranged;
+use seaworthy_engine::base::node_role::NodeRoles;
+use seaworthy_engine::scenarios::message_wording::{alternatives, count, quoted};
+use seaworthy_engine::scenarios::model::Cluster;
 use std::ops::Range;
 
 /// The numbers of the nodes of the largest cluster.

@@ -5,8 +5,8 @@ use super::schema_tree::{Kind, SchemaNode};
 use super::short_forms;
 use crate::files::CHECKSUM_KEY;
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
-use crate::scenarios::message_wording::count;
 use jsonc_parser::ast::{ObjectPropName, StringLit, Value};
+use seaworthy_engine::scenarios::message_wording::count;
 use std::ops::Range;
 
 /// Changes `tree`, whose places stay those in the file. Adds a warning to `diagnostics` for each old name, at the first

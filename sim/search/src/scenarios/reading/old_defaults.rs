@@ -4,8 +4,8 @@
 //! - Up to 0.1.7, the final checks and the usual host faults were off.
 //! - Up to 0.2.0, the time to recover was exactly 5s.
 
-use crate::scenarios::Scenario;
-use crate::scenarios::model::Liveness;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Liveness;
 use serde_json::Value as Json;
 
 /// Settings of our own Raft that every release wrote into a saved run, a generated scenario and a fuzzer's input. They mean

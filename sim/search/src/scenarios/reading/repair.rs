@@ -7,11 +7,12 @@
 use super::normalize::{normalize, to_text};
 use super::schema_tree::{self, Field, Kind, SchemaNode, Variant};
 use super::structure;
-use crate::base::nearest_name::nearest;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::diagnostic::{Diagnostics, Problem, json_path};
-use crate::scenarios::{Scenario, SystemDescription, validation};
+use crate::scenarios::{SystemDescription, validation};
 use jsonc_parser::ast::{Object, ObjectProp, ObjectPropName, Value};
+use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::scenarios::Scenario;
 
 /// Adds to `diagnostics` the mistakes of `tree` that do not follow from those of its structure.
 pub(super) fn validate_rest(tree: &mut Value<'_>, system: &SystemDescription, diagnostics: &mut Diagnostics) {

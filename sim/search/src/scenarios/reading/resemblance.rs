@@ -2,10 +2,10 @@
 
 use super::hints::fields_for;
 use super::schema_tree::{self, Field, Kind, SchemaNode};
-use crate::base::nearest_name::{are_opposites, words};
-use crate::base::shared_sort::SharedSort;
-use crate::scenarios::message_wording::{all_of, alternatives, quoted};
 use jsonc_parser::ast::{ObjectProp, Value};
+use seaworthy_engine::base::nearest_name::{are_opposites, words};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::scenarios::message_wording::{all_of, alternatives, quoted};
 use std::cmp::Reverse;
 
 /// A longer list of names is cut down to the nearest ones.

@@ -1,7 +1,7 @@
 //! The JSON Schema of scenario files, for editors and for diagnostics.
 
 use super::{old_names, short_forms};
-use crate::scenarios::model::json_schema;
+use seaworthy_engine::scenarios::model::json_schema;
 
 /// The JSON Schema (draft 2020-12) of scenario files, pretty-printed. It is generated from the types that read them.
 pub fn schema() -> String {

@@ -1,8 +1,8 @@
 //! The JSON Schema of scenarios as a tree, from which diagnostics and examples are made. The schema is generated from
 //! the types, so that the format is described in one place.
 
-use crate::scenarios::message_wording::quoted;
-use crate::scenarios::model::json_schema;
+use seaworthy_engine::scenarios::message_wording::quoted;
+use seaworthy_engine::scenarios::model::json_schema;
 use serde_json::Value;
 use std::sync::OnceLock;
 
@@ -286,7 +286,7 @@ fn noun(name: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenarios::message_wording::alternatives;
+    use seaworthy_engine::scenarios::message_wording::alternatives;
 
     #[test]
     fn the_whole_schema_is_understood() {

@@ -166,7 +166,8 @@ fn name_alone(variant: &Json) -> Option<Json> {
 
 #[cfg(test)]
 mod tests {
-    use crate::scenarios::{Scenario, parse};
+    use crate::scenarios::parse;
+    use seaworthy_engine::scenarios::Scenario;
 
     fn read(fields: &str) -> Result<Scenario, String> {
         parse("a.json", &format!("{{\"name\": \"a\", \"claim\": \"It holds.\",\n{fields}}}"))

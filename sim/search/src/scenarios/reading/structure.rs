@@ -4,14 +4,14 @@ use super::hints::{action_for, fields_for, range_in, target_for};
 use super::normalize::normalize;
 use super::resemblance::{choice_elsewhere, field_for, list_for, nearest_of_many};
 use super::schema_tree::{self, Field, Kind, SchemaNode, Variant};
-use crate::base::nearest_name::{nearest, nearest_of};
-use crate::base::time::Span;
 use crate::scenarios::diagnostic::json_path::{Path, bytes};
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
-use crate::scenarios::message_wording::{all_of, alternatives, quoted, shown};
-use crate::scenarios::scalar::{NodeName, Ppm};
 use jsonc_parser::ast::{Object, ObjectProp, Value};
 use jsonc_parser::common::Ranged;
+use seaworthy_engine::base::nearest_name::{nearest, nearest_of};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::message_wording::{all_of, alternatives, quoted, shown};
+use seaworthy_engine::scenarios::scalar::{NodeName, Ppm};
 use std::collections::BTreeSet;
 use std::ops::Range;
 

@@ -2,11 +2,12 @@
 
 use super::normalize::normalize;
 use super::{json_syntax, node_roles, schema_tree};
-use crate::interface::replica::MessageKind;
 use crate::scenarios::diagnostic::{LIMIT, json_path};
-use crate::scenarios::message_wording::{alternatives, quoted};
-use crate::scenarios::model::{Predicate, Scenario};
-use crate::scenarios::{Diagnostics, Problem, Unused, UnusedPart};
+use crate::scenarios::{Diagnostics, Problem};
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::message_wording::{alternatives, quoted};
+use seaworthy_engine::scenarios::model::{Predicate, Scenario};
+use seaworthy_engine::scenarios::{Unused, UnusedPart};
 
 /// The warnings about `scenario`, which was read from the text of `file`; `None` if there are none.
 pub fn warnings_about(unused: &Unused, scenario: &Scenario, file: &Diagnostics) -> Option<Diagnostics> {

@@ -1,12 +1,12 @@
 //! Checks actions and faults, at fixed times and at random.
 
 use super::{MAX_CLIENT, MAX_NEMESES, MAX_TIMELINE_EVENTS, Validator, longest};
-use crate::base::fault::FaultProperties;
-use crate::base::time::Span;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::message_wording::{count, quoted, shown};
-use crate::scenarios::model::{Action, Fault, Field, Messages, Nemesis};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::fault::FaultProperties;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::message_wording::{count, quoted, shown};
+use seaworthy_engine::scenarios::model::{Action, Fault, Field, Messages, Nemesis};
+use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_terms::{TestKind, template_of};
 
 impl Validator<'_> {

@@ -1,10 +1,10 @@
 //! Checks the nodes, their settings and their initial disks.
 
 use super::Validator;
-use crate::base::quorums::MAX_NODES;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::model::{Cluster, InitialDisk};
-use crate::scenarios::scalar::Ppm;
+use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::scenarios::model::{Cluster, InitialDisk};
+use seaworthy_engine::scenarios::scalar::Ppm;
 use std::collections::BTreeSet;
 
 /// The most entries in an initial log.

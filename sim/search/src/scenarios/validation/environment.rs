@@ -1,10 +1,10 @@
 //! Checks the environment of the nodes: network, disks, clocks, and the rules for messages.
 
 use super::{MAX_RULES, Validator};
-use crate::interface::replica::MessageKind;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::model::{Link, Rule};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::model::{Link, Rule};
+use seaworthy_engine::scenarios::scalar::Target;
 use std::collections::BTreeSet;
 
 /// The lowest and highest drift of a clock, in parts per million.
@@ -144,7 +144,7 @@ impl Validator<'_> {
     }
 
     fn rule(&mut self, path: &Path<'_>, rule: &Rule) {
-        use crate::scenarios::model::Verdict;
+        use seaworthy_engine::scenarios::model::Verdict;
         let Rule { from, to, kind, term, with_entries, nth, after, before, verdict } = rule;
         for (name, node) in [("from", from), ("to", to)] {
             if let Some(node) = node {

@@ -1,14 +1,14 @@
 //! Checks the expectations: each must be possible to check, and to meet.
 
 use super::{MAX_CLIENT, MAX_TIMELINE_EVENTS, Validator};
-use crate::base::capabilities::Feature;
-use crate::base::property::Property;
-use crate::base::property::rule::{OF_SUSPECTS, is_name_of_suspects};
-use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::message_wording::{count, quoted};
-use crate::scenarios::model::{Action, Expectation, Predicate};
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::property::rule::{OF_SUSPECTS, is_name_of_suspects};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
+use seaworthy_engine::scenarios::message_wording::{count, quoted};
+use seaworthy_engine::scenarios::model::{Action, Expectation, Predicate};
 use std::collections::BTreeSet;
 
 impl Validator<'_> {

@@ -1,10 +1,10 @@
 //! Checks the rules for fault points.
 
 use super::{MAX_RULES, Validator};
-use crate::base::nearest_name::nearest;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::message_wording::{alternatives, quoted};
-use crate::scenarios::scalar::Ppm;
+use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::scenarios::message_wording::{alternatives, quoted};
+use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_terms::STALL_POINTS;
 
 impl Validator<'_> {

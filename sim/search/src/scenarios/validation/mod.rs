@@ -17,14 +17,14 @@ mod server_tests;
 use super::SystemDescription;
 use super::diagnostic::json_path::Path;
 use super::diagnostic::{LIMIT, Problem};
-use super::message_wording::{count, quoted};
-use super::model::{Distribution, Scenario};
-use super::restrictions::{Need, remove_unsupported};
-use super::scalar::MAX_SPAN;
-use crate::base::capabilities::Feature;
-use crate::base::fault::FaultKind;
-pub use crate::base::quorums::MAX_NODES;
-use crate::base::time::Span;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::message_wording::{count, quoted};
+use seaworthy_engine::scenarios::model::{Distribution, Scenario};
+use seaworthy_engine::scenarios::restrictions::{Need, remove_unsupported};
+use seaworthy_engine::scenarios::scalar::MAX_SPAN;
 use std::collections::BTreeSet;
 
 /// The longest name of a scenario, in characters: it becomes part of file names.

@@ -1,8 +1,8 @@
-use crate::base::capabilities::Capabilities;
-use crate::base::declaration::Declaration;
-use crate::base::design::Design;
-use crate::base::server_design::ServerDesign;
 use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::capabilities::Capabilities;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::design::Design;
+use seaworthy_engine::base::server_design::ServerDesign;
 
 const ACTIONS: [&str; 5] = [
     r#"{"kill": ["leader", 2]}"#,

@@ -2,7 +2,7 @@
 
 use super::Validator;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::message_wording::quoted;
+use seaworthy_engine::scenarios::message_wording::quoted;
 
 impl Validator<'_> {
     /// A value need not be one of those from which random scenarios draw.

@@ -2,8 +2,8 @@
 
 use super::Validator;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 use std::collections::BTreeSet;
 
 impl Validator<'_> {

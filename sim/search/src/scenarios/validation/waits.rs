@@ -1,13 +1,13 @@
 //! Checks `wait_until`, and the names that it gives to nodes.
 
 use super::Validator;
-use crate::base::serialized_name::serialized_name;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::is_name;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::message_wording::quoted;
-use crate::scenarios::model::{Action, Wait};
-use crate::scenarios::scalar::NodeName;
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::short_text::is_name;
+use seaworthy_engine::scenarios::message_wording::quoted;
+use seaworthy_engine::scenarios::model::{Action, Wait};
+use seaworthy_engine::scenarios::scalar::NodeName;
 
 impl Validator<'_> {
     pub(super) fn wait(&mut self, path: &Path<'_>, wait: &Wait) {

@@ -1,13 +1,13 @@
 //! Checks the workload, and the operations of a server's workloads.
 
 use super::{Validator, longest};
-use crate::base::property::Property;
-use crate::base::short_text::grouped;
-use crate::base::time::Span;
-use crate::base::workloads::{Command, without_size};
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::message_wording::shown;
-use crate::scenarios::model::{Action, Distribution, ReadModeName, Workload};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::{Command, without_size};
+use seaworthy_engine::scenarios::message_wording::shown;
+use seaworthy_engine::scenarios::model::{Action, Distribution, ReadModeName, Workload};
 use seaworthy_history::workloads::OPERATIONS;
 
 /// The most attempts of an operation, if none of them can succeed.

@@ -1,13 +1,13 @@
 //! Turns the state of a search into its result.
 
 use super::Search;
-use crate::scenarios::Scenario;
 use crate::shrink::candidate::{MeasuredRun, record};
 use crate::shrink::name_and_claim::labelled;
 use crate::shrink::raft_settings::without_raft_settings;
 use crate::shrink::size::repairs_of_run;
 use crate::shrink::{Failure, ShrunkScenario};
-use crate::sweep::catch_panic;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::scenarios::Scenario;
 use std::sync::Arc;
 
 impl Search<'_> {

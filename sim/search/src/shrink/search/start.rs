@@ -1,11 +1,6 @@
 //! Starts a search from the run that the user has given.
 
 use super::{GRACE, SEEDS_PER_ATTEMPT, Search};
-use crate::base::interruption::has_ended_a_run;
-use crate::base::time::Time;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::scenarios::Scenario;
 use crate::shrink::candidate::{Candidate, MeasuredRun, StepLimit, is_worth_recording, record};
 use crate::shrink::candidate_runs::{KnownRuns, ending_after, ending_at_first_violation};
 use crate::shrink::effort::{Effort, cost_of_run};
@@ -13,7 +8,12 @@ use crate::shrink::same_failure::SameFailure;
 use crate::shrink::tail::without_long_tail;
 use crate::shrink::{Failure, Options, Premise, ShrinkError};
 use crate::simulator::RunRequest;
-use crate::sweep::catch_panic;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::interruption::has_ended_a_run;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
 use std::sync::Mutex;
 
 impl<'a> Search<'a> {

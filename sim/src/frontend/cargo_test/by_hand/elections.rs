@@ -1,10 +1,10 @@
 //! Gets a chosen node elected, with nothing but ordinary actions.
 
 use super::timeline::Timeline;
-use crate::base::fault::FaultKind;
-use crate::scenarios::model::{Action, Messages};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::scenarios::model::{Action, Messages};
 
 const ATTEMPTS: u64 = 8;
 

@@ -1,15 +1,16 @@
 //! The message and the files of a test by hand whose own code has panicked.
 
 use super::live_test::LiveTest;
-use crate::base::catch_panic::Panic;
-use crate::base::program::{test_command, test_name};
-use crate::base::safe_text::path_argument;
-use crate::engine::trace::RecordingLimit;
-use crate::files::OutputKind;
 use crate::frontend::cargo_test::failure_message::{absolute, command_line};
-use crate::output::viewer::{self, Origin};
-use crate::scenarios::{Scenario, name_for};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::Panic;
+use seaworthy_engine::base::program::{test_command, test_name};
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::engine::trace::RecordingLimit;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::files::OutputKind;
+use seaworthy_search::output::viewer::{self, Origin};
+use seaworthy_search::scenarios::name_for;
+use seaworthy_search::simulator::{RunRequest, Simulator};
 use std::io;
 use std::path::{Path, PathBuf};
 

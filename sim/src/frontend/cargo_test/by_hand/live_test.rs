@@ -4,16 +4,17 @@
 //! run instead, which is the same, or else the test fails.
 
 use super::timeline::{Calls, Timeline};
-use crate::base::catch_panic::{Panic, catch_panic};
-use crate::base::time::{Span, Time};
-use crate::engine::driver::{Driver, LiveRun};
-use crate::engine::report::RunReport;
-use crate::engine::world::Options;
-use crate::scenarios::model::Liveness;
-use crate::scenarios::scalar::MAX_SPAN;
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::sweep::Outcome;
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::driver::{Driver, LiveRun};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Liveness;
+use seaworthy_engine::scenarios::scalar::MAX_SPAN;
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::Outcome;
 use std::panic::Location;
 use std::sync::Mutex;
 

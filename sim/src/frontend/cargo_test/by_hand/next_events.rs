@@ -1,9 +1,9 @@
 //! Lists what could happen next in a test by hand.
 
 use super::timeline::Timeline;
-use crate::base::sorted_map::SortedMap;
-use crate::interface::replica::{MessageFacts, MessageKind};
-use crate::scenarios::model::{Action, Messages};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::interface::replica::{MessageFacts, MessageKind};
+use seaworthy_engine::scenarios::model::{Action, Messages};
 use std::fmt;
 
 /// Something that could happen next. [`Sim::events`](super::Sim::events) lists them, and [`Sim::choose`](super::Sim::choose) makes

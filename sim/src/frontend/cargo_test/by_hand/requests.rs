@@ -1,11 +1,11 @@
 //! Gives each request of a test by hand to an idle client, and remembers its answer.
 
 use super::timeline::Timeline;
-use crate::base::history::ClientId;
-use crate::engine::specification::TextForm;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
 use seaworthy_core::Application;
+use seaworthy_engine::base::history::ClientId;
+use seaworthy_engine::engine::specification::TextForm;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// A request that [`Sim::send`](super::Sim::send) has begun. Pass it to [`Sim::answer`](super::Sim::answer).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

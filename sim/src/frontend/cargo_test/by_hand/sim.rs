@@ -3,13 +3,13 @@
 use super::next_events::NextEvent;
 use super::requests::{IntoCommand, Requests, SentRequest};
 use super::timeline::Timeline;
-use crate::base::observation::View;
-use crate::base::time::Span;
-use crate::engine::specification::TextForm;
 use crate::frontend::system::{AnswerOf, Simulated};
-use crate::scenarios::model::{Action, Messages};
-use crate::scenarios::scalar::{MAX_SPAN, Target, targets};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::observation::View;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::specification::TextForm;
+use seaworthy_engine::scenarios::model::{Action, Messages};
+use seaworthy_engine::scenarios::scalar::{MAX_SPAN, Target, targets};
 use std::time::Duration;
 
 /// A cluster of the system `S` that a test drives by hand. Nodes are numbered from 1.

@@ -1,11 +1,12 @@
 //! Applies the calls of a test to a live run, and writes them down as the timeline of a scenario.
 
-use crate::base::time::{Span, Time};
-use crate::engine::driver::{LiveRun, RunEnded};
-use crate::interface::replica::{MessageKind, MessageName};
-use crate::scenarios::model::{Action, Messages, TimelineEvent};
-use crate::scenarios::{MAX_TIMELINE_EVENTS, Scenario, SystemDescription};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::driver::{LiveRun, RunEnded};
+use seaworthy_engine::interface::replica::{MessageKind, MessageName};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, Messages, TimelineEvent};
+use seaworthy_search::scenarios::{MAX_TIMELINE_EVENTS, SystemDescription};
 use std::panic::{Location, resume_unwind};
 
 /// The time that an action takes. Within an instant, a timeline's actions come before all other events, so the next action needs an

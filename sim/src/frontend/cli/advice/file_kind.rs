@@ -1,8 +1,9 @@
 //! Recognizes the kinds of files that the commands take.
 
-use crate::output::artifact::{RESULT, shell_quoted};
-use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::safe_text::shell_quoted;
 use seaworthy_history::formats::decode_text;
+use seaworthy_search::output::artifact::RESULT;
+use seaworthy_search::scenarios::SystemDescription;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;

@@ -1,10 +1,10 @@
 //! Finds the file that a user means by a folder, by a misspelt name, or by naming no system at all.
 
 use super::file_kind::FileKind;
-use crate::base::nearest_name::nearest;
-use crate::base::shared_sort::SharedSort;
 use crate::frontend::cli::arguments::DEFAULT_FILE;
-use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_search::scenarios::SystemDescription;
 use std::path::{Path, PathBuf};
 
 /// A file with its kind.

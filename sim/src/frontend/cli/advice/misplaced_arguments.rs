@@ -4,13 +4,13 @@ use super::edits::made_valid;
 use super::file_kind::FileKind;
 use super::meant_file::{meant_by, systems_in};
 use super::typed_command::TypedCommand;
-use crate::base::safe_text::path_argument;
 use crate::frontend::cli::arguments::DEFAULT_FILE;
 use crate::frontend::cli::arguments::definition::{definition, systems};
 use crate::frontend::cli::commands::list;
-use crate::output::artifact::program_of;
-use crate::search::sweep::{Source, SourceError};
 use clap::ArgMatches;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_search::output::artifact::program_of;
+use seaworthy_search::sweep::{Source, SourceError};
 use std::fmt;
 use std::path::Path;
 

@@ -1,9 +1,9 @@
 //! The words of a command line, and edits of them.
 
 use crate::frontend::cli::arguments::definition::{definition, parse};
-use crate::output::artifact::shell_quoted;
-use crate::scenarios::SystemDescription;
 use clap::ArgMatches;
+use seaworthy_engine::base::safe_text::shell_quoted;
+use seaworthy_search::scenarios::SystemDescription;
 use std::ffi::OsString;
 use std::fmt;
 use std::ops::Range;

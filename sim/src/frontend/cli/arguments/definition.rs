@@ -4,9 +4,9 @@ use super::Arguments;
 use super::examples::examples;
 use super::headings::OUTPUT;
 use super::sweep::SWEEP_GROUPS;
-use crate::scenarios::SystemDescription;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory, FromArgMatches};
+use seaworthy_search::scenarios::SystemDescription;
 use std::ffi::OsString;
 
 /// All commands. Each also takes the options that may stand before it, unless it has its own of that name.

@@ -1,7 +1,7 @@
 //! The examples of the help. They have the name of the program, and scenarios and bugs of its system.
 
-use crate::base::safe_text::shell_quoted;
-use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::safe_text::shell_quoted;
+use seaworthy_search::scenarios::SystemDescription;
 
 /// The lines for a command; those for the whole program if `command` is empty.
 pub(crate) fn examples(command: &str, program: &str, system: &SystemDescription) -> Vec<String> {

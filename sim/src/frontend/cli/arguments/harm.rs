@@ -3,9 +3,9 @@
 use super::headings::{AMOUNT, CHECKS, OUTPUT};
 use super::values::positive;
 use super::{FailureArguments, HumanOrJson};
-use crate::base::time::Span;
-use crate::search::shrink::CANDIDATES;
 use clap::Args;
+use seaworthy_engine::base::time::Span;
+use seaworthy_search::shrink::CANDIDATES;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::path::PathBuf;
 

@@ -1,8 +1,8 @@
 //! The options with which `replay` looks into a run of Linux programs.
 
 use super::values::positive;
-use crate::base::time::Span;
 use clap::{ArgGroup, Args};
+use seaworthy_engine::base::time::Span;
 use std::num::NonZeroU64;
 use std::path::PathBuf;
 

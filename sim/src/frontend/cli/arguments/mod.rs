@@ -18,13 +18,13 @@ pub(crate) mod pack;
 #[cfg_attr(not(all(unix, feature = "process")), path = "../without_programs/inspection_arguments.rs")]
 pub(crate) mod inspection;
 
-use crate::base::time::Span;
-use crate::output::artifact::DEFAULT_OUT;
 use clap::builder::styling::{AnsiColor, Styles};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 pub(crate) use harm::HarmArguments;
 use headings::{AMOUNT, CHECKS, DEBUGGING, OUTPUT, SELECTION};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Span;
+use seaworthy_search::output::artifact::DEFAULT_OUT;
 pub(crate) use shrink::{KeepArguments, ShrinkArguments, ShrinkLimits};
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::Range;

@@ -3,11 +3,11 @@
 use super::headings::SYSTEM;
 use super::values::seed;
 use super::{Command, DEFAULT_FILE};
-use crate::base::time::Span;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::terminal::{interrupt, output};
-use crate::output::artifact::shell_quoted;
 use clap::{Args, Subcommand};
+use seaworthy_engine::base::safe_text::shell_quoted;
+use seaworthy_engine::base::time::Span;
 use seaworthy_systems::process::pack::Unpacked;
 pub(crate) use seaworthy_systems::process::pack::is_pack;
 use seaworthy_systems::process::system_file::{FILE_TIMEOUT, FileError, PackedFile, SystemFile};

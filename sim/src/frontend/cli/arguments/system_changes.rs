@@ -1,14 +1,14 @@
 //! `--inject`, `--without` and `--harms-only`: the options that add a bug to the system under test, or switch checks off.
 
 use super::headings::{CHECKS, SELECTION};
-use crate::base::nearest_name::nearest;
-use crate::base::property::{Property, PropertyRule};
 use crate::frontend::cli::{Error, find_bug};
-use crate::output::artifact::shell_quoted;
-use crate::scenarios::SystemDescription;
-use crate::search::sweep::Source;
-use crate::simulator::Simulator;
 use clap::Args;
+use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::base::property::{Property, PropertyRule};
+use seaworthy_engine::base::safe_text::shell_quoted;
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::Source;
 use seaworthy_terms::name_of_message;
 use serde_json::Value;
 

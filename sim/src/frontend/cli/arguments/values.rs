@@ -1,8 +1,8 @@
 //! Reads the values of options. An error says what would be right.
 
 pub(crate) use crate::frontend::seed_text::{seed, seeds};
-use crate::search::sweep::{Shard, ShardError};
 use seaworthy_core::types::NodeId;
+use seaworthy_search::sweep::{Shard, ShardError};
 
 /// A number that must not be zero.
 pub(crate) fn positive<N: std::str::FromStr>(text: &str) -> Result<N, String> {

@@ -1,7 +1,5 @@
 //! `seaworthy check`: judges histories that were recorded from any system.
 
-use crate::base::short_text::printable;
-use crate::checking::linearizability::Store;
 use crate::frontend::cli::arguments::check::{CheckArguments, CheckFormat};
 use crate::frontend::cli::description::CheckedHistory;
 use crate::frontend::cli::formats::check_output::Tally;
@@ -12,13 +10,15 @@ use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::terminal::output;
 use crate::frontend::cli::terminal::output::{note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::output::viewer;
-use crate::scenarios::Diagnostics;
+use seaworthy_engine::checking::linearizability::Store;
 use seaworthy_history_files::formats::{Events, ReadError};
 use seaworthy_history_files::report::{
     FileError, FileOptions, FileReport, NamedFile, ReportedVerdict, check_file, check_joined,
     check_with_interpreter, notice_shared_runs,
 };
+use seaworthy_printed::printable;
+use seaworthy_search::output::viewer;
+use seaworthy_search::scenarios::Diagnostics;
 use std::collections::BTreeSet;
 use std::io::Read;
 

@@ -1,12 +1,12 @@
 //! `seaworthy completions`: a script with which a shell completes commands, options, and the names that `list` shows.
 
 use super::{explain, list};
-use crate::base::shared_sort::tree_of;
 use crate::frontend::cli::arguments::definition::definition;
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::scenarios::SystemDescription;
-use crate::search::sweep::built_in_names;
 use clap_complete::Shell;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::sweep::built_in_names;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

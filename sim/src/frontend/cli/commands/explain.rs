@@ -4,14 +4,14 @@
 use super::fault_table::{self, FaultRow, STALLS};
 use super::guides::{GUIDES, Guide};
 use super::{list, topics};
-use crate::base::excuse::Excuse;
-use crate::base::fault::FaultKind;
-use crate::base::nearest_name::nearest;
-use crate::base::program::program;
-use crate::base::property::{PropertyRule, TABLE};
-use crate::base::serialized_name::serialized_name;
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::property::{PropertyRule, TABLE};
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_terms::SUITE;
 
 /// One section per code, which begins with `# E0106: title`. A test runs the examples.

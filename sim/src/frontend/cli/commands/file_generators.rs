@@ -1,16 +1,16 @@
 //! `schema` and `new`: the commands that generate a file.
 
 use super::sdk_files::SYSTEM_SCHEMA;
-use crate::base::program::program;
-use crate::base::safe_text::path_argument;
-use crate::files;
 use crate::frontend::cli::arguments::new::NewArguments;
 use crate::frontend::cli::output_file::cannot_create;
 use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::scenarios::{self, Scenario};
-use crate::search::sweep::Source;
-use crate::simulator::Simulator;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::Source;
+use seaworthy_search::{files, scenarios};
 use std::path::Path;
 
 /// Prints the JSON Schema of scenario files, or of system files.

@@ -1,8 +1,8 @@
 //! `seaworthy go`: builds the tool in `sdk/go/cmd/seaworthy-go` once, and hands over to it.
 
 use super::sdk_files::{self, GO, GO_TOOL};
-use crate::base::program::program;
 use crate::frontend::cli::{Error, Exit};
+use seaworthy_engine::base::program::program;
 use std::ffi::OsString;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};

@@ -1,11 +1,6 @@
 //! `seaworthy keep`: writes a failure as a regression test.
 
 use super::shrink::{shrink_failure, without_result};
-use crate::base::program::program;
-use crate::base::safe_text::{path_argument, portable_path};
-use crate::base::time::Span;
-use crate::engine::report::Verdict;
-use crate::files;
 use crate::frontend::cli::arguments::{KeepArguments, ShrinkLimits};
 use crate::frontend::cli::formats::progress::Spinner;
 use crate::frontend::cli::inputs::{NamedRun, find_failure, saved_shrink_result};
@@ -13,10 +8,16 @@ use crate::frontend::cli::output_file::{cannot_create, check_new};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::scenarios::{Scenario, name_for, schema_for};
-use crate::search::shrink::{ShrinkError, ShrunkScenario};
-use crate::search::sweep::catch_panic;
-use crate::simulator::Simulator;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::safe_text::{path_argument, portable_path};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::Verdict;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::files;
+use seaworthy_search::scenarios::{name_for, schema_for};
+use seaworthy_search::shrink::{ShrinkError, ShrunkScenario};
+use seaworthy_search::simulator::Simulator;
 use std::cell::RefCell;
 use std::fs;
 use std::io::ErrorKind;

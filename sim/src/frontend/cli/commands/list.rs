@@ -1,27 +1,27 @@
 //! `seaworthy list`: the scenarios, injected bugs, properties and other names of the system under test.
 
 use super::fault_table::{STALLS, rows};
-use crate::base::excuse::Excuse;
-use crate::base::nearest_name::nearest;
-use crate::base::property::rule::{
-    ELECTED_ONCE, OF_APPLICATIONS, OF_FINAL_NODE_CHECK, OF_LIVELOCKS, OF_PROCESSES, OF_SUSPECTS,
-    TWO_LEADERS_OF_TERM,
-};
-use crate::base::property::{Property, PropertyRule, TABLE};
-use crate::base::serialized_name::serialized_name;
-use crate::base::short_text::printable;
-use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::arguments::{HumanOrJson, ListArguments};
 use crate::frontend::cli::description::sections::gaps;
 use crate::frontend::cli::formats::text::Layout;
 use crate::frontend::cli::terminal::output::{GOOD, is_quiet, note};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped};
-use crate::interface::custom_property::When;
-use crate::output::explanation::{rule_text, statement_for};
-use crate::scenarios::SystemDescription;
-use crate::search::generators::{GENERATORS, Generator, SINGLE_WINDOWS};
-use crate::search::sweep::{Source, SourceError, built_in_names};
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::base::property::rule::{
+    ELECTED_ONCE, OF_APPLICATIONS, OF_FINAL_NODE_CHECK, OF_LIVELOCKS, OF_PROCESSES, OF_SUSPECTS,
+    TWO_LEADERS_OF_TERM,
+};
+use seaworthy_engine::base::property::{Property, PropertyRule, TABLE};
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::engine::report::SCHEMA_VERSION;
+use seaworthy_engine::interface::custom_property::When;
 use seaworthy_history::workloads::Workload;
+use seaworthy_printed::printable;
+use seaworthy_search::generators::{GENERATORS, Generator, SINGLE_WINDOWS};
+use seaworthy_search::output::explanation::{rule_text, statement_for};
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::sweep::{Source, SourceError, built_in_names};
 use std::io;
 
 /// What is listed without arguments.

@@ -3,7 +3,6 @@
 use super::run_page::{RunPage, program_of_pages};
 use super::sweep::PROGRESS_FOLDER;
 use super::{programs, sweep_pages};
-use crate::base::short_text::printable;
 use crate::frontend::cli::arguments::MergeArguments;
 use crate::frontend::cli::formats::failure::warn_of_known;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
@@ -14,12 +13,12 @@ use crate::frontend::cli::inputs::input_files::{InputFile, find_files};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, report_error};
-use crate::output::artifact::long_runs::WHOLE_HISTORY;
-use crate::output::artifact::{self, RESULT, SCENARIO};
-use crate::search::sweep::{
-    self, Failure, Plan, ShardResult, Source, Summary, catch_panic, compare_with_controls,
-};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_printed::printable;
+use seaworthy_search::output::artifact::long_runs::WHOLE_HISTORY;
+use seaworthy_search::output::artifact::{self, RESULT, SCENARIO};
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{self, Failure, Plan, ShardResult, Source, Summary, compare_with_controls};
 use serde_json::Value;
 use std::io::BufReader;
 use std::path::Path;

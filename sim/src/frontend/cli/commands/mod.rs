@@ -39,7 +39,7 @@ use super::arguments::{
 use super::output_file::{OutputFile, OutputKind};
 use super::terminal::output;
 use super::{Error, Exit, Output, debugger};
-use crate::simulator::Simulator;
+use seaworthy_search::simulator::Simulator;
 
 /// Runs the command of `arguments`.
 pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Result<Exit, Error> {

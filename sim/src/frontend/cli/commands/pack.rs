@@ -1,10 +1,5 @@
 //! `seaworthy pack`: writes a failure with all its inputs into one file.
 
-use crate::base::safe_text::path_argument;
-use crate::base::short_text::grouped;
-use crate::engine::report::{Fingerprint, RunReport};
-use crate::engine::trace::Recording;
-use crate::files::{Readers, rename_to_new, temporary_folder, write_draft};
 use crate::frontend::cli::arguments::WithoutArguments;
 use crate::frontend::cli::arguments::pack::PackArguments;
 use crate::frontend::cli::arguments::process::SystemArguments;
@@ -12,8 +7,14 @@ use crate::frontend::cli::inputs::{NamedRun, find_failure_and_artifact};
 use crate::frontend::cli::output_file::{cannot_write, check_new};
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::output::artifact::{self, Artifact, long_runs::WHOLE_HISTORY};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::report::{Fingerprint, RunReport};
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_search::files::{Readers, rename_to_new, temporary_folder, write_draft};
+use seaworthy_search::output::artifact::long_runs::WHOLE_HISTORY;
+use seaworthy_search::output::artifact::{self, Artifact};
+use seaworthy_search::simulator::{RunRequest, Simulator};
 use seaworthy_servers::recording::ServerRecording;
 use seaworthy_systems::process::pack::{Collection, EXTENSION, Unpacked};
 use std::fs;

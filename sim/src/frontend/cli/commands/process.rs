@@ -2,18 +2,19 @@
 
 use super::replay::Pack;
 use super::sweep::FurtherProcesses;
-use crate::base::program::program;
 use crate::frontend::cli::arguments::process::{ProcessArguments, ProcessCommand, SystemArguments};
 use crate::frontend::cli::arguments::{Arguments, Command};
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, find_source};
-use crate::output::artifact::shell_quoted;
-use crate::search::sweep::changed_files_text;
-use crate::simulator::Simulator;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::safe_text::shell_quoted;
+use seaworthy_process::input::HELLO;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::changed_files_text;
 use seaworthy_systems::process::conformance::{self, CheckResult};
 use seaworthy_systems::process::system_file::SystemFile;
-use seaworthy_systems::process::{DeterminismFailure, Exchange, HELLO, ProcessSystem};
+use seaworthy_systems::process::{DeterminismFailure, Exchange, ProcessSystem};
 use std::time::{Duration, Instant};
 
 /// The first process of a sweep works alone for so many times as long as it took to start.

@@ -4,11 +4,6 @@ use super::replay_similar::{Likeness, SimilarRuns};
 use super::replayed_run::{ReplayedRun, compare_versions, panicked, record, show};
 use super::run::sources_to_run;
 use super::run_page::{RunPage, lasting_argument};
-use crate::base::program::program;
-use crate::base::property::Property;
-use crate::base::safe_text::path_argument;
-use crate::base::short_text::printable;
-use crate::engine::report::{Conclusion, Gap, RunReport, Verdict};
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::human_output;
 use crate::frontend::cli::formats::json_output::RunObject;
@@ -18,11 +13,20 @@ use crate::frontend::cli::inputs::saved_failures::full_target;
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE, is_quiet, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, no_failure};
-use crate::output::artifact::{Artifact, Difference, ReplayOutcome, SCENARIO, find_artifact, read, write};
-use crate::output::explanation::explanation_text;
-use crate::scenarios::{Scenario, journal};
-use crate::search::sweep::{KnownFile, Source, Summary, catch_panic};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::engine::report::{Conclusion, Gap, RunReport, Verdict};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_printed::printable;
+use seaworthy_search::output::artifact::{
+    Artifact, Difference, ReplayOutcome, SCENARIO, find_artifact, read, write,
+};
+use seaworthy_search::output::explanation::explanation_text;
+use seaworthy_search::scenarios::journal;
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{KnownFile, Source, Summary};
 use std::ops::ControlFlow::{Break, Continue};
 use std::path::{Path, PathBuf};
 

@@ -3,16 +3,17 @@
 use super::replayed_run::{panicked, show};
 use super::run::recording_limit;
 use super::run_page::RunPage;
-use crate::engine::report::Verdict;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::failure;
 use crate::frontend::cli::formats::json_output::RunObject;
 use crate::frontend::cli::inputs::fuzz_input::{Input, open};
 use crate::frontend::cli::terminal::output::{BAD, GOOD};
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::output::explanation::explanation_text;
-use crate::search::sweep::{ExaminedRun, Outcome, Source, catch_panic};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::engine::report::Verdict;
+use seaworthy_search::output::explanation::explanation_text;
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{ExaminedRun, Outcome, Source};
 use std::path::Path;
 
 /// Repeats the run of an input. A failure is saved like that of a sweep.

@@ -1,22 +1,21 @@
 //! Looks for a saved failure in similar runs, when its own seed does not show it any more.
 
-use crate::base::program::program;
-use crate::base::safe_text::path_argument;
-use crate::base::short_text::printable;
-use crate::engine::report::{Findings, RunReport, Suspect};
-use crate::engine::trace::RecordingLimit;
 use crate::frontend::cli::arguments::ReplayArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{BAD, UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};
-use crate::output::artifact::{Artifact, ReplayOutcome, SCENARIO, write};
-use crate::scenarios::Scenario;
-use crate::search::moved_times::with_varied_times;
-use crate::search::sweep::{
-    Batch, Failure, KnownFile, Outcome, Source, Summary, catch_panic, run_parallel_ordered,
-};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::engine::report::{Findings, RunReport, Suspect};
+use seaworthy_engine::engine::trace::RecordingLimit;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_printed::printable;
+use seaworthy_search::moved_times::with_varied_times;
+use seaworthy_search::output::artifact::{Artifact, ReplayOutcome, SCENARIO, write};
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{Batch, Failure, KnownFile, Outcome, Source, Summary, run_parallel_ordered};
 use serde::Serialize;
 use std::io;
 use std::ops::ControlFlow;

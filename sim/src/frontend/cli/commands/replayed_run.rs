@@ -2,19 +2,20 @@
 
 use super::run::{print_trace, recording_limit, warn_of_missing_page};
 use super::run_page::RunPage;
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::Recording;
-use crate::engine::world::Options;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::{failure, human_output, json_output, suspects_output};
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::output::artifact::long_runs::{LONG_RUN_STEPS, is_long};
-use crate::output::explanation::{Explanation, explanation_text};
-use crate::scenarios::Scenario;
-use crate::scenarios::model::Expectation;
-use crate::search::sweep::{Failure, Outcome, Panic, Source, catch_panic, compare_with_controls};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Expectation;
+use seaworthy_search::output::artifact::long_runs::{LONG_RUN_STEPS, is_long};
+use seaworthy_search::output::explanation::{Explanation, explanation_text};
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{Failure, Outcome, Source, compare_with_controls};
 use std::ops::ControlFlow;
 use std::path::Path;
 

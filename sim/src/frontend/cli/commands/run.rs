@@ -1,9 +1,6 @@
 //! `seaworthy run`: one run per scenario.
 
 use super::run_page::{RunPage, lasting_argument};
-use crate::base::interruption::{has_ended_a_run, sparing_runs};
-use crate::base::time::Time;
-use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{
     announce_controls, announce_failure, complete, print, save, save_first, save_suspects, warn_of_unused,
@@ -14,10 +11,15 @@ use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
-use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_line, is_long};
-use crate::scenarios::Scenario;
-use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, SuspectSources, run_seed};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::base::interruption::{has_ended_a_run, sparing_runs};
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::trace::{Recording, RecordingLimit, TraceLine};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_line, is_long};
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{
+    Batch, ExaminedRun, Outcome, Seeds, Source, Summary, SuspectSources, run_seed,
+};
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Instant;

@@ -1,15 +1,15 @@
 //! The HTML page of a single run, and the commands with which its reader repeats the run.
 
-use crate::base::safe_text::{path_argument, shell_quoted};
-use crate::engine::report::{Fingerprint, RunReport};
-use crate::engine::trace::Recording;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::output_file::{OutputFile, OutputKind, is_stream};
 use crate::frontend::cli::terminal::output::note;
-use crate::output::link::Link;
-use crate::output::viewer::{self, Origin};
-use crate::scenarios::Scenario;
-use crate::search::sweep::Source;
+use seaworthy_engine::base::safe_text::{path_argument, shell_quoted};
+use seaworthy_engine::engine::report::{Fingerprint, RunReport};
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::output::link::Link;
+use seaworthy_search::output::viewer::{self, Origin};
+use seaworthy_search::sweep::Source;
 use std::path::Path;
 use std::sync::OnceLock;
 

@@ -1,16 +1,9 @@
 //! `seaworthy shrink`: finds a small scenario that still fails in the same way.
 
 use super::run_page::RunPage;
-use crate::base::catch_panic::catch_panic;
-use crate::base::interruption::sparing_runs;
-use crate::base::program::program;
-use crate::base::safe_text::path_argument;
-use crate::engine::report::{Fingerprint, RunReport, Verdict};
-use crate::engine::trace::{Recording, RecordingLimit};
-use crate::files;
 use crate::frontend::cli::arguments::{HumanOrJson, ShrinkArguments, ShrinkLimits};
 use crate::frontend::cli::formats::failure::{announce_controls, print_explanation};
-use crate::frontend::cli::formats::human_output::{grouped, verdict_and_identity};
+use crate::frontend::cli::formats::human_output::verdict_and_identity;
 use crate::frontend::cli::formats::json_output::{self, RunObject, ShrinkObject};
 use crate::frontend::cli::formats::progress::Spinner;
 use crate::frontend::cli::formats::shrink_output::{
@@ -21,13 +14,21 @@ use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, threads};
-use crate::output::explanation::Explanation;
-use crate::scenarios::Scenario;
-use crate::search::shrink::{
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::interruption::sparing_runs;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::report::{Fingerprint, RunReport, Verdict};
+use seaworthy_engine::engine::trace::{Recording, RecordingLimit};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::files;
+use seaworthy_search::output::explanation::Explanation;
+use seaworthy_search::shrink::{
     Options, Premise, Progress, ShrinkError, ShrunkScenario, shrink_with_premise, without_long_tail,
 };
-use crate::search::sweep::{compare_with_controls, has_slow_runs};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{compare_with_controls, has_slow_runs};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;

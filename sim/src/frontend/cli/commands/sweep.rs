@@ -12,23 +12,23 @@ mod further_processes;
 mod observation;
 
 use super::programs;
-use crate::engine::report::VERSION;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::human_output::grouped;
 use crate::frontend::cli::formats::kept_tests::note_sweep;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
-use crate::search::generators::EACH_EXCHANGE;
-use crate::search::sweep::{
-    Batch, Mix, Plan, PlannedRuns, ScenarioFigures, Source, Summary, bundled_sources, find_sources, runs,
-};
-use crate::simulator::Simulator;
 use counted_runs::CountedRuns;
 pub(super) use further_processes::FurtherProcesses;
 use observation::Observation;
 use progress::{Budget, ProgressFile, ProgressKeeper, Setup};
 pub(super) use progress::{PROGRESS_FOLDER, TestedSystem};
 use running_sweep::RunningSweep;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::report::VERSION;
+use seaworthy_search::generators::EACH_EXCHANGE;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{
+    Batch, Mix, Plan, PlannedRuns, ScenarioFigures, Source, Summary, bundled_sources, find_sources, runs,
+};
 use std::ops::Range;
 
 /// The numbers of seeds if no option sets them.

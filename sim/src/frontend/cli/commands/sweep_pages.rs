@@ -5,7 +5,7 @@ use super::run_page::{RunPage, lasting_argument, program_of_pages};
 use crate::frontend::cli::Error;
 use crate::frontend::cli::formats::sweep_page::{CAUSES_MAX, Link, SweepPage, address_of_cause};
 use crate::frontend::cli::output_file::{OutputFile, OutputKind, cannot_write, is_stream};
-use crate::search::sweep::{ExaminedRun, Outcome};
+use seaworthy_search::sweep::{ExaminedRun, Outcome};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf, absolute};

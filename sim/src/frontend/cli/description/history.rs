@@ -2,14 +2,15 @@
 
 use super::VerdictLine;
 use super::wording::counted;
-use crate::base::short_text::{grouped, printable};
-use crate::engine::report::Conclusion;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::report::Conclusion;
 use seaworthy_history::safe_text::shell_quoted;
 use seaworthy_history::workloads::Rule;
 use seaworthy_history_files::formats::Place;
 use seaworthy_history_files::report::{
     Counterexample, Dependence, FileReport, ReportedVerdict, ShownOperation, Workload,
 };
+use seaworthy_printed::printable;
 use serde::Serialize;
 
 /// The most characters of the name of a field.

@@ -17,10 +17,10 @@ pub(crate) use table::{Cell, Column, Table};
 pub(crate) use verdict::{Tone, VerdictLine};
 pub(crate) use wording::{LINE_MAX, counted, rate, short_duration, short_number};
 
-use crate::base::program::program;
-use crate::engine::report::Gap;
 use crate::frontend::cli::terminal::output::is_raft;
-use crate::search::sweep::Summary;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_search::sweep::Summary;
 
 /// The result of `sweep` or `merge`, or of all runs of `run`.
 pub(crate) struct Description<'a> {

@@ -2,11 +2,11 @@
 
 use super::verdict::Tone;
 use super::wording::counted;
-use crate::base::property::Property;
-use crate::base::safe_text::path_argument;
-use crate::engine::report::{HiddenFailure, Suspect};
-use crate::output::artifact::commands_for;
-use crate::search::sweep::{
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::engine::report::{HiddenFailure, Suspect};
+use seaworthy_search::output::artifact::commands_for;
+use seaworthy_search::sweep::{
     CauseGroup, Failure, FailureCause, KnownCause, Summary, SuspectText, UndecidedRun,
 };
 

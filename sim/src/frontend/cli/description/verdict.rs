@@ -1,9 +1,10 @@
 //! The line with the verdict.
 
 use super::wording::{LINE_MAX, counted};
-use crate::base::short_text::{grouped, printable};
-use crate::engine::report::{Conclusion, RunReport, headline};
-use crate::search::sweep::Summary;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::report::{Conclusion, RunReport, headline};
+use seaworthy_printed::printable;
+use seaworthy_search::sweep::Summary;
 use std::fmt;
 
 /// What kind of news a text is. Each format has a colour for it.

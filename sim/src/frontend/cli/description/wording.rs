@@ -1,7 +1,7 @@
 //! What the sentences of all formats share.
 
-use crate::base::short_text::grouped;
-use crate::base::time::Span;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::time::Span;
 use std::time::Duration;
 
 /// Text from a file is cut after this number of characters.

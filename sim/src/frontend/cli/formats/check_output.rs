@@ -1,15 +1,16 @@
 //! The output of `seaworthy check`: as text, and as JSON.
 
-use super::human_output::{coloured, counted, grouped};
-use crate::engine::report::{Conclusion, SCHEMA_VERSION};
+use super::human_output::{coloured, counted};
 use crate::frontend::cli::description::{CheckedHistory, HistoryVerdict};
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
-use crate::output::wrapping::wrapped;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::report::{Conclusion, SCHEMA_VERSION};
 use seaworthy_history::workloads::Rule;
 use seaworthy_history_files::formats::Place;
 use seaworthy_history_files::report::{
     Counterexample, FileReport, ReportedVerdict, ShownOperation, timeline,
 };
+use seaworthy_search::output::wrapping::wrapped;
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;

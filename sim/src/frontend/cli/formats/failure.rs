@@ -1,20 +1,22 @@
 //! Prints the lines about a failure in colour.
 
 use super::human_output::verdict_and_identity;
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{
     BAD, Output, UNSURE, is_quiet, note, print_diagnostics, stderr_line,
 };
-use crate::output::artifact::long_runs::is_long;
-use crate::output::explanation::Explanation;
-use crate::scenarios::{Scenario, journal};
-use crate::search::sweep::{
-    Batch, ExaminedRun, Failure, KnownFile, Outcome, Panic, Source, Summary, SuspectSources, explanation,
+use seaworthy_engine::base::catch_panic::Panic;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::output::artifact::long_runs::is_long;
+use seaworthy_search::output::explanation::Explanation;
+use seaworthy_search::scenarios::journal;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{
+    Batch, ExaminedRun, Failure, KnownFile, Outcome, Source, Summary, SuspectSources, explanation,
     has_slow_controls, has_slow_runs, panic_report,
 };
-use crate::simulator::Simulator;
 use std::io;
 use std::ops::Range;
 use std::path::Path;

@@ -1,9 +1,9 @@
 //! `--format github`: workflow commands, which GitHub Actions shows as annotations of files.
 
-use crate::base::short_text::printable_character;
 use crate::frontend::cli::Output;
 use crate::frontend::cli::description::Description;
-use crate::search::sweep::{Failure, Summary};
+use seaworthy_printed::printable_character;
+use seaworthy_search::sweep::{Failure, Summary};
 use std::io;
 
 /// Prints a failure as an error at the scenario's file, if there is one.
@@ -47,8 +47,9 @@ fn property(text: &str) -> String {
 mod tests {
     use super::*;
     use crate::frontend::cli::terminal::output::tests::printed;
-    use crate::scenarios::parse;
-    use crate::search::sweep::{Batch, Outcome, Panic, Seeds, Source};
+    use seaworthy_engine::base::catch_panic::Panic;
+    use seaworthy_search::scenarios::parse;
+    use seaworthy_search::sweep::{Batch, Outcome, Seeds, Source};
 
     #[test]
     fn no_text_can_end_a_command_or_a_property_of_it() {

@@ -1,20 +1,19 @@
 //! `--format json` and `jsonl`: one object per line, each with its type and the version of its schema.
 
 use super::shrink_output::ShownSize;
-use crate::base::missing_checks::MissingChecks;
-use crate::base::safe_text::portable_path;
-use crate::engine::report::{
+use crate::frontend::cli::Output;
+use seaworthy_engine::base::counted_faults::injected_faults;
+use seaworthy_engine::base::missing_checks::MissingChecks;
+use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::engine::report::{
     Conclusion, FoundViolation, Gap, Reached, RunRecord, RunReport, SCHEMA_VERSION, Verdict,
 };
-use crate::engine::trace::TraceLine;
-use crate::frontend::cli::Output;
-use crate::output::artifact::TraceRecord;
-use crate::search::injected_bug_search::detection_study::Study;
-use crate::search::injected_bug_search::results::BugsReport;
-use crate::search::shrink::ShrunkScenario;
-use crate::search::sweep::{
-    CauseGroup, ExaminedRun, Failure, Lists, Outcome, ShardResult, Summary, injected_faults,
-};
+use seaworthy_engine::engine::trace::TraceLine;
+use seaworthy_search::injected_bug_search::detection_study::Study;
+use seaworthy_search::injected_bug_search::results::BugsReport;
+use seaworthy_search::output::artifact::TraceRecord;
+use seaworthy_search::shrink::ShrunkScenario;
+use seaworthy_search::sweep::{CauseGroup, ExaminedRun, Failure, Lists, Outcome, ShardResult, Summary};
 use serde::Serialize;
 use serde_json::Value;
 use std::io;

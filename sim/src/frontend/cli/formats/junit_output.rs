@@ -5,12 +5,12 @@
 //! `suspects` has a test case for each suspect. The suites `not tested` and `not judged` have none, so they change no count: the first
 //! lists the gaps in its output, and the properties of the second count each excuse.
 
-use crate::base::serialized_name::serialized_name;
-use crate::engine::report::{Gap, NotJudged};
 use crate::frontend::cli::Output;
 use crate::frontend::cli::description::Description;
-use crate::search::sweep::{Failure, FailureCause, Lists, ScenarioFigures, Summary, UndecidedRun};
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::engine::report::{Gap, NotJudged};
 use seaworthy_history::safe_text::with_escapes;
+use seaworthy_search::sweep::{Failure, FailureCause, Lists, ScenarioFigures, Summary, UndecidedRun};
 use std::fmt::{self, Write};
 use std::io;
 
@@ -271,8 +271,9 @@ mod tests {
     use super::*;
     use crate::frontend::cli::formats::human_output;
     use crate::frontend::cli::terminal::output::tests::printed;
-    use crate::scenarios::parse;
-    use crate::search::sweep::{Batch, Outcome, Panic, Source};
+    use seaworthy_engine::base::catch_panic::Panic;
+    use seaworthy_search::scenarios::parse;
+    use seaworthy_search::sweep::{Batch, Outcome, Source};
 
     #[test]
     fn any_text_is_escaped_for_xml_1_0() {
@@ -296,13 +297,15 @@ mod tests {
                 2_007 => {
                     Outcome::Panicked(Panic { message: "\u{1b}<&>".into(), location: "a.rs:1:2".into() })
                 }
-                2_008 => {
-                    Outcome::Finished(human_output::tests::report(crate::engine::report::Verdict::Violation))
-                }
-                2_009 => {
-                    Outcome::Finished(human_output::tests::report(crate::engine::report::Verdict::Cutoff))
-                }
-                _ => Outcome::Finished(human_output::tests::report(crate::engine::report::Verdict::Ok)),
+                2_008 => Outcome::Finished(human_output::tests::report(
+                    seaworthy_engine::engine::report::Verdict::Violation,
+                )),
+                2_009 => Outcome::Finished(human_output::tests::report(
+                    seaworthy_engine::engine::report::Verdict::Cutoff,
+                )),
+                _ => Outcome::Finished(human_output::tests::report(
+                    seaworthy_engine::engine::report::Verdict::Ok,
+                )),
             };
             let failure = summary.count(usize::from(seed >= 2_000), seed % 2_000, &outcome);
             summary.failures.extend(failure);

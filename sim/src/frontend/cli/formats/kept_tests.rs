@@ -1,12 +1,12 @@
 //! Says how much of a kept test has passed. After a change of the program, the seeds that it lists may pass by chance.
 
 use super::human_output::counted;
-use crate::base::program::program;
-use crate::base::safe_text::path_argument;
-use crate::engine::report::{RunReport, Verdict};
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
-use crate::scenarios::model::Expectation;
-use crate::search::sweep::{Batch, Source, Summary};
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::scenarios::model::Expectation;
+use seaworthy_search::sweep::{Batch, Source, Summary};
 
 /// After a single run.
 pub(crate) fn note_single_run(source: &Source, report: &RunReport) {

@@ -1,9 +1,9 @@
 //! Progress of a command on stderr: a bar on a terminal, otherwise a line every ten seconds.
 
-use crate::base::short_text::grouped;
 use crate::frontend::cli::description::rate;
 use crate::frontend::cli::terminal::output::{end_dots, is_quiet, note, note_dot};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
+use seaworthy_engine::base::short_text::grouped;
 use std::fmt::Write;
 use std::io::{IsTerminal, stderr};
 use std::time::{Duration, Instant};

@@ -1,13 +1,13 @@
 //! The size that `seaworthy shrink` has reached.
 
-use super::human_output::{counted, grouped};
-use crate::base::short_text::listed;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
+use super::human_output::counted;
 use crate::frontend::cli::terminal::output::{GOOD, is_raft};
-use crate::scenarios::model::{Action, Scenario};
-use crate::search::injected_bug_search::shrunk_sizes::FEW;
-use crate::search::shrink::{ShrunkScenario, Size, steps_of_wait};
+use seaworthy_engine::base::short_text::{grouped, listed};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::model::{Action, Scenario};
+use seaworthy_search::injected_bug_search::shrunk_sizes::FEW;
+use seaworthy_search::shrink::{ShrunkScenario, Size, steps_of_wait};
 use serde::Serialize;
 use std::fmt;
 use std::time::Duration;

@@ -1,13 +1,13 @@
 //! The "Suspects" section for people.
 
 use super::text::style_of;
-use crate::base::program::program;
-use crate::engine::report::RunReport;
 use crate::frontend::cli::description::sections::problems::{MEANING_OF_SUSPECTS, SUSPECTS};
 use crate::frontend::cli::description::{Description, counted};
 use crate::frontend::cli::terminal::output::{Output, UNSURE, is_quiet};
-use crate::output::explanation::Explanation;
-use crate::search::sweep::{Summary, SuspectText};
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_search::output::explanation::Explanation;
+use seaworthy_search::sweep::{Summary, SuspectText};
 use std::io;
 
 /// Prints the suspects of a single run, below its figures.

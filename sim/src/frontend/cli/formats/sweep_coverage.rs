@@ -3,7 +3,7 @@
 use super::text::Layout;
 use crate::frontend::cli::description::{Description, sections};
 use crate::frontend::cli::terminal::output::Output;
-use crate::search::sweep::Summary;
+use seaworthy_search::sweep::Summary;
 use std::io;
 
 /// Prints the kinds of coverage that the user has asked for. With `--html` alone, the code is only on the page.

@@ -1,11 +1,11 @@
 //! Finds the files that `check` and `merge` read, and decompresses them.
 
-use crate::base::safe_text::portable_path;
-use crate::base::shared_sort::tree_of;
-use crate::base::short_text::printable_character;
 use crate::frontend::cli::Error;
-use crate::output::artifact::{RESULT, TRACE};
 use flate2::read::MultiGzDecoder;
+use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_printed::printable_character;
+use seaworthy_search::output::artifact::{RESULT, TRACE};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read, Seek};
@@ -151,7 +151,7 @@ impl InputFile {
     pub(crate) fn opener(&self) -> impl FnMut() -> io::Result<Box<dyn Read>> {
         let mut opened: Option<File> = None;
         move || {
-            crate::files::note_input(self.path.as_deref().unwrap_or(Path::new("/dev/stdin")));
+            seaworthy_search::files::note_input(self.path.as_deref().unwrap_or(Path::new("/dev/stdin")));
             let Some(path) = &self.path else { return Self::decompressed(Box::new(io::stdin())) };
             let file = match &mut opened {
                 Some(file) => file.rewind().map(|()| file)?,

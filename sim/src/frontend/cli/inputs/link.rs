@@ -2,9 +2,9 @@
 
 use crate::frontend::cli::Error;
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
-use crate::output::link::Link;
-use crate::search::sweep::{Source, SourceError};
-use crate::simulator::Simulator;
+use seaworthy_search::output::link::Link;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{Source, SourceError};
 
 /// The scenario and the seed in `argument`; `None` if it is no link. Warns if they give another run than the one that
 /// was shared.

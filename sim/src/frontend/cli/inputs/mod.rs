@@ -12,10 +12,10 @@ use super::arguments::FailureArguments;
 use super::terminal::output::UNSURE;
 use super::{Error, find_source, no_failure};
 use crate::frontend::cli::terminal::output::stderr_line;
-use crate::output::artifact::{Artifact, find_artifact, read};
-use crate::scenarios::Scenario;
-use crate::simulator::Simulator;
 use saved_failures::full_target;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::output::artifact::{Artifact, find_artifact, read};
+use seaworthy_search::simulator::Simulator;
 use std::path::Path;
 
 /// The run that an argument names.

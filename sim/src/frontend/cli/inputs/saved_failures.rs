@@ -1,13 +1,13 @@
 //! Finds a saved failure without its full path: the last one, or by the beginning of its fingerprint.
 
-use crate::base::safe_text::portable_path;
-use crate::base::shared_sort::SharedSort;
-use crate::engine::report::Fingerprint;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::FailureArguments;
 use crate::frontend::cli::terminal::output::note;
-use crate::output::artifact::{RESULT, SUSPECTS, system_of};
-use crate::scenarios::SystemDescription;
+use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::engine::report::Fingerprint;
+use seaworthy_search::output::artifact::{RESULT, SUSPECTS, system_of};
+use seaworthy_search::scenarios::SystemDescription;
 use std::path::{Path, PathBuf};
 
 /// The path of the saved failure that the arguments abbreviate. Any other target is returned as it is.

@@ -1,15 +1,15 @@
 //! The result of `shrink`, which is saved so that `keep` need not shrink again.
 
-use crate::base::catch_panic::catch_panic;
-use crate::engine::report::{Fingerprint, RunReport};
 use crate::frontend::cli::arguments::{FailureArguments, ShrinkLimits};
 use crate::frontend::cli::formats::shrink_output::ShownSize;
 use crate::frontend::cli::inputs::NamedRun;
 use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::terminal::output::note;
-use crate::output::artifact::{RESULT, find_artifact};
-use crate::search::shrink::{CANDIDATES, ShrunkScenario};
-use crate::simulator::Simulator;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::engine::report::{Fingerprint, RunReport};
+use seaworthy_search::output::artifact::{RESULT, find_artifact};
+use seaworthy_search::shrink::{CANDIDATES, ShrunkScenario};
+use seaworthy_search::simulator::Simulator;
 use std::fs;
 use std::path::{Path, PathBuf};
 

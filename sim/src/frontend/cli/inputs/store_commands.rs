@@ -1,7 +1,7 @@
 //! Lets `check` read the history file of a run of our store, whose commands and answers stand as they are printed.
 
-use crate::checking::linearizability::parse_answer;
 use seaworthy_core::kv::{Answer, Command};
+use seaworthy_engine::checking::linearizability::parse_answer;
 use seaworthy_history_files::formats::{Data, Event, Function, Interpreter, Mistake};
 
 pub(crate) struct StoreCommands;

@@ -1,17 +1,17 @@
 //! Runs a command of the user on a node, with the streams of this process.
 
 use super::repetition::{Tool, give_order};
-use crate::base::safe_text::safe_text;
-use crate::base::time::Time;
-use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::inspection::{InspectionArguments, Moment};
 use crate::frontend::cli::terminal::interrupt::{TICK, is_interrupted};
 use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Exit};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_process::debugger::set_least_timeout;
 use seaworthy_servers::inspection::Cluster;
-use seaworthy_systems::process::debugger::set_least_timeout;
 use seaworthy_terms::HostId;
 use seaworthy_wire::inspection::{InputNeed, Observed, Order};
 use std::cell::{Cell, RefCell};

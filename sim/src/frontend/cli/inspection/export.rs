@@ -2,15 +2,15 @@
 
 use super::repetition::Tool;
 use super::targets::Target;
-use crate::base::node_role::NodeRoles;
-use crate::base::safe_text::path_argument;
-use crate::base::time::Time;
-use crate::engine::trace::Recording;
-use crate::files::{Readers, numbered};
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit};
-use crate::output::artifact::long_runs::write_history;
+use seaworthy_engine::base::node_role::NodeRoles;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_search::files::{Readers, numbered};
+use seaworthy_search::output::artifact::long_runs::write_history;
 use seaworthy_servers::inspection::{Arrival, Cluster};
 use seaworthy_systems::process::export::{capture::Capture, files, logs::Logs};
 use seaworthy_terms::HostId;

@@ -2,12 +2,12 @@
 
 use super::repetition::{Tool, give_last_host_order};
 use super::targets::Target;
-use crate::base::safe_text::path_argument;
-use crate::base::time::Time;
-use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::cli::{Error, Exit};
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::trace::Recording;
 use seaworthy_servers::inspection::Cluster;
 use seaworthy_terms::HostId;
 use seaworthy_wire::inspection::{GDB_SOCKET, Observed, Order, Purpose, READY_SOCKET, SYSROOT};

@@ -1,12 +1,12 @@
 //! What the first of the two runs finds out. Events are numbered from 1, and the end of the run counts as the last one.
 
 use super::Run;
-use crate::base::node_role::name_of_node;
-use crate::base::time::Time;
-use crate::engine::report::RunReport;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::inspection::Moment;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::node_role::name_of_node;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::RunReport;
 use seaworthy_servers::inspection::{Cluster, Inspector, inspect};
 use seaworthy_terms::HostId;
 use seaworthy_wire::inspection::{Activity, Observed, Order};

@@ -3,13 +3,13 @@
 use super::Run;
 use super::outline::Outline;
 use super::targets::Target;
-use crate::base::time::Time;
-use crate::engine::trace::Recording;
 use crate::frontend::cli::{Error, Exit};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_process::connection::Connection;
+use seaworthy_process::debugger::set_least_timeout;
 use seaworthy_servers::inspection::{Arrival, Cluster, Inspector, inspect};
-use seaworthy_systems::process::connection::Connection;
-use seaworthy_systems::process::debugger::set_least_timeout;
 use seaworthy_terms::HostId;
 use seaworthy_wire::inspection::{Observed, Order, Purpose};
 use std::cell::{Cell, RefCell};

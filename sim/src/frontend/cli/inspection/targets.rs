@@ -1,13 +1,13 @@
 //! Chooses the processes that halt, for gdb or for a core.
 
 use super::outline::{Outline, Process};
-use crate::base::property::{Property, rule};
-use crate::base::short_text::printable;
-use crate::base::time::{Span, Time};
-use crate::engine::report::RunReport;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::inspection::InspectionArguments;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::property::{Property, rule};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_printed::printable;
 use seaworthy_wire::inspection::{Halt, Purpose, Trigger};
 use std::collections::BTreeSet;
 

@@ -1,11 +1,11 @@
 //! The reporters whose output a program reads. What a person needs to examine a failure of `run` goes to stderr.
 
 use super::{Reporter, SingleRun, TracePrinter};
-use crate::engine::report::RunReport;
 use crate::frontend::cli::Output;
 use crate::frontend::cli::formats::failure::{advise, announce_failure};
 use crate::frontend::cli::formats::{github_output, json_output, junit_output};
-use crate::search::sweep::{ExaminedRun, Failure, Plan, Shard, ShardResult, Summary};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_search::sweep::{ExaminedRun, Failure, Plan, Shard, ShardResult, Summary};
 use std::io;
 
 pub(super) struct Json {

@@ -1,8 +1,6 @@
 //! The reporter whose output people read.
 
 use super::{Reporter, SingleRun, TracePrinter};
-use crate::base::short_text::printable;
-use crate::engine::report::RunReport;
 use crate::frontend::cli::Output;
 use crate::frontend::cli::description::Description;
 use crate::frontend::cli::description::sections::{
@@ -13,7 +11,9 @@ use crate::frontend::cli::formats::human_output::{LINE_MAX, counted};
 use crate::frontend::cli::formats::text::Layout;
 use crate::frontend::cli::formats::{human_output, suspects_output};
 use crate::frontend::cli::terminal::output::{BAD, UNSURE, is_quiet, is_raft};
-use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_printed::printable;
+use seaworthy_search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
 use std::io;
 
 /// The most runs of one cause that are listed after the smallest.

@@ -5,9 +5,9 @@ mod for_programs;
 
 use super::Output;
 use super::arguments::Format;
-use crate::engine::report::RunReport;
-use crate::engine::trace::TraceLine;
-use crate::search::sweep::{CauseGroup, ExaminedRun, Failure, Plan, Shard, Summary};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::TraceLine;
+use seaworthy_search::sweep::{CauseGroup, ExaminedRun, Failure, Plan, Shard, Summary};
 use std::io;
 use std::time::Duration;
 

@@ -1,15 +1,15 @@
 //! Prints the runs that a worker has not finished, and the failures that it had found.
 
 use super::SINGLE_PROCESS;
-use crate::base::short_text::printable;
-use crate::engine::report::Fingerprint;
 use crate::frontend::cli::arguments::Format;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::{github_output, json_output, junit_output};
 use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, stderr_line};
-use crate::scenarios::Scenario;
-use crate::scenarios::journal::NotedRun;
-use crate::search::sweep::{Failure, FailureCause};
+use seaworthy_engine::engine::report::Fingerprint;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_printed::printable;
+use seaworthy_search::scenarios::journal::NotedRun;
+use seaworthy_search::sweep::{Failure, FailureCause};
 use std::io;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
@@ -131,7 +131,7 @@ impl CrashReport {
     fn save(&self, scenario: &Scenario) -> String {
         let text = scenario.to_json();
         let path = self.out.join(format!("scenario-{}.json", Fingerprint(xxh3_64(text.as_bytes()))));
-        match crate::files::save_once(&path, text.as_bytes()) {
+        match seaworthy_search::files::save_once(&path, text.as_bytes()) {
             Ok(path) => path.to_string_lossy().into_owned(),
             Err(error) => {
                 stderr_line!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}\n{text}", path.display());

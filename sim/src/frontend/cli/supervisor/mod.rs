@@ -6,12 +6,12 @@ mod crash_report;
 
 use super::arguments::{Arguments, Command, Format};
 use super::{Error, Exit, report_error};
-use crate::files::unfinished_prefix;
-use crate::output::artifact::out_of_environment;
-use crate::scenarios::journal::NotedRun;
-use crate::search::sweep::{ExaminedRun, Source, run_seed};
-use crate::simulator::Simulator;
 use crash_report::CrashReport;
+use seaworthy_search::files::unfinished_prefix;
+use seaworthy_search::output::artifact::out_of_environment;
+use seaworthy_search::scenarios::journal::NotedRun;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{ExaminedRun, Source, run_seed};
 use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};

@@ -1,10 +1,10 @@
 //! The worker process: how it is started, how it knows its role, and how signals reach it.
 
-use crate::base::property::Evidence;
 use crate::frontend::cli::terminal::interrupt::{HAS_SUPERVISOR, SAME_INTERRUPT, TICK};
-use crate::scenarios::journal::{self, NotedRun};
-use crate::search::sweep::Failure;
 use rustix::process::{Pid, Signal, kill_process};
+use seaworthy_engine::base::property::Evidence;
+use seaworthy_search::scenarios::journal::{self, NotedRun};
+use seaworthy_search::sweep::Failure;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 use std::os::unix::process::{CommandExt, parent_id};

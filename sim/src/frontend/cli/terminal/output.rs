@@ -3,9 +3,9 @@
 use super::screen_size::rows_of;
 use super::style::rendered;
 pub(crate) use super::style::{BAD, FAINT, GOOD, Style, UNSURE};
-use crate::base::safe_text::safe_text;
-use crate::scenarios::Diagnostics;
 use anstream::AutoStream;
+use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_search::scenarios::Diagnostics;
 use serde::Serialize;
 use std::fmt;
 use std::io::{self, BufWriter, Write};

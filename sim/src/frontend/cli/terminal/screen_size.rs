@@ -1,7 +1,7 @@
 //! Measures and shortens lines for a screen of a fixed width, so that a report is the same in every terminal and in a log.
 
 use super::style::rendered;
-use crate::output::wrapping::columns_of;
+use seaworthy_search::output::wrapping::columns_of;
 
 pub(crate) const SCREEN_COLUMNS: usize = 100;
 

@@ -1,11 +1,11 @@
 //! Stands in for `sweep::observation` in a build without the feature `process`, which tests only the system that is linked into it.
 
-use crate::engine::trace::Recording;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::interrupt;
-use crate::search::sweep::{Batch, Observed};
-use crate::simulator::{RunRequest, Simulator};
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{Batch, Observed};
 use serde::{Deserialize, Serialize};
 use std::marker::PhantomData;
 use std::sync::Arc;

@@ -5,7 +5,7 @@ use super::sweep::FurtherProcesses;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::process::SystemArguments;
 use crate::frontend::cli::arguments::{Arguments, Command};
-use crate::simulator::Simulator;
+use seaworthy_search::simulator::Simulator;
 
 pub(crate) fn unpack(_: &mut Arguments) -> Result<Option<Pack>, Error> {
     Ok(None)

@@ -1,12 +1,13 @@
 //! Stands in for `commands::programs` in a build without the feature `process`, which tests only the system that is linked into it.
 
-use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::new::NewArguments;
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::output::artifact::Artifact;
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::sweep::{Observed, Summary};
-use crate::simulator::Simulator;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::output::artifact::Artifact;
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{Observed, Summary};
 use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;

@@ -47,8 +47,8 @@ pub const TARGETS: [FuzzTarget; 8] = [
 
 #[cfg(test)]
 mod tests {
-    use crate::base::randomness::{Randomness, Stream};
     use seaworthy_core::injected_bug::{Bug, InjectedBugs};
+    use seaworthy_engine::base::randomness::{Randomness, Stream};
     use std::panic::catch_unwind;
 
     /// A random input.

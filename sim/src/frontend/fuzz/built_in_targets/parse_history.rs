@@ -1,6 +1,6 @@
 //! Fuzz target for history files.
 
-use crate::output::artifact::{HistoryRecord, JsonLines};
+use seaworthy_search::output::artifact::{HistoryRecord, JsonLines};
 
 /// Reads arbitrary bytes as a history, which must give records and at most one error. The records must survive printing
 /// and reading.

@@ -1,6 +1,6 @@
 //! Fuzz target for scenario files.
 
-use crate::scenarios;
+use seaworthy_search::scenarios;
 
 /// Parses arbitrary bytes as a scenario file, which must give a scenario or an error. A parsed scenario must survive
 /// printing and parsing.

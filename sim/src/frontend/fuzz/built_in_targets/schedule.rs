@@ -2,21 +2,21 @@
 //! random numbers.
 
 use super::state_coverage::abstract_state_hash;
-use crate::base::randomness::Randomness;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Span;
-use crate::engine::report::{RunReport, Verdict, headline};
-use crate::engine::world::{Blueprint, Options, ReplicaWorld};
 use crate::frontend::fuzz::fuzz_target::program_of;
 use crate::frontend::system::{Simulated, System};
-use crate::interface::replica::{MessageKind, ReplicaType};
-use crate::scenarios::model::{
+use arbitrary::{Arbitrary, Unstructured};
+use seaworthy_core::Raft;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::{RunReport, Verdict, headline};
+use seaworthy_engine::engine::world::{Blueprint, Options, ReplicaWorld};
+use seaworthy_engine::interface::replica::{MessageKind, ReplicaType};
+use seaworthy_engine::scenarios::model::{
     Action, CRASH_POINTS, Cluster, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Scenario,
     TimelineEvent, Verdict as MessageVerdict, Workload,
 };
-use crate::scenarios::scalar::{Ppm, Target};
-use arbitrary::{Arbitrary, Unstructured};
-use seaworthy_core::Raft;
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 use std::collections::BTreeMap;
 
 /// Step limit of a run. Most bugs show early, and without a limit the fuzzer prefers runs with many messages, which are

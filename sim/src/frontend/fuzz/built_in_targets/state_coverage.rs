@@ -1,8 +1,8 @@
 //! The abstract state of a cluster: how its nodes differ from each other, without their ids and absolute indexes. A
 //! fuzzer uses it as coverage: it recognizes new situations that code coverage does not show.
 
-use crate::base::observation::View;
 use seaworthy_core::types::{EntryId, LogIndex, Term};
+use seaworthy_engine::base::observation::View;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// The highest term and indexes of all nodes.
@@ -66,10 +66,10 @@ fn size_class(count: u64) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::randomness::Randomness;
-    use crate::engine::world::{Options, ReplicaWorld};
     use crate::frontend::fuzz::built_in_targets::schedule;
-    use crate::scenarios::Scenario;
+    use seaworthy_engine::base::randomness::Randomness;
+    use seaworthy_engine::engine::world::{Options, ReplicaWorld};
+    use seaworthy_engine::scenarios::Scenario;
     use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
 
     #[test]

@@ -1,8 +1,8 @@
 //! The corpus of a fuzz target as the runs of a test.
 
-use crate::output::artifact::FuzzInput;
-use crate::scenarios::SystemDescription;
-use crate::search::sweep::{Batch, Seeds, Source};
+use seaworthy_search::output::artifact::FuzzInput;
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::sweep::{Batch, Seeds, Source};
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};

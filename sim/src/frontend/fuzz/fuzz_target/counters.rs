@@ -1,6 +1,6 @@
 //! The adapter to libFuzzer's counters: those of branches, and the extra ones by which it treats a new count of a mark like a new branch.
 
-use crate::search::guided::OTHER_GOALS;
+use seaworthy_search::guided::OTHER_GOALS;
 use std::sync::atomic::{AtomicU8, Ordering};
 
 /// Declares the static [`Counters`] `$name`. On Linux, libFuzzer finds them by the name of their section, and resets them before

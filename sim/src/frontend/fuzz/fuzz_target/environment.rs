@@ -1,9 +1,9 @@
 //! The options of the fuzz target. They come from environment variables, because libFuzzer owns the command line.
 #![allow(clippy::disallowed_methods, reason = "the environment selects runs, but does not influence them")]
 
-use crate::search::guided::Options;
-use crate::search::sweep::KnownFile;
-use crate::simulator::Simulator;
+use seaworthy_search::guided::Options;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::KnownFile;
 use std::path::Path;
 
 pub(super) struct Environment {

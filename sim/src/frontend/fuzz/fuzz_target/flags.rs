@@ -1,6 +1,6 @@
 //! The flags of libFuzzer whose defaults do not suit a simulation.
 
-use crate::output::artifact::FuzzInput;
+use seaworthy_search::output::artifact::FuzzInput;
 use std::ffi::OsString;
 
 /// A run passes thousands of branches. If their counts were coverage too, every third run would be a new one. Weighing the rare

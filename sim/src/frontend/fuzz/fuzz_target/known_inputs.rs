@@ -1,9 +1,9 @@
 //! Lets the fuzzer go on after inputs that fail for a known cause, and tells the user how many there were.
 
-use crate::base::safe_text::safe_text;
-use crate::base::short_text::grouped;
-use crate::engine::report::RunReport;
-use crate::search::sweep::KnownFile;
+use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_search::sweep::KnownFile;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};

@@ -11,20 +11,21 @@ pub(crate) mod corpus;
 pub use counters::Counters;
 pub use flags::restart_with_flags;
 
-use crate::base::program::{program, set_program};
-use crate::base::safe_text::safe_text;
-use crate::engine::report::{RunReport, Verdict, headline, run_identity};
 use crate::frontend::counted_failure;
 use crate::frontend::run::Simulator as UsersSimulator;
-use crate::output::artifact::{FuzzInput, out_of_environment};
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::guided::GuidedSearch;
-use crate::search::injected_bug_search::run_within_limit;
-use crate::search::sweep::{ExaminedRun, Mix, Origin, Outcome, Source, difference, shares_state};
-use crate::simulator::Simulator;
 use arbitrary::{Arbitrary, Unstructured};
 use environment::{Counted, Environment};
 use known_inputs::KnownInputs;
+use seaworthy_engine::base::program::{program, set_program};
+use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_engine::engine::report::{RunReport, Verdict, headline, run_identity};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::guided::GuidedSearch;
+use seaworthy_search::injected_bug_search::run_within_limit;
+use seaworthy_search::output::artifact::{FuzzInput, out_of_environment};
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{ExaminedRun, Mix, Origin, Outcome, Source, difference, shares_state};
 use std::fmt;
 use std::path::Path;
 use std::sync::atomic::AtomicU64;
@@ -284,9 +285,9 @@ impl fmt::Debug for InputBytes {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::guided::Options;
-    use crate::search::sweep::KnownFile;
     use seaworthy_engine::testing::sample;
+    use seaworthy_search::guided::Options;
+    use seaworthy_search::sweep::KnownFile;
     use std::sync::atomic::Ordering;
 
     fn run_invalid_inputs(is_mutated: bool) -> bool {
@@ -327,7 +328,12 @@ mod tests {
         let simulator = Simulator::default();
         let bytes_of = |name: &str| {
             InputBytes(
-                crate::scenarios::bundled().iter().find(|entry| entry.stem() == name).unwrap().text.into(),
+                seaworthy_search::scenarios::bundled()
+                    .iter()
+                    .find(|entry| entry.stem() == name)
+                    .unwrap()
+                    .text
+                    .into(),
             )
         };
         let mut target = MessageOrders::of(GuidedSearch::new(simulator.clone(), Options::default(), &[]));

@@ -1,7 +1,7 @@
 //! Warns when the fuzzer drops many runs because they reach a limit before their verdict.
 
-use crate::base::short_text::grouped;
-use crate::engine::report::Cutoff;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::report::Cutoff;
 
 /// A few mutants always exceed a limit, so it takes more than one run in this many to cause a warning.
 const RUNS_PER_UNDECIDED_MIN: u64 = 10;

@@ -1,9 +1,9 @@
 //! Wrong answers, found by trying the orders of a key's operations on the store itself.
 
 use super::Run;
-use crate::base::history::{Completion, HistoryEvent};
 use seaworthy_core::kv::{Command, Store};
 use seaworthy_core::raft::ReadMode;
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
 use std::collections::{BTreeMap, BTreeSet};
 
 struct Operation<'a> {

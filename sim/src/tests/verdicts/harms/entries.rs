@@ -1,10 +1,10 @@
 //! Entries and requests that were lost, replaced or repeated.
 
 use super::Run;
-use crate::base::observation::RequestKind;
-use crate::engine::trace::{Detail, Record, Write, WrittenLog};
 use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId};
+use seaworthy_engine::base::observation::RequestKind;
+use seaworthy_engine::engine::trace::{Detail, Record, Write, WrittenLog};
 use std::collections::{BTreeMap, BTreeSet};
 
 type Request = (SessionId, u64);
@@ -192,7 +192,8 @@ pub(super) fn restart_loses_write(run: &Run<'_>) -> bool {
         Detail::Durable(other, Write::HardState(state)) if *other == node => Some(*state),
         _ => None,
     });
-    let order = |state: crate::base::observation::HardStateFact| (state.term, state.vote.is_some());
+    let order =
+        |state: seaworthy_engine::base::observation::HardStateFact| (state.term, state.vote.is_some());
     Logs::of(run).restart_has_lost || durable.is_some_and(|durable| order(hard_state) < order(durable))
 }
 

@@ -5,18 +5,18 @@ mod entries;
 mod standstills;
 
 use super::scenario_for;
-use crate::base::property::rule::{OF_PROCESSES, READ_IS_CONFIRMED, READ_IS_RECENT, RULES};
-use crate::base::property::{PropertyRule, TABLE};
-use crate::base::time::{Span, Time};
-use crate::engine::report::{FoundViolation, Verdict};
-use crate::engine::trace::{Detail, Record, Recording};
-use crate::engine::world::Options;
-use crate::scenarios::Scenario;
-use crate::search::guided::harm::HarmSearch;
-use crate::search::sweep::{Mix, Source};
-use crate::simulator::Simulator;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::property::rule::{OF_PROCESSES, READ_IS_CONFIRMED, READ_IS_RECENT, RULES};
+use seaworthy_engine::base::property::{PropertyRule, TABLE};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::report::{FoundViolation, Verdict};
+use seaworthy_engine::engine::trace::{Detail, Record, Recording};
+use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::systems::builtin::bug_catalogue::{self, InjectedBug};
+use seaworthy_search::guided::harm::HarmSearch;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{Mix, Source};
 use seaworthy_test_support::test_size::{part_or_whole, short_or_full};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -145,7 +145,7 @@ fn violations(
         written.filter(|(scenario, _)| scenario.injected.iter().any(|name| bug.has_name(name))).chain(random);
     all.filter_map(|(scenario, seed)| {
         let scenario = Scenario { expect: Vec::new(), ..scenario };
-        let random = crate::base::randomness::Randomness::seeded(seed);
+        let random = seaworthy_engine::base::randomness::Randomness::seeded(seed);
         let found = simulator.run_with(&scenario, random, seed, OPTIONS).0.violation?;
         Some((scenario, seed, found))
     })

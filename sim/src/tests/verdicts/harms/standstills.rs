@@ -1,14 +1,14 @@
 //! Clusters and nodes that make no progress.
 
 use super::Run;
-use crate::base::history::{Completion, HistoryEvent};
-use crate::base::observation::{RequestKind, View};
-use crate::base::time::{Span, Time};
-use crate::engine::network::Owner;
-use crate::engine::trace::{Detail, Record, Write};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::observation::{RequestKind, View};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::network::Owner;
+use seaworthy_engine::engine::trace::{Detail, Record, Write};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A request that has reached a node.

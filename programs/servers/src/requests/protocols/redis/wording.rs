@@ -1,7 +1,7 @@
 //! Shows commands and replies as a user of `redis-cli` would type and read them.
 
 use super::Values;
-use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::printable;
 
 /// How many characters remain of an argument that doesn't fit.
 const SHORTENED_LENGTH: usize = 8;

@@ -3,9 +3,10 @@
 use super::{NotJudged, by_excuse};
 use crate::base::excuse::Excuse;
 use crate::base::property::{Property, PropertyRule, TABLE};
-use crate::base::short_text::{first_items, grouped, printable};
+use crate::base::short_text::{first_items, grouped};
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::Extent;
+use seaworthy_printed::printable;
 
 /// The checks that hold the answers to the clients against a promise. A system has one of them, or one per workload.
 const OF_ANSWERS: [Property; 8] = [

@@ -3,11 +3,11 @@
 use crate::base::history::OperationId;
 use crate::base::property::{About, Sentence};
 use crate::base::service::{FinalAnswers, Tries};
-use crate::base::short_text::printable;
 use crate::base::time::Time;
 use crate::engine::workload::{Clients, Delays};
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
+use seaworthy_printed::printable;
 use std::collections::BTreeMap;
 
 /// The most characters of a command in a sentence.

@@ -3,7 +3,7 @@
 use super::{Nodes, Observers, World};
 use crate::base::catch_panic::catch_panic;
 use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::{debug_up_to, printable};
+use crate::base::short_text::debug_up_to;
 use crate::engine::host::{Host, position};
 use crate::engine::trace::bracketed_text::{RequestId, requests};
 use crate::engine::trace::system_text::{Place, VALUE_WIDTH, Values, guarded};
@@ -11,6 +11,7 @@ use crate::engine::trace::{Detail, TraceEvent, UNKNOWN_WRITE};
 use crate::interface::replica::{MessageKind, Replica};
 use seaworthy_core::kv::Store;
 use seaworthy_core::types::NodeId;
+use seaworthy_printed::printable;
 use std::any::Any;
 
 /// The most bytes of a durable state that are formatted.

@@ -1,9 +1,9 @@
 //! An impairment with its start and end, and its translation into a rule or actions of a scenario.
 
 use super::{Impairment, Messages, SYNC, rule_for_all};
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution, Rule, TimelineEvent, Verdict};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Distribution, Rule, TimelineEvent, Verdict};
+use seaworthy_engine::scenarios::scalar::Target;
 
 #[derive(Clone, Copy)]
 pub(super) struct Period {

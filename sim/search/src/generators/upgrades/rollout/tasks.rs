@@ -1,11 +1,11 @@
 //! What happens to a cluster between the changes of its version: snapshots, large writes, and an operator's routine work.
 
 use super::Rollout;
-use crate::base::capabilities::Feature;
 use crate::generators::language::draw::Odds::{self, OneIn};
 use crate::generators::language::draw::Weighted;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
 const TASKS: Weighted<Task> = &[

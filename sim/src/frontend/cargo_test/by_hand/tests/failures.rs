@@ -3,9 +3,9 @@
 use super::famous_bugs::{FAMOUS_BUGS, FamousBug};
 use super::ms;
 use crate::by_hand::{ByHand, Sim};
-use crate::output::artifact::{self, SCENARIO};
 use crate::prelude::*;
 use crate::run::Simulator;
+use seaworthy_search::output::artifact::{self, SCENARIO};
 use std::fs;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};

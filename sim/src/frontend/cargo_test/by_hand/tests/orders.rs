@@ -1,10 +1,10 @@
 //! Lets random input choose the order of events.
 
-use crate::base::randomness::{Randomness, Stream};
 use crate::by_hand::{NextEvent, Sim};
 use crate::prelude::*;
 use proptest::prelude::*;
 use proptest::sample::Index;
+use seaworthy_engine::base::randomness::{Randomness, Stream};
 
 fn system() -> System<Raft> {
     System::new()

@@ -2,17 +2,18 @@
 
 use super::parallel_bug_searches::search_all;
 use crate::frontend::cli::arguments::{BugsArguments, HumanOrJson};
-use crate::frontend::cli::formats::human_output::{counted, grouped};
+use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::json_output;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::{Exit, Output, threads};
-use crate::search::injected_bug_search::BugSearch;
-use crate::search::injected_bug_search::detection_study::{
+use cpu_time::ThreadTime;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_search::injected_bug_search::BugSearch;
+use seaworthy_search::injected_bug_search::detection_study::{
     BugStudy, ControlRuns, Study, VisibilityResult, search_by_visibility,
 };
-use crate::search::sweep::run_parallel_ordered;
-use crate::simulator::Simulator;
-use cpu_time::ThreadTime;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::run_parallel_ordered;
 use std::io;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::Ordering;

@@ -1,16 +1,17 @@
 //! `seaworthy bugs --harm`: how soon `harm` shows what each broken rule costs, and how soon a sweep by harms alone does.
 
-use crate::base::time::Span;
-use crate::engine::report::FoundViolation;
 use crate::frontend::cli::arguments::{BugsArguments, HumanOrJson};
-use crate::frontend::cli::formats::human_output::{counted, grouped};
+use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::json_output::{self, BugHarm, HarmAttempt};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::{Exit, Output, threads};
-use crate::search::guided::harm::HarmSearch;
-use crate::search::injected_bug_search::{BugSearch, SearchEnd};
-use crate::simulator::Simulator;
 use cpu_time::ProcessTime;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::FoundViolation;
+use seaworthy_search::guided::harm::HarmSearch;
+use seaworthy_search::injected_bug_search::{BugSearch, SearchEnd};
+use seaworthy_search::simulator::Simulator;
 use std::io;
 use std::ops::Range;
 use std::sync::atomic::Ordering;

@@ -4,12 +4,12 @@ use crate::frontend::cli::arguments::BugsArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::threads;
-use crate::scenarios::Scenario;
-use crate::search::injected_bug_search::BugSearch;
-use crate::search::injected_bug_search::results::{BugResult, BugVerdict, BugsReport};
-use crate::search::injected_bug_search::shrunk_sizes::{FEW, ShrinkResult, ShrinkSummary};
-use crate::search::shrink::{CANDIDATES, Options, shrink};
-use crate::simulator::Simulator;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::injected_bug_search::BugSearch;
+use seaworthy_search::injected_bug_search::results::{BugResult, BugVerdict, BugsReport};
+use seaworthy_search::injected_bug_search::shrunk_sizes::{FEW, ShrinkResult, ShrinkSummary};
+use seaworthy_search::shrink::{CANDIDATES, Options, shrink};
+use seaworthy_search::simulator::Simulator;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 

@@ -1,12 +1,12 @@
 //! Runs several searches for injected bugs in parallel.
 
-use crate::base::interleaving;
-use crate::base::time::Span;
-use crate::frontend::cli::formats::human_output::grouped;
 use crate::frontend::cli::formats::progress::{LOG_INTERVAL, Progress};
 use crate::frontend::cli::terminal::output::note;
-use crate::search::injected_bug_search::BugSearch;
-use crate::search::sweep::run_parallel_ordered;
+use seaworthy_engine::base::interleaving;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::time::Span;
+use seaworthy_search::injected_bug_search::BugSearch;
+use seaworthy_search::sweep::run_parallel_ordered;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;

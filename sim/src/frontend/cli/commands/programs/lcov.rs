@@ -1,10 +1,10 @@
 //! Writes the lines that a sweep has reached in the format of lcov.
 
-use crate::base::short_text::printable;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::description::sections::code::missing_from_lcov;
 use crate::frontend::cli::output_file::{OutputFile, OutputKind};
-use crate::search::sweep::Summary;
+use seaworthy_printed::printable;
+use seaworthy_search::sweep::Summary;
 use seaworthy_systems::process::features::SweepFeatures;
 use std::path::Path;
 

@@ -10,9 +10,9 @@ pub(super) use seaworthy_systems::inputs::changed_inputs;
 pub(super) use seaworthy_systems::process::can_observe_code;
 
 use crate::frontend::cli::Error;
-use crate::output::artifact::Artifact;
-use crate::scenarios::Scenario;
-use crate::search::sweep::Observed;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::output::artifact::Artifact;
+use seaworthy_search::sweep::Observed;
 use seaworthy_systems::inputs::stalls;
 use seaworthy_systems::process::features::SweepFeatures;
 use seaworthy_systems::similar_runs::similar_run;

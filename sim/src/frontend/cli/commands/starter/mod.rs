@@ -4,12 +4,12 @@ mod place;
 mod rust_crate;
 
 use super::sdk_files::{self, SdkFiles};
-use crate::base::safe_text::{Shell, path_argument};
-use crate::files::create_folder;
 use crate::frontend::cli::arguments::new::{Kind, Language, NewArguments};
 use crate::frontend::cli::terminal::output;
 use crate::frontend::cli::{Error, Exit, Output};
 use place::Place;
+use seaworthy_engine::base::safe_text::{Shell, path_argument};
+use seaworthy_search::files::create_folder;
 use std::fs;
 
 /// Creates the project in a new folder, whose name it gets.

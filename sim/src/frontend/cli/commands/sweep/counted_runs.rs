@@ -1,15 +1,15 @@
 //! What a sweep has learned from the runs that it has counted so far, and the form in which it saves that.
 
 use super::observation::{Observation, StoredObservation};
-use crate::engine::report::{Fingerprint, RunReport, Verdict};
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::search::protocol_coverage::Coverage;
-use crate::search::sweep::skipped_scenarios::skipped_scenarios;
-use crate::search::sweep::{
+use seaworthy_engine::engine::report::{Fingerprint, RunReport, Verdict};
+use seaworthy_search::protocol_coverage::Coverage;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::skipped_scenarios::skipped_scenarios;
+use seaworthy_search::sweep::{
     Batch, FailuresByCause, KnownFile, PlannedBatch, Shard, Source, StoredFailure, StoredSummary, Summary,
     SuspectSources, runs,
 };
-use crate::simulator::Simulator;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

@@ -2,10 +2,10 @@
 //! and need only one process for these.
 
 use crate::frontend::cli::Error;
-use crate::scenarios::Scenario;
-use crate::search::sweep::{Outcome, Source, Summary, difference_after_start, has_left_shared_start};
-use crate::simulator::Simulator;
-use crate::simulator::cpu_part::CpuSeconds;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::simulator::cpu_part::CpuSeconds;
+use seaworthy_search::sweep::{Outcome, Source, Summary, difference_after_start, has_left_shared_start};
 use std::time::Duration;
 
 /// A sweep without a failure checks a second process after so many runs, or at its end.

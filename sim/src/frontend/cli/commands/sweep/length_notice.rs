@@ -1,8 +1,9 @@
 //! Says that a sweep is longer than its user may expect, and how to make it shorter.
 
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::human_output::{counted, grouped};
+use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::LOG_INTERVAL;
+use seaworthy_engine::base::short_text::grouped;
 use std::time::Duration;
 
 const SECONDS_PER_DAY: u64 = 24 * 60 * 60;

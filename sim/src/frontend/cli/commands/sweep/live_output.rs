@@ -1,18 +1,18 @@
 //! What a sweep prints to stderr as its runs end, in any order: the progress, the first failure of each cause, and each new suspect.
 
 use super::length_notice;
-use crate::base::declaration::Declaration;
-use crate::base::safe_text::path_argument;
-use crate::base::sorted_map::SortedMap;
-use crate::engine::report::{Suspect, headline};
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::terminal::output::{BAD, UNSURE, note};
 use crate::frontend::cli::terminal::screen_size::{SCREEN_COLUMNS, clipped};
 use crate::frontend::cli::threads;
-use crate::output::explanation::{Explanation, LEAD};
-use crate::search::sweep::{ExaminedRun, Failure, Outcome, Source, Summary, UndecidedRun};
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::engine::report::{Suspect, headline};
+use seaworthy_search::output::explanation::{Explanation, LEAD};
+use seaworthy_search::sweep::{ExaminedRun, Failure, Outcome, Source, Summary, UndecidedRun};
 use std::path::Path;
 
 pub(super) struct LiveOutput {

@@ -1,12 +1,12 @@
 //! What a sweep of a system file observes besides its verdicts: the lines of the logs, and on request the blocks of the programs.
 
-use crate::engine::trace::Recording;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::note;
-use crate::search::sweep::{Batch, Observed};
-use crate::simulator::Simulator;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{Batch, Observed};
 pub(super) use seaworthy_servers::features::RunFeatures;
 use seaworthy_servers::recording::ServerRecording;
 use seaworthy_systems::process::can_observe_code;

@@ -1,10 +1,10 @@
 //! Keeps one endless run from holding a sweep long after its time limit.
 
-use crate::base::interruption::end_started_runs;
-use crate::base::time::Span;
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
-use crate::search::sweep::is_linked_state_machine;
-use crate::simulator::Simulator;
+use seaworthy_engine::base::interruption::end_started_runs;
+use seaworthy_engine::base::time::Span;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::is_linked_state_machine;
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::Duration;

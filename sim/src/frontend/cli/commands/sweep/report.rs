@@ -2,7 +2,6 @@
 
 use super::FurtherProcesses;
 use super::counted_runs::CountedRuns;
-use crate::engine::report::VERSION;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::commands::run_page::program_of_pages;
 use crate::frontend::cli::commands::{programs, sweep_pages};
@@ -14,8 +13,9 @@ use crate::frontend::cli::formats::sweep_page::SweepPage;
 use crate::frontend::cli::formats::text::Layout;
 use crate::frontend::cli::terminal::output::{is_quiet, note};
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::search::sweep::{Batch, ExaminedRun, FailuresByCause, Plan, Summary};
-use crate::simulator::Simulator;
+use seaworthy_engine::engine::report::VERSION;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{Batch, ExaminedRun, FailuresByCause, Plan, Summary};
 use std::io;
 
 pub(super) fn report(

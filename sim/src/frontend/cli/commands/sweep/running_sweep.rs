@@ -5,9 +5,6 @@ use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
 use super::observation::{RunFeatures, collecting, take_features};
 use super::progress::{Ending, ProgressKeeper};
-use crate::base::interruption::{end_started_runs, has_ended_a_run};
-use crate::engine::report::{Reached, RunReport, Suspect};
-use crate::engine::world::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{
     save, save_first, save_known, save_suspects, warn_of_known, warn_of_unused,
@@ -16,14 +13,17 @@ use crate::frontend::cli::terminal::interrupt::{self, is_interrupted};
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};
 use crate::frontend::counted_failure;
-use crate::output::artifact::long_runs::WHOLE_HISTORY;
-use crate::scenarios::Scenario;
-use crate::search::protocol_coverage::Coverage;
-use crate::search::sweep::{
+use seaworthy_engine::base::interruption::{end_started_runs, has_ended_a_run};
+use seaworthy_engine::engine::report::{Reached, RunReport, Suspect};
+use seaworthy_engine::engine::world::ProcessUse;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::output::artifact::long_runs::WHOLE_HISTORY;
+use seaworthy_search::protocol_coverage::Coverage;
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{
     Batch, ExaminedRun, Failure, FailuresByCause, KnownExamples, KnownFile, Limits, NumberedRuns, Outcome,
     Repetitions, Runner, RunsInTurns, Source, Summary, behind_assertion, has_slow_runs, run_seed, source_in,
 };
-use crate::simulator::{RunRequest, Simulator};
 use std::io;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::ControlFlow;

@@ -1,11 +1,12 @@
 //! The sections that only an application has: its test commands, the faults of each service, and excused exits.
 
-use crate::base::service::Tries;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::{grouped, printable};
-use crate::engine::report::{Reached, TestCounts};
 use crate::frontend::cli::description::{Block, Cell, Column, Item, Medium, Section, Table, Tone, counted};
-use crate::search::sweep::{CheckResult, Summary};
+use seaworthy_engine::base::service::Tries;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::engine::report::{Reached, TestCounts};
+use seaworthy_printed::printable;
+use seaworthy_search::sweep::{CheckResult, Summary};
 use seaworthy_terms::SUITE;
 use std::collections::{BTreeMap, BTreeSet};
 

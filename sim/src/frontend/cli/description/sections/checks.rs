@@ -1,13 +1,13 @@
 //! The properties, assertions and rules, with the runs in which each has held, was violated or was not judged.
 
 use super::application::test_counts;
-use crate::base::property::TABLE;
-use crate::base::serialized_name::serialized_name;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::grouped;
 use crate::frontend::cli::description::{Block, Cell, Column, Description, Section, Table, Tone, counted};
-use crate::output::explanation::statement_for;
-use crate::search::sweep::{CauseGroup, CheckResult, Summary, Tally};
+use seaworthy_engine::base::property::TABLE;
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_search::output::explanation::statement_for;
+use seaworthy_search::sweep::{CauseGroup, CheckResult, Summary, Tally};
 
 /// The most causes to which a row links.
 const LINKS_MAX: usize = 10;

@@ -1,8 +1,9 @@
 //! The code that the programs of a system file have reached.
 
-use crate::base::short_text::{first_items, grouped, listed, printable};
 use crate::frontend::cli::description::{Block, Cell, Column, Section, Table, counted};
-use crate::search::sweep::Summary;
+use seaworthy_engine::base::short_text::{first_items, grouped, listed};
+use seaworthy_printed::printable;
+use seaworthy_search::sweep::Summary;
 use seaworthy_systems::process::features::{
     CodeReport, FunctionReport, ProgramReport, SweepFeatures, unmatched_text,
 };

@@ -1,10 +1,10 @@
 //! How fast a sweep was, where its CPU time went, and what to change if one part has taken most of it.
 #![allow(clippy::float_arithmetic, reason = "no run sees these times")]
 
-use crate::base::short_text::grouped;
 use crate::frontend::cli::description::{Block, Section, rate, short_duration, short_number};
-use crate::search::sweep::Summary;
-use crate::simulator::cpu_part::{CpuPart, CpuSeconds};
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_search::simulator::cpu_part::{CpuPart, CpuSeconds};
+use seaworthy_search::sweep::Summary;
 
 /// The only section that depends on the machine.
 pub(crate) fn of_sweep(Summary { speed, tally, cpu_seconds, .. }: &Summary) -> Section {

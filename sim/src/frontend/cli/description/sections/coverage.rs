@@ -1,10 +1,10 @@
 //! Which messages arrived, and for a Raft, in which situations.
 
 use super::faults;
-use crate::base::short_text::grouped;
 use crate::frontend::cli::description::{Block, Cell, Description, Medium, Notation, Section, Table};
-use crate::search::protocol_coverage::{Coverage, ROLES, SIZE_CLASSES};
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_search::protocol_coverage::{Coverage, ROLES, SIZE_CLASSES};
 use std::collections::BTreeMap;
 
 /// For each role, the messages of one kind with an older, the same and a newer term than the receiver's.

@@ -1,8 +1,9 @@
 //! The faults that were injected, and those that never happened.
 
-use crate::base::fault::FaultKind;
 use crate::frontend::cli::description::{Block, Description, Notation, Section};
-use crate::search::sweep::{CountedAs, fault_name_for};
+use seaworthy_engine::base::counted_faults::CountedAs;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_search::sweep::fault_name_for;
 use std::collections::BTreeMap;
 
 pub(crate) fn of_sweep(&Description { summary, is_raft, .. }: &Description<'_>) -> Section {

@@ -1,9 +1,9 @@
 //! What an "ok" does not cover, and how to cover it.
 
-use crate::base::missing_checks::MissingChecks;
-use crate::engine::report::{Findings, Gap, RunReport, Verdict};
 use crate::frontend::cli::description::{Block, Item, Section};
-use crate::search::sweep::{Lists, Summary};
+use seaworthy_engine::base::missing_checks::MissingChecks;
+use seaworthy_engine::engine::report::{Findings, Gap, RunReport, Verdict};
+use seaworthy_search::sweep::{Lists, Summary};
 
 pub(crate) const TITLE: &str = "Not tested";
 

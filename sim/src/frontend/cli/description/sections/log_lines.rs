@@ -1,9 +1,9 @@
 //! The lines of logs that a sweep has seen only under faults.
 
-use crate::base::short_text::printable;
-use crate::base::time::Span;
 use crate::frontend::cli::description::{Block, Description, Item, Section, counted};
-use crate::search::sweep::Summary;
+use seaworthy_engine::base::time::Span;
+use seaworthy_printed::printable;
+use seaworthy_search::sweep::Summary;
 use seaworthy_servers::features::Severity;
 use seaworthy_systems::process::features::{LineUnderFaults, SweepFeatures};
 

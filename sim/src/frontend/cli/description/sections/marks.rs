@@ -1,8 +1,8 @@
 //! The marks, fault points and assertions that runs have reached.
 
-use crate::engine::report::Reached;
 use crate::frontend::cli::description::{Block, Medium, Notation, Section};
-use crate::search::sweep::MARK_OF_HOST;
+use seaworthy_engine::engine::report::Reached;
+use seaworthy_search::sweep::MARK_OF_HOST;
 use std::collections::BTreeMap;
 
 const TITLE: &str = "Marks and fault points";

@@ -1,8 +1,8 @@
 //! The programs and images that a sweep has tested.
 
 use crate::frontend::cli::description::{Block, Cell, Column, Section, Table};
-use crate::scenarios::UsedImage;
-use crate::search::sweep::{Summary, TestedFile};
+use seaworthy_search::scenarios::UsedImage;
+use seaworthy_search::sweep::{Summary, TestedFile};
 
 /// `system` is the name of the system under test.
 pub(crate) fn of_sweep(summary: &Summary, system: &str) -> Section {

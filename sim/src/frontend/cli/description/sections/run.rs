@@ -1,11 +1,12 @@
 //! The figures of a single run.
 
 use super::faults;
-use crate::engine::report::RunReport;
 use crate::frontend::cli::description::{Block, Notation, Section, counted, short_duration};
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::generators::language::claim::describe_for;
-use crate::search::sweep::fault_name_for;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::generators::language::claim::describe_for;
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::sweep::fault_name_for;
 
 pub(crate) fn figures(report: &RunReport, is_raft: bool) -> Section {
     let RunReport { messages, operations, .. } = report;

@@ -1,10 +1,11 @@
 //! The figures of each scenario and generator.
 
-use crate::base::short_text::grouped;
 use crate::frontend::cli::description::{
     Block, Cell, Column, Description, Section, Table, Tone, counted, short_duration,
 };
-use crate::search::sweep::{ScenarioFigures, Summary, Tally, injected_faults};
+use seaworthy_engine::base::counted_faults::injected_faults;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_search::sweep::{ScenarioFigures, Summary, Tally};
 
 /// A heading, the kind of its column, and the cell below it.
 type Figure = (&'static str, Column, fn(&Tally) -> Cell);

@@ -1,9 +1,9 @@
 //! How often each move was made in each situation.
 
-use crate::base::serialized_name::serialized_name;
-use crate::base::service::Tries;
 use crate::frontend::cli::description::{Block, Cell, Section, Table, Tone};
-use crate::search::sweep::Summary;
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::service::Tries;
+use seaworthy_search::sweep::Summary;
 
 const LEGEND: &str = "A move counts only if its node was really in the situation. A 0 means that the sweep tried but never \
                       reached the situation, and a dot means that it didn't try.";

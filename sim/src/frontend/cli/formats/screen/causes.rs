@@ -2,14 +2,14 @@
 
 use super::Screen;
 use super::room::{Room, paragraph, rows_of_all};
-use crate::base::program::program;
-use crate::base::short_text::printable;
 use crate::frontend::cli::description::{Description, Problem};
 use crate::frontend::cli::formats::human_output::{cause_lines, counted};
 use crate::frontend::cli::formats::text::style_of;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, is_quiet};
-use crate::output::explanation::{Brief, ShownStep};
-use crate::search::sweep::{CauseGroup, Summary};
+use seaworthy_engine::base::program::program;
+use seaworthy_printed::printable;
+use seaworthy_search::output::explanation::{Brief, ShownStep};
+use seaworthy_search::sweep::{CauseGroup, Summary};
 
 /// Further causes are only counted.
 const CAUSES_MAX: usize = 10;

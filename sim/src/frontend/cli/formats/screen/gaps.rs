@@ -1,13 +1,13 @@
 //! The few gaps of a sweep that its user should close first.
 
 use super::room::{Room, SHORTENING, paragraph, rows_of_all};
-use crate::base::short_text::printable;
-use crate::engine::report::Gap;
 use crate::frontend::cli::description::sections::gaps::{TITLE, without_verdict};
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::output::{FAINT, UNSURE, is_quiet};
 use crate::frontend::cli::terminal::screen_size::SCREEN_COLUMNS;
-use crate::search::sweep::{Lists, Summary};
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_printed::printable;
+use seaworthy_search::sweep::{Lists, Summary};
 
 const GAPS_MAX: usize = 3;
 

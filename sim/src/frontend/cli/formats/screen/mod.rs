@@ -12,15 +12,16 @@ mod remarks;
 mod tests;
 
 use super::human_output::{coloured, counted, short_duration};
-use crate::base::fault::FAULT_KINDS;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::first_items;
-use crate::engine::report::Conclusion;
 use crate::frontend::cli::description::Description;
 use crate::frontend::cli::terminal::output::{Output, is_quiet, note, rows_on_stderr};
-use crate::output::explanation::Brief;
-use crate::search::sweep::{CauseGroup, CountedAs, Lists, Summary, fault_name_for, injected_faults};
 use room::Room;
+use seaworthy_engine::base::counted_faults::{CountedAs, injected_faults};
+use seaworthy_engine::base::fault::FAULT_KINDS;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::short_text::first_items;
+use seaworthy_engine::engine::report::Conclusion;
+use seaworthy_search::output::explanation::Brief;
+use seaworthy_search::sweep::{CauseGroup, Lists, Summary, fault_name_for};
 use std::io;
 
 /// A number of rows, and how stderr and the result share them.

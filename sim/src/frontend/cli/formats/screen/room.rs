@@ -1,8 +1,8 @@
 //! The rows that are left on a screen, and text that is wrapped and shortened to fit into them.
 
-use crate::base::short_text::printable;
 use crate::frontend::cli::terminal::screen_size::{SCREEN_COLUMNS, clipped, rows_of};
-use crate::output::wrapping::wrapped;
+use seaworthy_printed::printable;
+use seaworthy_search::output::wrapping::wrapped;
 
 /// By how many columns a text is shortened when it turns out not to fit.
 pub(super) const SHORTENING: usize = 10;

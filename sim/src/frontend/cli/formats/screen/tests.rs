@@ -1,11 +1,11 @@
 use super::Screen;
 use super::room::{Room, rows_of_all};
-use crate::engine::report::Verdict;
 use crate::frontend::cli::terminal::output::BAD;
 use crate::frontend::cli::terminal::screen_size::{clipped, rows_of};
-use crate::scenarios::Scenario;
-use crate::search::sweep::{Batch, Outcome, Source, Summary};
+use seaworthy_engine::engine::report::Verdict;
+use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::testing::sample;
+use seaworthy_search::sweep::{Batch, Outcome, Source, Summary};
 
 #[test]
 fn rows_count_columns_and_not_styles() {

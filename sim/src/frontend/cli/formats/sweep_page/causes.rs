@@ -4,10 +4,10 @@ use super::SweepPage;
 use super::markup::{
     LINE_MAX, NAME_MAX, Prose, REPORT_MAX, Text, command, first_within, labelled, left_out, list_within,
 };
-use crate::base::short_text::grouped;
 use crate::frontend::cli::description::{Problem, command_by_seed};
 use crate::frontend::cli::formats::human_output::counted;
-use crate::search::sweep::Failure;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_search::sweep::Failure;
 use std::ffi::OsStr;
 
 /// The most causes that are shown, and that get a page.

@@ -1,7 +1,8 @@
 //! The frame of a page, the escaping of texts, and lists of a limited size.
 
-use crate::base::short_text::{grouped, printable_character};
 use crate::frontend::cli::description::Tone;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_printed::printable_character;
 use std::fmt::{self, Write};
 
 /// The most characters of a name, and those of a line.

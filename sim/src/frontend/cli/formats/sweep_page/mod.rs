@@ -17,9 +17,9 @@ use crate::frontend::cli::description::sections::{
 #[cfg(feature = "process")]
 use crate::frontend::cli::description::sections::{code, log_lines};
 use crate::frontend::cli::description::{Description, VerdictLine, counted, short_duration};
-use crate::search::sweep::{CauseGroup, Summary};
 pub(crate) use causes::{CAUSES_MAX, Link, address_of_cause};
 use markup::{LINE_MAX, NAME_MAX, Text, class_of, document};
+use seaworthy_search::sweep::{CauseGroup, Summary};
 use sections::Sections;
 
 /// A sweep, with what its summary does not know.

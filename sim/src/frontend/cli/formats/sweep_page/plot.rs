@@ -2,9 +2,9 @@
 
 use super::SweepPage;
 use super::markup::{NAME_MAX, Text};
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::grouped;
 use crate::frontend::cli::description::{Description, counted};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::short_text::grouped;
 
 /// Heights are pixels, but horizontal positions are parts of this width, so that the plot fits any window without scaling its text.
 const WIDTH: u64 = 1_000;

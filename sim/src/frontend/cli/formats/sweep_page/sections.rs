@@ -1,10 +1,10 @@
 //! Lays out any section for a page.
 
 use super::markup::{LINE_MAX, NAME_MAX, Prose, REPORT_MAX, Text, class_of, command, labelled, list_within};
-use crate::base::short_text::grouped;
 use crate::frontend::cli::description::{
     Block, Cell, Column, Content, Item, Medium, Notation, Problem, Section, Table,
 };
+use seaworthy_engine::base::short_text::grouped;
 
 /// What all lists and tables of a page may take together.
 const BYTES_MAX: usize = 2_000_000;

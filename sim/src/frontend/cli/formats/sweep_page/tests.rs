@@ -1,11 +1,13 @@
 use super::markup::Prose;
 use super::*;
-use crate::base::excuse::Excuse;
-use crate::base::property::Property;
-use crate::engine::report::{NotJudged, RunReport, Verdict};
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::sweep::{Batch, Outcome, Panic, Source};
+use seaworthy_engine::base::catch_panic::Panic;
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::engine::report::{NotJudged, RunReport, Verdict};
+use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::testing::sample;
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::sweep::{Batch, Outcome, Source};
 
 /// The summary of one scenario, whose seeds are the positions of the outcomes.
 fn summary_of(name: &str, outcomes: impl Iterator<Item = impl std::borrow::Borrow<Outcome>>) -> Summary {

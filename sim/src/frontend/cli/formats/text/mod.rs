@@ -6,12 +6,13 @@ mod table;
 #[cfg(test)]
 mod tests;
 
-use crate::base::short_text::{grouped, printable};
 use crate::frontend::cli::description::{
     Block, Content, Item, LINE_MAX, Medium, Notation, Problem, Section, Table, Tone,
 };
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, Style, UNSURE};
-use crate::output::wrapping::wrapped;
+use seaworthy_engine::base::short_text::grouped;
+use seaworthy_printed::printable;
+use seaworthy_search::output::wrapping::wrapped;
 use std::io;
 
 const COLUMNS: usize = 80;

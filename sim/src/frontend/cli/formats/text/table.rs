@@ -1,9 +1,9 @@
 //! Lays out a table for a terminal.
 
 use super::{COLUMNS, NAME_MAX};
-use crate::base::short_text::printable;
 use crate::frontend::cli::description::{Cell, Column, Table};
-use crate::output::wrapping::columns_of;
+use seaworthy_printed::printable;
+use seaworthy_search::output::wrapping::columns_of;
 
 /// Names get so many columns even in a narrow terminal.
 const NAME_WIDTH_MIN: usize = 20;

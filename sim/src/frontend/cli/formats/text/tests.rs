@@ -1,8 +1,8 @@
 use super::*;
-use crate::engine::report::Reached;
 use crate::frontend::cli::description::sections::{cost, marks};
 use crate::frontend::cli::terminal::output::tests::printed;
-use crate::simulator::cpu_part::CpuPart;
+use seaworthy_engine::engine::report::Reached;
+use seaworthy_search::simulator::cpu_part::CpuPart;
 
 #[test]
 fn only_a_part_with_more_than_half_of_the_cpu_time_gets_advice() {

@@ -1,10 +1,10 @@
 //! The parts of a command line that decide which runs a sweep makes, and what it counts. They tell apart the sweeps that share one
 //! `--out`. Options that only affect the speed, the output or when to stop are not among them.
 
-use crate::base::short_text::printable;
 use crate::frontend::cli::arguments::{Arguments, CoverageKind, SweepArguments};
-use crate::search::sweep::Shard;
-use crate::simulator::Simulator;
+use seaworthy_printed::printable;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::Shard;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

@@ -4,13 +4,14 @@
 
 use super::command::{SweepCommand, TestedSystem};
 use super::setup::Setup;
-use crate::base::safe_text::portable_path;
-use crate::base::short_text::{listed, printable};
-use crate::engine::report::{Fingerprint, VERSION};
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::commands::sweep::counted_runs::StoredRuns;
 use crate::frontend::cli::formats::human_output::{counted, short_duration};
+use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::engine::report::{Fingerprint, VERSION};
+use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File, TryLockError};
 use std::io::{self, BufRead, BufReader};
@@ -154,7 +155,7 @@ impl ProgressFile {
             checksum: Fingerprint(xxh3_64(&body)),
         })?;
         fs::create_dir_all(self.folder())?;
-        crate::files::replace(&self.path, &[&header[..], b"\n", &body, b"\n"].concat())
+        seaworthy_search::files::replace(&self.path, &[&header[..], b"\n", &body, b"\n"].concat())
     }
 
     /// Gives the file a name that no sweep writes or reads, and returns that name.

@@ -8,8 +8,8 @@ use crate::frontend::cli::commands::sweep::counted_runs::{PassedRun, StoredRuns}
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
-use crate::search::sweep::{Batch, Outcome, Shard, run_seed, shares_state, source_in, tested_programs};
-use crate::simulator::Simulator;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{Batch, Outcome, Shard, run_seed, shares_state, source_in, tested_programs};
 use std::num::NonZeroU64;
 use std::time::{Duration, Instant};
 

@@ -1,8 +1,8 @@
 //! Reads the hashes in the progress that 0.1.7 saved.
 
-use crate::files::tested::{FileState, TestedProgram, hash};
-use crate::scenarios::SystemDescription;
-use crate::search::sweep::tested_programs;
+use seaworthy_search::files::tested::{FileState, TestedProgram, hash};
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::sweep::tested_programs;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fs;

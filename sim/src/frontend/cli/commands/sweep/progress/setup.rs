@@ -2,14 +2,14 @@
 //! that is tested now.
 
 use super::old_files::OldFiles;
-use crate::base::time::Span;
-use crate::files::tested::TestedProgram;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::scenarios::{SystemDescription, UsedImage};
-use crate::search::sweep::{
+use seaworthy_engine::base::time::Span;
+use seaworthy_search::files::tested::TestedProgram;
+use seaworthy_search::scenarios::{SystemDescription, UsedImage};
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{
     KnownFile, PlannedBatch, image_differences, named_list, program_differences, tested_programs,
 };
-use crate::simulator::Simulator;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
