@@ -1,7 +1,7 @@
 //! The part of Seaworthy that searches real programs: servers with sockets and files, and anything that runs in another process.
 //!
-//! `seaworthy-search` knows how to make many runs, but asks a [`Subject`](seaworthy_search::subject::Subject) for everything that
-//! depends on the kind of system. This crate is the subject for servers. It draws their scenarios, repeats a run until its verdict
+//! `seaworthy-search` knows how to make many runs, but only of state machines. This crate is its
+//! [`SearchStrategy`](seaworthy_search::strategy::SearchStrategy) for servers. It draws their scenarios, repeats a run until its verdict
 //! can be trusted, and shrinks and explains their failures. A server that is written in Rust needs nothing more.
 //!
 //! The feature `process` adds the module of that name, which starts other programs. It reads system files, images and compose files,
@@ -29,8 +29,8 @@ pub mod similar_runs;
 mod shrink;
 mod tested;
 pub mod inputs;
-mod subject;
+mod strategy;
 #[cfg(feature = "process")]
 pub mod process;
 
-pub use subject::subject_of;
+pub use strategy::strategy_for;

@@ -7,7 +7,7 @@ use crate::generators::{FULL_RAFT, GENERATORS, Generator};
 use crate::linked::{self, Simulated};
 use crate::scenarios::{Diagnostics, Problem, SystemDescription};
 use crate::simulator::Simulator;
-use crate::subject::StateMachines;
+use crate::strategy::SearchStrategy;
 use seaworthy_core::Raft;
 use seaworthy_core::kv::Store;
 use seaworthy_engine::base::declaration::Declaration;
@@ -29,7 +29,8 @@ impl Default for Simulator {
     fn default() -> Self {
         let specification = Store::specification();
         let declaration = Declaration::of::<<Raft as Simulated>::Replica>();
-        let description = linked::description::<Raft>(&specification, &StateMachines, declaration);
+        let description =
+            linked::description::<Raft>(&specification, SearchStrategy::STATE_MACHINES, declaration);
         linked::simulator::<Raft>(description, specification)
     }
 }

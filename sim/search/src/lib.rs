@@ -5,8 +5,8 @@
 //! ones. [`sweep`] runs them with many seeds, each through a [`simulator`]. When a run fails, [`shrink`] looks for a smaller one that
 //! fails in the same way, and [`output`] explains and saves it. [`guided`] is another search, which a fuzzer steers.
 //!
-//! State machines and servers need different generators, shrinkers and explanations. The search asks a [`Subject`](subject::Subject)
-//! for these, and contains only those for state machines. `seaworthy-systems` has those for servers.
+//! State machines and servers need different generators, shrinkers and explanations. This crate has those for state machines,
+//! and `seaworthy-systems` replaces them for servers through a [`SearchStrategy`](strategy::SearchStrategy).
 //!
 //! This crate's interface changes with every version, so depend on `seaworthy-sim` instead.
 
@@ -17,7 +17,7 @@
     reason = "most items are public only for `seaworthy-sim` and `seaworthy-systems`"
 )]
 
-pub mod subject;
+pub mod strategy;
 pub mod files;
 pub mod scenarios;
 pub mod simulator;

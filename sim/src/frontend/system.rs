@@ -234,7 +234,7 @@ impl<S: Simulated> System<S> {
 
     pub(crate) fn description(&self) -> SystemDescription {
         let declaration = self.declaration();
-        linked::description::<S>(&self.specification, subject_of(&declaration), declaration)
+        linked::description::<S>(&self.specification, strategy_for(&declaration), declaration)
     }
 
     fn with(mut self, custom: CustomProperty<S::Application>) -> Self {
@@ -270,10 +270,10 @@ impl Switches {
 }
 
 #[cfg(feature = "servers")]
-use seaworthy_systems::subject_of;
+use seaworthy_systems::strategy_for;
 
 #[cfg(not(feature = "servers"))]
-fn subject_of(declaration: &Declaration) -> &'static dyn seaworthy_search::subject::Subject {
+fn strategy_for(declaration: &Declaration) -> seaworthy_search::strategy::SearchStrategy {
     assert!(declaration.server.is_none(), "to test a server, turn on the feature `servers` of seaworthy-sim");
-    &seaworthy_search::subject::StateMachines
+    seaworthy_search::strategy::SearchStrategy::STATE_MACHINES
 }

@@ -44,7 +44,7 @@ fn run_as(
     let random = &mut Randomness::seeded(seed);
     let (report, mut recording) =
         run_replica::<ToyServer>(&(), &Store::specification(), &scenario, random, settings);
-    seaworthy_search::subject::set_subject(&mut recording, system.subject);
+    system.strategy.attach_to(&mut recording);
     (report, recording)
 }
 

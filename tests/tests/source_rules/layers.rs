@@ -6,17 +6,21 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Each layer, from the lowest, with those from which it may import.
-const LAYERS: [(&str, &[&str]); 11] = [
+const LAYERS: [(&str, &[&str]); 12] = [
     ("base", &[]),
     ("files", &[]),
     ("interface", &["base"]),
     ("checking", &["base"]),
-    ("scenarios", &["base", "files", "interface"]),
+    ("strategy", &["engine"]),
+    ("scenarios", &["base", "files", "interface", "strategy"]),
     ("engine", &["base", "interface", "checking", "scenarios"]),
-    ("simulator", &["base", "interface", "checking", "scenarios", "engine"]),
+    ("simulator", &["base", "interface", "checking", "strategy", "scenarios", "engine"]),
     ("systems", &["base", "files", "interface", "checking", "scenarios", "engine", "simulator"]),
-    ("output", &["base", "files", "interface", "checking", "scenarios", "engine"]),
-    ("search", &["base", "files", "interface", "checking", "scenarios", "engine", "simulator", "output"]),
+    ("output", &["base", "files", "interface", "checking", "strategy", "scenarios", "engine"]),
+    (
+        "search",
+        &["base", "files", "interface", "checking", "strategy", "scenarios", "engine", "simulator", "output"],
+    ),
     (
         "frontend",
         &[
@@ -50,9 +54,6 @@ const SEARCH: [&str; 9] = [
     "built_in",
 ];
 
-/// The module of the trait through which the layers of `sim/search` reach the code for one kind of system. It belongs to none of them.
-pub(crate) const SUBJECT: &str = "subject";
-
 fn layer_of(module: &str) -> &str {
     if SEARCH.contains(&module) { "search" } else { module }
 }
@@ -60,19 +61,14 @@ fn layer_of(module: &str) -> &str {
 /// The lines that break the order. A re-export of `lib.rs` would hide the layer of an item, so only the top one may use it.
 fn violations(imports: &Imports) -> Vec<String> {
     let mut found = Vec::new();
-    for (module, imported) in
-        imports.iter().filter(|(module, _)| !EXPORTS.contains(&module.as_str()) && *module != SUBJECT)
-    {
+    for (module, imported) in imports.iter().filter(|(module, _)| !EXPORTS.contains(&module.as_str())) {
         let module = layer_of(module);
         let Some((_, allowed)) = LAYERS.iter().find(|(layer, _)| *layer == module) else {
             found.push(format!("{module} is no layer"));
             continue;
         };
         let is_allowed = |name: &str| {
-            name == module
-                || name == SUBJECT
-                || module == "frontend" && !EXPORTS.contains(&name)
-                || allowed.contains(&name)
+            name == module || module == "frontend" && !EXPORTS.contains(&name) || allowed.contains(&name)
         };
         found.extend(
             imported.iter().filter(|(name, _)| !is_allowed(layer_of(name))).map(|(_, line)| line.clone()),
@@ -83,13 +79,17 @@ fn violations(imports: &Imports) -> Vec<String> {
 
 #[test]
 fn each_layer_imports_only_from_those_below_it() {
+    // The search's layers lie between those of the engine, so its imports from there count too. Our Raft is exempt, because the
+    // search has to name it in order to offer it.
+    let read = |path: &Path| {
+        let text = read(path)?.replace("seaworthy_engine::systems::", "our_raft::");
+        Some(text.replace("seaworthy_engine::", "crate::"))
+    };
     let mut layers = BTreeSet::new();
     for root in ["sim/engine/src/lib.rs", "sim/search/src/lib.rs", "sim/src/lib.rs"] {
         let imports = Modules::read(root, &read).of_top_level();
         assert_eq!(violations(&imports), [] as [&str; 0]);
-        layers.extend(
-            imports.keys().filter(|module| *module != SUBJECT).map(|module| layer_of(module).to_owned()),
-        );
+        layers.extend(imports.keys().map(|module| layer_of(module).to_owned()));
     }
     assert_eq!(layers.len(), LAYERS.len() + EXPORTS.len());
 }

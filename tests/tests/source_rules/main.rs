@@ -174,11 +174,7 @@ fn checkers_see_only_observations() {
 #[test]
 fn modules_do_not_import_each_other_in_a_circle() {
     for name in SIMULATOR.into_iter().chain(["server", "sdk/executor", "tokio"]) {
-        let mut imports = Modules::read(&format!("{name}/src/lib.rs"), &read).between_siblings();
-        // Each part of the search calls the trait `Subject`, whose methods take the types of these parts.
-        if name == "sim/search" {
-            imports.get_mut(layers::SUBJECT).expect("the search defines it").clear();
-        }
+        let imports = Modules::read(&format!("{name}/src/lib.rs"), &read).between_siblings();
         if let Some(lines) = shortest_circle(&imports) {
             panic!("these lines import modules in a circle:\n{}", lines.join("\n"));
         }

@@ -1,10 +1,9 @@
-use crate::subject::SERVERS;
+use crate::strategy::SERVERS;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::engine::trace::{Note, TraceEvent, TraceLine};
 use seaworthy_search::built_in::run_recorded;
 use seaworthy_search::output::explanation::explain;
 use seaworthy_search::scenarios::{bundled, parse};
-use seaworthy_search::subject::set_subject;
 
 #[test]
 fn the_story_of_a_server_has_yields_only_after_shrinking() {
@@ -21,7 +20,7 @@ fn the_story_of_a_server_has_yields_only_after_shrinking() {
         });
     }
     recording.is_of_server = true;
-    set_subject(&mut recording, &SERVERS);
+    SERVERS.attach_to(&mut recording);
     for is_shrunk in [false, true] {
         recording.is_shrunk = is_shrunk;
         let text = explain(&report, &recording).join("\n");

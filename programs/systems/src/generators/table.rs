@@ -3,11 +3,10 @@
 use super::{each_exchange, first_faults, long_runs, short_runs, situations, upgrades, windows};
 use seaworthy_search::generators::language::script::Script;
 use seaworthy_search::generators::{
-    EACH_EXCHANGE, FILE_FAULTS, FIRST_FAULTS, Generator, RETURNS, SERVERS, SITUATIONS, UPGRADES, WALK,
-    WINDOWS,
+    EACH_EXCHANGE, FILE_FAULTS, FIRST_FAULTS, Generator, RETURNS, SERVERS, SITUATIONS, ScenarioWriter,
+    UPGRADES, WALK, WINDOWS,
 };
 use seaworthy_search::scenarios::SystemDescription;
-use seaworthy_search::subject::{StateMachines, Subject};
 
 /// A new generator takes its shares from others that apply to the same systems, because scripts rely on the sum for each system.
 struct Row {
@@ -42,7 +41,7 @@ static ROWS: [Row; 9] = [
     Row { generator: &EACH_EXCHANGE, shares: [0, 45, 20, 38], write: each_exchange::write },
 ];
 
-/// See [`Subject::share`]. A generator for state machines runs on a server only if the user names it.
+/// See [`ScenarioWriter::share`]. A generator for state machines runs on a server only if the user names it.
 pub(crate) fn share(generator: &Generator, system: &SystemDescription) -> Option<u64> {
     let Some(row) = Row::of(generator) else { return Some(0) };
     let suits = (generator.name != SITUATIONS.name || situations::is_cluster(system))
@@ -51,9 +50,11 @@ pub(crate) fn share(generator: &Generator, system: &SystemDescription) -> Option
     suits.then(|| row.shares[Shape::of(system) as usize])
 }
 
-/// See [`Subject::write`].
+/// See [`ScenarioWriter::write`].
 pub(crate) fn write(generator: &Generator, script: &mut Script<'_>) {
-    let Some(row) = Row::of(generator) else { return StateMachines.write(generator, script) };
+    let Some(row) = Row::of(generator) else {
+        return (ScenarioWriter::STATE_MACHINES.write)(generator, script);
+    };
     script.runs_per_round = row.runs_per_round(script.system);
     match windows::named(generator.name) {
         Some(window) => short_runs::write_window(script, Some(window)),

@@ -26,7 +26,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 fn server_with(server: ServerDesign) -> SystemDescription {
-    let mut system = SystemDescription { subject: &crate::subject::SERVERS, ..FULL_RAFT.clone() };
+    let mut system = SystemDescription { strategy: crate::strategy::SERVERS, ..FULL_RAFT.clone() };
     system.declaration.capabilities = Capabilities::BASIC;
     system.declaration = system.declaration.with_design(Design::new().server(server)).unwrap();
     system.fault_points = &["yield", "stall"];
@@ -44,7 +44,7 @@ fn scenarios(system: &SystemDescription) -> Vec<Scenario> {
 #[test]
 fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
     for (number, mut system) in (0..).zip(systems()) {
-        system.subject = &crate::subject::SERVERS;
+        system.strategy = crate::strategy::SERVERS;
         let mut draw = Draw::seeded(!number);
         let ruled_out = Vec::from_iter(FAULT_KINDS.iter().filter(|_| draw.one_in(5)).map(|kind| kind.name()));
         let mut server =
@@ -262,7 +262,7 @@ fn a_correct_system_passes_and_answers_some_hundred_operations() {
     for [heartbeat, min, max] in
         [[100, 1_000, 2_000], [1_000, 4_000, 9_000]].map(|all| all.map(Duration::from_millis))
     {
-        let mut system = SystemDescription { subject: &crate::subject::SERVERS, ..FULL_RAFT.clone() };
+        let mut system = SystemDescription { strategy: crate::strategy::SERVERS, ..FULL_RAFT.clone() };
         system.declaration =
             system.declaration.with_design(Design::new().timeouts(heartbeat, min, max)).unwrap();
         let reports = Vec::from_iter((0..60).map(|seed| run(&SERVERS.scenario(seed, &system), seed)));

@@ -18,7 +18,7 @@ pub mod pack;
 pub mod export;
 pub mod features;
 
-use crate::subject::subject_of;
+use crate::strategy::strategy_for;
 use crate::tested::{self, ProgramFiles, RealTime};
 use child::Child;
 use code_observer::HostObserver;
@@ -173,7 +173,7 @@ impl ProcessSystem {
         let bugs = leaked(&hello.bugs).iter().copied().map(InjectedBug::named).collect();
         let declaration = hello.declaration.clone().expect("`parse` has set it");
         let description = SystemDescription {
-            subject: subject_of(&declaration),
+            strategy: strategy_for(&declaration),
             properties: hello.properties.iter().map(|own| (Property::custom(&own.name), own.holds)).collect(),
             marks: leaked(&hello.marks),
             fault_points: leaked(&hello.fault_points),

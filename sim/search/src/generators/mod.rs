@@ -5,7 +5,7 @@
 //! the order of a few moves, and draw everything else. `CONTRIBUTING.md` in the repository has the steps to add one.
 //!
 //! The generators for servers have only a name and a description here, because lists and stored results mention them whichever
-//! system is tested. Their [`Subject`](crate::subject::Subject) has their moves and their shares.
+//! system is tested. The [`ScenarioWriter`] for servers has their moves and their shares.
 
 pub mod language;
 mod staged;
@@ -76,6 +76,30 @@ pub(crate) struct Shares {
     /// The share for any other system. The checkers see less of it, so a mistake shows only when an entry is lost, which takes
     /// more changes of leader.
     pub(crate) other: u64,
+}
+
+/// How the generators write scenarios for one kind of system. This is a part of its search strategy.
+pub struct ScenarioWriter {
+    /// Returns how many runs of each seed in the mix a generator gets, or `None` if it has no scenarios for this system.
+    pub share: fn(&Generator, &SystemDescription) -> Option<u64>,
+    /// Makes the moves of a generator on an empty script, which has the seed and the description of the system.
+    pub write: fn(&Generator, &mut Script<'_>),
+}
+
+impl ScenarioWriter {
+    pub const STATE_MACHINES: Self = Self {
+        share: |generator, system| {
+            let shares = generator.write.and(Some(generator.shares))?;
+            Some(if system.shows_raft_state() { shares.raft } else { shares.other })
+        },
+        write: |generator, script| {
+            generator.write.expect("a generator for servers does not suit a state machine")(script);
+        },
+    };
+
+    fn of(system: &SystemDescription) -> &'static Self {
+        system.strategy.part().unwrap_or(&Self::STATE_MACHINES)
+    }
 }
 
 /// Declares a constant for each generator, and the list of all of them.
@@ -363,7 +387,8 @@ impl Generator {
     /// How many of a seed's runs this generator gets. If the system has two versions, each generator keeps a quarter of its usual
     /// share, and `upgrades` takes the rest.
     pub fn share(&self, system: &SystemDescription) -> u64 {
-        let usual_share = |generator: &Self| system.subject.share(generator, system).unwrap_or(0);
+        let usual_share =
+            |generator: &Self| (ScenarioWriter::of(system).share)(generator, system).unwrap_or(0);
         let quarter = |generator: &Self| usual_share(generator).div_ceil(4);
         if !system.declaration.design.upgrades {
             usual_share(self)
@@ -403,7 +428,7 @@ impl Generator {
             || (self.name == MUTANTS.name && declaration.server.is_some());
         !is_ruled_out
             && (self.applies_to)(&declaration.capabilities)
-            && system.subject.share(self, system).is_some()
+            && (ScenarioWriter::of(system).share)(self, system).is_some()
     }
 
     /// The scenario of `seed`, which is valid for the system. It is named after the generator and the seed.
@@ -437,7 +462,7 @@ impl Generator {
         if is_in_mix {
             script.draw.allow_extremes(seed);
         }
-        system.subject.write(self, &mut script);
+        (ScenarioWriter::of(system).write)(self, &mut script);
         script
     }
 }

@@ -10,7 +10,7 @@ use super::language::draw::Odds::{self, AllButOneIn, OneIn};
 use super::language::draw::{Draw, whole_micros};
 use super::language::script::{FIRST_LEADER, Script};
 use super::language::settings::Setting::*;
-use super::{GENERATORS, Generator, RECOVERIES, SWARM, UPGRADES};
+use super::{GENERATORS, Generator, RECOVERIES, SWARM, ScenarioWriter, UPGRADES};
 use crate::scenarios::SystemDescription;
 use seaworthy_engine::base::capabilities::Feature;
 use seaworthy_engine::base::time::Span;
@@ -34,7 +34,7 @@ pub(super) fn write_parent(script: &mut Script<'_>) {
     let weighted = GENERATORS.iter().filter(is_parent).map(|parent| (parent, parent.share(system) as u32));
     let parent = script.draw.of(&Vec::from_iter(weighted));
     script.variations = Some(Draw::seeded(!script.seed));
-    system.subject.write(parent, script);
+    (ScenarioWriter::of(system).write)(parent, script);
 }
 
 /// Changes the limits of `scenario`, and adds a fault burst. Most bursts begin early, so that they disturb the plot.

@@ -5,7 +5,7 @@ mod library_logs;
 
 use crate::scenarios::SystemDescription;
 use crate::simulator::Simulator;
-use crate::subject::Subject;
+use crate::strategy::SearchStrategy;
 use crate::sweep::spawn_for_runs;
 use library_logs::{OnThread, Run, run_with_logs};
 use seaworthy_core::kv::Store;
@@ -109,7 +109,7 @@ pub fn simulator<S: Simulated>(
 /// Describes a system. A user's crate compiles this after each edit, so the work is in functions without type parameters.
 pub fn description<S: Simulated>(
     specification: &Specification<S::Application>,
-    subject: &'static dyn Subject,
+    strategy: SearchStrategy,
     declaration: Declaration,
 ) -> SystemDescription {
     let commands = by_application(
@@ -128,7 +128,7 @@ pub fn description<S: Simulated>(
     };
     let bugs = S::ReplicaWithBugs::declared_bugs();
     S::describe(
-        described.description(subject, declaration, bugs, commands, properties.collect()),
+        described.description(strategy, declaration, bugs, commands, properties.collect()),
         specification,
     )
 }
@@ -160,7 +160,7 @@ struct Described {
 impl Described {
     fn description(
         self,
-        subject: &'static dyn Subject,
+        strategy: SearchStrategy,
         declaration: Declaration,
         bugs: Vec<InjectedBug>,
         commands: Arc<dyn CommandText>,
@@ -171,7 +171,7 @@ impl Described {
             None => self.system.to_owned(),
         };
         SystemDescription {
-            subject,
+            strategy,
             properties,
             marks: self.marks,
             fault_points: self.fault_points,

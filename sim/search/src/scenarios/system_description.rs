@@ -2,7 +2,7 @@
 
 use super::surveyor::Surveyor;
 use crate::files::tested::TestedFiles;
-use crate::subject::{StateMachines, Subject};
+use crate::strategy::SearchStrategy;
 use seaworthy_engine::base::capabilities::Feature;
 use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::base::fault::FaultKind;
@@ -36,7 +36,7 @@ pub struct SystemDescription {
     pub declaration: Declaration,
     /// How systems of its kind are searched.
     #[doc(hidden)]
-    pub subject: &'static dyn Subject,
+    pub strategy: SearchStrategy,
     /// The narrowest class of bundled scenarios that it must pass.
     #[doc(hidden)]
     pub class: HoldsFor,
@@ -135,7 +135,7 @@ impl SystemDescription {
                 HoldsFor::AnySystem
             },
             declaration,
-            subject: &StateMachines,
+            strategy: SearchStrategy::STATE_MACHINES,
             bugs: bugs.into(),
             marks: &[],
             fault_points: &[],

@@ -23,7 +23,7 @@
 //! get there.
 //!
 //! A scenario that misses an expectation keeps its times and values (`missed_expectation`). A server's violation is shrunk in
-//! other steps, which need far fewer runs, and which its [`Subject`](crate::subject::Subject) supplies.
+//! other steps, which need far fewer runs, and which the [`Shrinker`] for servers supplies.
 //!
 //! The result is a function of the scenario, the seed and the number of candidates, unless the shrinker is stopped early. It
 //! does not depend on the number of threads.
@@ -242,7 +242,7 @@ pub fn shrink_with_premise(
         .system()
         .validate(scenario)
         .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
-    let shrinker = options.simulator.system().subject.shrinker();
+    let shrinker = Shrinker::of(options.simulator);
     let resolved = resolved_waits::same_failure_without_waits(options.simulator, scenario, seed);
     let scenario = resolved.as_ref().map_or(scenario, |resolved| &resolved.scenario);
     let mut search = Search::begin(scenario, seed, options, premise, shrinker.has_slow_runs)?;
@@ -266,7 +266,7 @@ pub fn shrink_with_premise(
     Ok(search.finish())
 }
 
-/// How the violations of one kind of system are shrunk.
+/// How the violations of one kind of system are shrunk. This is a part of its search strategy.
 pub struct Shrinker {
     /// Runs all steps on the search's best scenario.
     pub reduce: fn(&mut Search<'_>),
@@ -274,6 +274,14 @@ pub struct Shrinker {
     pub has_slow_runs: bool,
     /// Rewrites a scenario that fails at a seed, so that it keeps failing when the program changes. Returns `None` if nothing helps.
     pub pin: fn(&Simulator, &Scenario, u64) -> Option<Scenario>,
+}
+
+impl Shrinker {
+    const STATE_MACHINES: Self = Self { reduce, has_slow_runs: false, pin: |_, _, _| None };
+
+    fn of(simulator: &Simulator) -> &'static Self {
+        simulator.system().strategy.part().unwrap_or(&Self::STATE_MACHINES)
+    }
 }
 
 /// Makes all attempts to shrink a violation of a state machine.

@@ -2,7 +2,7 @@
 
 use super::name_and_claim::{labelled, regression_claim, regression_name};
 use super::size::repairs_of_run;
-use super::{Failure, ShrunkScenario, Size};
+use super::{Failure, Shrinker, ShrunkScenario, Size};
 use crate::simulator::{RunRequest, Simulator};
 use seaworthy_engine::base::catch_panic::catch_panic;
 use seaworthy_engine::base::interruption::has_ended_a_run;
@@ -93,7 +93,7 @@ impl ShrunkScenario {
                 scenario = longer;
             }
         }
-        let pin = simulator.system().subject.shrinker().pin;
+        let pin = Shrinker::of(simulator).pin;
         if let Some(pinned) = pin(simulator, &scenario, self.seed) {
             let tried = [self.seed].into_iter().chain(self.other_seeds(stop));
             let failing = tried.filter(|seed| fails_like(&report, simulator, &pinned, *seed));

@@ -8,7 +8,7 @@ pub use request::RunRequest;
 
 use crate::scenarios::SystemDescription;
 use crate::scenarios::journal::{self, NotedRun};
-use crate::subject::{Subject, set_subject};
+use crate::strategy::SearchStrategy;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::property::broken_rules::BrokenRules;
 use seaworthy_engine::base::randomness::Randomness;
@@ -49,6 +49,22 @@ pub trait DeterminismCheck: Any + Send + Sync {
     fn disturbance(&self) -> Option<&'static str>;
 }
 
+/// How the runs of one kind of system are made. This is a part of its search strategy.
+pub struct Executor {
+    /// Makes a run and judges it. It may make further runs before it trusts the verdict.
+    pub execute: fn(&Simulator, RunRequest<'_>) -> (RunReport, Recording),
+}
+
+impl Executor {
+    const STATE_MACHINES: Self = Self {
+        execute: |simulator, request| {
+            simulator.perform(request, &|scenario, random, settings| {
+                simulator.run_once(scenario, random, settings)
+            })
+        },
+    };
+}
+
 impl Simulator {
     pub fn new(
         system: SystemDescription,
@@ -66,8 +82,8 @@ impl Simulator {
     }
 
     /// Returns a simulator of the same system that is searched in another way.
-    pub fn with_subject(&self, subject: &'static dyn Subject) -> Self {
-        Self { system: SystemDescription { subject, ..self.system.clone() }, ..self.clone() }
+    pub fn with_strategy(&self, strategy: SearchStrategy) -> Self {
+        Self { system: SystemDescription { strategy, ..self.system.clone() }, ..self.clone() }
     }
 
     /// Returns a simulator whose checkers see only this part of each run.
@@ -149,17 +165,18 @@ impl Simulator {
                 Arc::new(move |scenario, random, settings| check.run_again(scenario, random, settings));
             return Self { run, ..self.clone() }.execute(request);
         }
-        self.system.subject.run(self, request)
+        let executor: &Executor = self.system.strategy.part().unwrap_or(&Executor::STATE_MACHINES);
+        (executor.execute)(self, request)
     }
 
-    /// Prepares the run of a request, lets `judged` make it, and marks the result with its origin. Only a [`Subject`] calls this.
+    /// Prepares the run of a request, lets `judged` make it, and marks the result with its origin. Only an [`Executor`] calls this.
     pub fn perform(&self, request: RunRequest<'_>, judged: Judged<'_>) -> (RunReport, Recording) {
         let settings = request.settings(self.settings(request.options));
         let RunRequest { scenario, seed, .. } = request;
         let random = request.random.unwrap_or_else(|| Randomness::seeded(seed));
         let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
         let (report, mut recording) = judged(scenario, &random, settings);
-        set_subject(&mut recording, self.system.subject);
+        self.system.strategy.attach_to(&mut recording);
         (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
     }
 

@@ -7,13 +7,19 @@ use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::scenarios::Scenario;
 
-/// The control runs that only one kind of system has.
+/// The control runs that only one kind of system has. This is a part of its search strategy, which state machines lack.
 pub struct Controls {
     /// Whether a run has any that may take seconds each.
     pub are_slow: fn(&Simulator, &Scenario, &RunReport) -> bool,
     /// Makes them, and returns a sentence about each thing that the failure needs. What the explanation has to know goes into the
     /// recording.
     pub compare: fn(&Simulator, &Scenario, &RunReport, &mut Recording) -> Vec<String>,
+}
+
+impl Controls {
+    fn of(simulator: &Simulator) -> Option<&'static Self> {
+        simulator.system().strategy.part()
+    }
 }
 
 /// Whether the system is a server in other processes, whose runs may take seconds each.
@@ -24,11 +30,7 @@ pub fn has_slow_runs(simulator: &Simulator) -> bool {
 
 /// Whether a run has controls, and they may take seconds each.
 pub fn has_slow_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) -> bool {
-    simulator
-        .system()
-        .subject
-        .controls()
-        .is_some_and(|controls| (controls.are_slow)(simulator, scenario, report))
+    Controls::of(simulator).is_some_and(|controls| (controls.are_slow)(simulator, scenario, report))
 }
 
 /// Adds the results to the recording. Does nothing for most runs.
@@ -40,7 +42,7 @@ pub fn compare_with_controls(
 ) {
     recording.without_bugs = failure_without_bugs(simulator, scenario, report);
     compare_with_one_version(simulator, scenario, report, recording);
-    if let Some(controls) = simulator.system().subject.controls() {
+    if let Some(controls) = Controls::of(simulator) {
         recording.needed_faults = (controls.compare)(simulator, scenario, report, recording);
     }
 }

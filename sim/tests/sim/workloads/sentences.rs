@@ -107,7 +107,7 @@ pub(super) fn run_recorded(scenario: &serde_json::Value, seed: u64) -> (RunRepor
         &mut Randomness::seeded(seed),
         settings,
     );
-    seaworthy_search::subject::set_subject(&mut recording, seaworthy_systems::subject_of(&declaration));
+    seaworthy_systems::strategy_for(&declaration).attach_to(&mut recording);
     let is_fault =
         |event: &TraceEvent| matches!(event, TraceEvent::Ended(Ending::PowerLoss | Ending::Killed));
     if let Some(last) =

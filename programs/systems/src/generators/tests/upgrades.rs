@@ -17,7 +17,7 @@ fn server(design: ServerDesign) -> SystemDescription {
     let design =
         Design::new().server(design.operator_command("compact")).cluster_sizes([1, 3, 5]).downgrades();
     let declaration = Declaration::new(Capabilities::BASIC).with_design(design).unwrap();
-    SystemDescription { declaration, subject: &crate::subject::SERVERS, ..FULL_RAFT.clone() }
+    SystemDescription { declaration, strategy: crate::strategy::SERVERS, ..FULL_RAFT.clone() }
 }
 
 fn systems_with_two_versions() -> impl Iterator<Item = SystemDescription> {

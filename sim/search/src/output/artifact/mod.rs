@@ -34,10 +34,10 @@ pub(crate) use record::{HistoryKind, ResultRecord};
 pub use record::{HistoryRecord, TraceRecord};
 pub use replay_comparison::{Difference, ReplayOutcome, compare_traces};
 
+use super::explanation::Explainer;
 use crate::files::{self, Readers, write_draft};
 use crate::output::explanation::explain;
 use crate::scenarios::Diagnostics;
-use crate::subject::subject_of;
 use seaworthy_engine::base::program::{program, test_command};
 use seaworthy_engine::base::property::{Evidence, Property};
 use seaworthy_engine::base::safe_text::{path_argument, portable_path};
@@ -219,7 +219,7 @@ fn contents(
         let omitted = &recording.omitted;
         files.push((TRACE, compressed_lines(trace[omitted.carried_lines..].iter().map(TraceRecord::from))?));
     }
-    if let Some(json) = recording.and_then(|recording| subject_of(recording).inputs(recording)) {
+    if let Some(json) = recording.and_then(|recording| (Explainer::of(recording).inputs)(recording)) {
         files.push((INPUTS, file_text(&json?)));
     }
     files.extend([

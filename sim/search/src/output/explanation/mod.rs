@@ -11,7 +11,7 @@
 //!    survived shrinking.
 //! 5. `step_text` and `summary` describe the best steps in words.
 //!
-//! A server's run produces different trace lines, so its [`Subject`](crate::subject::Subject) selects from those instead.
+//! A server's run produces different trace lines, so the [`Explainer`] for servers selects from those instead.
 //!
 //! All of this uses only what the checkers see, so it works for every system. The less a system exposes, the more its
 //! explanation relies on the recent causal past. The report and the [page](super::viewer) show the same
@@ -49,12 +49,11 @@ pub use property_text::statement_for;
 pub use services::{line_with_names, with_names};
 
 use crate::output::wrapping;
-use crate::subject::subject_of;
+use crate::strategy::SearchStrategy;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::OperationId;
-use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::property::Subjects;
 use seaworthy_engine::base::property::rule::{OF_APPLICATIONS, OF_LAGGING_NODES, OF_LIVELOCKS};
+use seaworthy_engine::base::property::{Property, Subjects};
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::RunReport;
@@ -149,6 +148,23 @@ fn is_about_progress(property: Property) -> bool {
     matches!(property, Property::Liveness | Property::Availability) || of_requests.contains(&property)
 }
 
+/// How the failures of one kind of system are explained. This is a part of its search strategy.
+pub struct Explainer {
+    /// Adds the steps that led to a failure to an explanation, which already has the statement and the notes that any system gets.
+    pub explain: fn(Explanation, &RunReport, &Recording, &Subjects) -> Explanation,
+    /// Describes what a run has taken from the real machine, as the JSON that is saved with a failure. Returns `None` if it took
+    /// nothing.
+    pub inputs: fn(&Recording) -> Option<serde_json::Result<String>>,
+}
+
+impl Explainer {
+    const STATE_MACHINES: Self = Self { explain: Explanation::with_steps_of_state_machine, inputs: |_| None };
+
+    pub(super) fn of(recording: &Recording) -> &'static Self {
+        SearchStrategy::of_recording(recording).part().unwrap_or(&Self::STATE_MACHINES)
+    }
+}
+
 impl Explanation {
     /// Explains the violation or the missed expectation of a run.
     pub fn new(report: &RunReport, recording: &Recording) -> Self {
@@ -164,7 +180,7 @@ impl Explanation {
         let subjects = subjects_of(report, recording);
         let names = &recording.services;
         notes.extend(versions::notes(report, recording).iter().map(|note| with_names(note, names)));
-        subject_of(recording).explain(
+        (Explainer::of(recording).explain)(
             Self { statement, notes, ..Self::default() },
             report,
             recording,
@@ -173,7 +189,7 @@ impl Explanation {
     }
 
     /// Completes the explanation with the steps that establish the facts, and those that led to them.
-    pub(crate) fn with_steps_of_state_machine(
+    fn with_steps_of_state_machine(
         self,
         report: &RunReport,
         recording: &Recording,

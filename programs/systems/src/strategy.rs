@@ -1,0 +1,50 @@
+//! The parts of the search that are different for servers. A server is shrunk by few slow runs, and explained by the path of its data.
+
+use crate::generators::table;
+use crate::inputs::Inputs;
+use crate::runs::ServerRuns;
+use crate::{controls, explanation, shrink, similar_runs};
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_search::generators::ScenarioWriter;
+use seaworthy_search::output::explanation::Explainer;
+use seaworthy_search::shrink::Shrinker;
+use seaworthy_search::simulator::Executor;
+use seaworthy_search::strategy::SearchStrategy;
+use seaworthy_search::sweep::Controls;
+
+/// Returns the strategy for a system that may be either a server or a state machine.
+pub fn strategy_for(declaration: &Declaration) -> SearchStrategy {
+    if declaration.server.is_some() { SERVERS } else { SearchStrategy::STATE_MACHINES }
+}
+
+pub(crate) static SERVERS: SearchStrategy =
+    SearchStrategy::replacing(&[&EXECUTOR, &WRITER, &EXPLAINER, &CONTROLS, &SHRINKER]);
+
+/// The strategy for a caller that only wants to know whether variants of a failed run fail too.
+static WITHOUT_CONTROLS: SearchStrategy =
+    SearchStrategy::replacing(&[&EXECUTOR_WITHOUT_CONTROLS, &WRITER, &EXPLAINER, &CONTROLS, &SHRINKER]);
+
+static EXECUTOR: Executor =
+    Executor { execute: |simulator, request| ServerRuns::new(simulator, true).execute(request) };
+
+static EXECUTOR_WITHOUT_CONTROLS: Executor =
+    Executor { execute: |simulator, request| ServerRuns::new(simulator, false).execute(request) };
+
+static WRITER: ScenarioWriter = ScenarioWriter { share: table::share, write: table::write };
+
+static EXPLAINER: Explainer = Explainer {
+    explain: explanation::explain,
+    inputs: |recording| {
+        (!recording.inputs.is_empty()).then(|| serde_json::to_string_pretty(&Inputs::of(recording)))
+    },
+};
+
+static CONTROLS: Controls = Controls {
+    are_slow: controls::are_slow,
+    compare: |simulator, scenario, report, recording| {
+        controls::compare(&simulator.with_strategy(WITHOUT_CONTROLS), scenario, report, recording)
+    },
+};
+
+static SHRINKER: Shrinker =
+    Shrinker { reduce: shrink::reduce, has_slow_runs: true, pin: similar_runs::with_pinned_stalls };
