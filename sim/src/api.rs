@@ -37,7 +37,7 @@ pub mod capabilities {
     //! Declare what a system exposes to the checkers, what it assumes about the network, and which features it
     //! supports.
 
-    pub use seaworthy_engine::base::capabilities::{Activation, Capabilities, Feature, Shows};
+    pub use seaworthy_engine::base::declarations::capabilities::{Activation, Capabilities, Feature, Shows};
 }
 
 pub mod randomness {
@@ -219,7 +219,7 @@ pub mod scenario {
         //! The types that make up a scenario file. Their doc comments also serve as the descriptions in the JSON Schema.
         //! Every field except `name` and `claim` has a default, and unknown fields are rejected.
 
-        pub use seaworthy_engine::base::host_fault::HostFault;
+        pub use seaworthy_engine::base::fault::host_fault::HostFault;
         pub use seaworthy_engine::base::workloads::Kind as WorkloadName;
         pub use seaworthy_engine::scenarios::model::{
             Action, Clock, Cluster, CommandName, CpuOfNode, Cpus, CrashPoint, Disk, Disks, Distribution,

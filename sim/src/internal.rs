@@ -3,7 +3,7 @@
 #[cfg(feature = "fuzzing")]
 pub use crate::frontend::fuzz::built_in_targets;
 pub use crate::frontend::fuzz::fuzz_target;
-pub use seaworthy_engine::base::catch_panic::catch_panic;
+pub use seaworthy_engine::base::execution::catch_panic::catch_panic;
 pub use seaworthy_engine::base::fault::SWARM_FAULTS;
 pub use seaworthy_engine::base::history;
 pub use seaworthy_engine::checking::{VISIBILITIES, Visibility, linearizability};

@@ -2,7 +2,7 @@
 
 use super::hello::Hello;
 use super::own_properties::Unmet;
-use seaworthy_engine::base::short_text::is_name;
+use seaworthy_engine::base::text::short_text::is_name;
 use seaworthy_engine::engine::trace::PlacedStall;
 use seaworthy_engine::interface::replica::{Effects, Replica};
 use seaworthy_terms::CodePlace;

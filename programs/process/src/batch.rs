@@ -6,7 +6,7 @@ use super::child::Child;
 use super::input::{FLUSH, InputLine, RESET, append_to_batch};
 use super::line::invalid;
 use super::pool::Pool;
-use seaworthy_engine::base::interleaving::let_others_run;
+use seaworthy_engine::base::execution::interleaving::let_others_run;
 use seaworthy_engine::base::property::Violation;
 use std::cell::RefCell;
 use std::ops::Range;

@@ -1,9 +1,9 @@
 //! The fields of `hello` that declare the design of a system.
 
-use seaworthy_engine::base::capabilities::Feature;
-use seaworthy_engine::base::design::{DeclaredDesign, Design};
+use seaworthy_engine::base::declarations::capabilities::Feature;
+use seaworthy_engine::base::declarations::design::{DeclaredDesign, Design};
+use seaworthy_engine::base::declarations::server_design::{DeclaredServer, ServerDesign};
 use seaworthy_engine::base::excuse::Excuse;
-use seaworthy_engine::base::server_design::{DeclaredServer, ServerDesign};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::Workload;
 use serde::Deserialize;

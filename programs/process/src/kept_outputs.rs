@@ -1,6 +1,6 @@
 //! The outputs of failed runs. From them a sweep makes the trace and the history of a run, without asking the process again.
 
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use std::sync::{Mutex, MutexGuard};
 
 /// The outputs of a longer run are not kept.

@@ -2,11 +2,11 @@
 
 use super::json_commands::{Command, default_templates, sample};
 use crate::shared_fields::or_default;
-use seaworthy_engine::base::capabilities::Capabilities;
-use seaworthy_engine::base::declaration::{Declaration, Requests};
-use seaworthy_engine::base::deployment::Deployment;
-use seaworthy_engine::base::invalid_field::InvalidField;
-use seaworthy_engine::base::node_role::{NodeRole, NodeRoles};
+use seaworthy_engine::base::cluster::deployment::Deployment;
+use seaworthy_engine::base::cluster::node_role::{NodeRole, NodeRoles};
+use seaworthy_engine::base::declarations::capabilities::Capabilities;
+use seaworthy_engine::base::declarations::declaration::{Declaration, Requests};
+use seaworthy_engine::base::declarations::invalid_field::InvalidField;
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -2,7 +2,7 @@
 
 use super::host_traps::Moment;
 use seaworthy_core::types::{Instant, NodeId};
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::Call;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! The workloads of a server in another process: their declaration in `hello`, and their commands as JSON.
 
 use super::json_commands::{Answer, Command, Commands};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::workloads;
 use seaworthy_engine::base::workloads::{Carrier, Kind, Options, Workload};
 use seaworthy_engine::engine::specification::{Specification, TextForm};

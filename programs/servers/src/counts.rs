@@ -1,8 +1,8 @@
 //! What a run of a server counts for its report, besides what the world counts.
 
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::service::Tries;
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
+use seaworthy_engine::base::control_runs::served_requests::Tries;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::SdkUse;
 

@@ -1,8 +1,8 @@
 //! The part of a recording whose types the engine doesn't know.
 
 use crate::features::RunFeatures;
+use seaworthy_engine::base::cluster::version::Version;
 use seaworthy_engine::base::time::Time;
-use seaworthy_engine::base::version::Version;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_wire::inputs::Lookup;
 use std::collections::BTreeSet;

@@ -1,8 +1,8 @@
 //! What a run of Linux programs has taken from the real machine: programs, other files, and the model of the processor.
 
 use crate::tested::hash;
-use seaworthy_engine::base::shared_sort::tree_of;
-use seaworthy_engine::base::version::Version;
+use seaworthy_engine::base::cluster::version::Version;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::engine::trace::{PlacedStall, Recording};
 use seaworthy_printed::printable;
 use seaworthy_search::output::artifact::{Artifact, ArtifactError, INPUTS, at};

@@ -4,7 +4,7 @@ use crate::generators::table;
 use crate::inputs::Inputs;
 use crate::runs::ServerRuns;
 use crate::{controls, explanation, shrink, similar_runs};
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_search::generators::ScenarioWriter;
 use seaworthy_search::output::explanation::Explainer;
 use seaworthy_search::shrink::Shrinker;

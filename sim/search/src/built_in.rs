@@ -10,7 +10,7 @@ use crate::simulator::Simulator;
 use crate::strategy::SearchStrategy;
 use seaworthy_core::Raft;
 use seaworthy_core::kv::Store;
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::specification::TestedApplication;
 use seaworthy_engine::engine::trace::Recording;

@@ -4,7 +4,7 @@
 use crate::simulator::{RunRequest, Simulator};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{Record, Recording};
 use seaworthy_engine::engine::world::Options;
@@ -30,7 +30,7 @@ pub struct Coverage {
     /// `AppendEntries` messages that arrived, by the number of their entries.
     pub batches: [u64; 5],
     /// How often each kind of fault happened.
-    #[serde(deserialize_with = "seaworthy_engine::base::fault_counts::counts_by_name")]
+    #[serde(deserialize_with = "seaworthy_engine::base::fault::fault_counts::counts_by_name")]
     pub faults: BTreeMap<&'static str, u64>,
 }
 

@@ -3,7 +3,7 @@
 use super::run::Simulator;
 use arbitrary::Unstructured;
 use seaworthy_core::Application;
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::property::{Property, PropertyRule};
 use seaworthy_engine::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
 use seaworthy_engine::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};

@@ -1,8 +1,8 @@
 //! The world keeps to the design of a system. The built-in Raft stands in for systems that declare one.
 
 use seaworthy_core::kv::Store;
-use seaworthy_engine::base::capabilities::Feature;
-use seaworthy_engine::base::design::Design;
+use seaworthy_engine::base::declarations::capabilities::Feature;
+use seaworthy_engine::base::declarations::design::Design;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::{RunReport, Verdict};

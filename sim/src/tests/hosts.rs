@@ -3,10 +3,10 @@
 use super::toy_server::ToyServer;
 use crate::frontend::system::System;
 use seaworthy_core::kv::Store;
+use seaworthy_engine::base::declarations::server_design::{DeclaredServer, ServerDesign};
 use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::randomness::Randomness;
-use seaworthy_engine::base::server_design::{DeclaredServer, ServerDesign};
 use seaworthy_engine::engine::report::{RunReport, Verdict, headline};
 use seaworthy_engine::engine::run::run_replica;
 use seaworthy_engine::engine::specification::TestedApplication;

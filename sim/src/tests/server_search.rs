@@ -183,10 +183,11 @@ fn a_test_that_looks_for_a_violation_stops_if_its_first_runs_are_all_undecided()
     let file = folder.path().join("fork.json");
     std::fs::write(&file, text).unwrap();
     let sweep = crate::Sweep::<ToyServer>::file(file).seeds(0..u64::MAX);
-    let message =
-        seaworthy_engine::base::catch_panic::catch_panic(|| sweep.assert_violates(crate::Property::NoPanic))
-            .unwrap_err()
-            .message;
+    let message = seaworthy_engine::base::execution::catch_panic::catch_panic(|| {
+        sweep.assert_violates(crate::Property::NoPanic)
+    })
+    .unwrap_err()
+    .message;
     assert!(
         message.starts_with("the sweep stopped early") && message.ends_with("fork at main.rs:7"),
         "{message}"

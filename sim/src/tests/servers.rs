@@ -1,6 +1,6 @@
 use super::toy_server::ToyServer;
 use crate::frontend::system::System;
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::engine::report::{RunReport, Verdict, headline};
 use seaworthy_engine::engine::trace::Recording;

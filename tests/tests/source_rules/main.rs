@@ -125,20 +125,20 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         // An injected bug, which the determinism tests must find.
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.
-        "sim/engine/src/base/catch_panic.rs: thread_local!",
+        "sim/engine/src/base/execution/catch_panic.rs: thread_local!",
         // Only adds lines to the trace. A test shows that the fingerprint stays the same.
-        "sim/engine/src/base/library_lines.rs: thread_local!",
+        "sim/engine/src/base/execution/library_lines.rs: thread_local!",
         // Let the runs of a thread share a process. A test shows that no result depends on it.
-        "sim/engine/src/base/interleaving.rs: thread_local!",
+        "sim/engine/src/base/execution/interleaving.rs: thread_local!",
         "programs/process/src/batch.rs: thread_local!",
         // The length of a section of the fuzzer. No run sees it.
         "sim/src/frontend/fuzz/fuzz_target/counters.rs: addr()",
         // Prints how many inputs of the fuzzer had a known cause. No run sees it.
         "sim/src/frontend/fuzz/fuzz_target/known_inputs.rs: thread_local!",
         // It only saves a lock: a text is the same with and without it.
-        "sim/engine/src/base/interned_text.rs: thread_local!",
+        "sim/engine/src/base/text/interned_text.rs: thread_local!",
         // Only tests count with it.
-        "sim/engine/src/base/work_counter.rs: thread_local!",
+        "sim/engine/src/base/execution/work_counter.rs: thread_local!",
         // Decides how much a test reports about a run that has ended.
         "sim/src/frontend/cargo_test/repeated_assertion.rs: thread_local!",
         // Only in the message of a panic, which has already ended the run.

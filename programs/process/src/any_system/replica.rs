@@ -15,10 +15,10 @@ use seaworthy_core::raft::Refusal;
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{Instant, NodeId, Term, Token, WriteSeq};
-use seaworthy_engine::base::capabilities::{Capabilities, Shows};
+use seaworthy_engine::base::cluster::version::Version;
+use seaworthy_engine::base::declarations::capabilities::{Capabilities, Shows};
 use seaworthy_engine::base::observation::View;
 use seaworthy_engine::base::property::{Property, Violation};
-use seaworthy_engine::base::version::Version;
 use seaworthy_engine::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
 use seaworthy_engine::interface::replica::{
     Boot, Effects, Input, InputOf, MessageFacts, MessageKind, Replica, ReplyOf,

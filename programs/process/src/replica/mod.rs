@@ -14,7 +14,7 @@ use seaworthy_core::kv::Store;
 use seaworthy_core::raft::{Instruction, ReadMode, Refusal};
 use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{Instant, LogIndex, NodeId, WriteSeq};
-use seaworthy_engine::base::capabilities::{Activation, Capabilities, Shows};
+use seaworthy_engine::base::declarations::capabilities::{Activation, Capabilities, Shows};
 use seaworthy_engine::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use seaworthy_engine::base::property::Violation;
 use seaworthy_engine::interface::replica::disk_content::{Disk, Write};

@@ -10,7 +10,7 @@ use crate::remote_node::READ_ENTRY;
 use crate::shared_fields::EntryJson;
 use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, Term};
 use seaworthy_engine::base::property::{About, Property, Violation, rule};
-use seaworthy_engine::base::short_text::debug_up_to;
+use seaworthy_engine::base::text::short_text::debug_up_to;
 use seaworthy_engine::interface::replica::Effects;
 use seaworthy_engine::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
 use seaworthy_engine::interface::replica::kv_service::Consensus;

@@ -3,7 +3,7 @@
 use super::{ServerJudge, ServerSituation};
 use crate::requests::deviations::{Deviation, Effect, Failure, Setback, WriteCount};
 use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
-use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_printed::log_template::DualTemplates;

@@ -9,7 +9,7 @@ use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent};
 use seaworthy_engine::base::property::{Evidence, PropertyRule, Subjects, Violation, rule};
-use seaworthy_engine::base::short_text::{first_items, listed};
+use seaworthy_engine::base::text::short_text::{first_items, listed};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::{Answer, Carrier, Command};
 use seaworthy_engine::checking::checker_without;

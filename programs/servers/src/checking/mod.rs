@@ -32,7 +32,7 @@ use exits::Exits;
 use logged_mistakes::LoggedMistakes;
 use repeated_work::WorkLog;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::engine::host::{Host, position};
 use seaworthy_engine::engine::judging::{FurtherChecks, Judge, Situation};
 use seaworthy_engine::engine::world::Stop;

@@ -3,10 +3,10 @@
 use super::test_commands::{TestChecks, quoted};
 use super::{ServerJudge, ServerSituation};
 use crate::machine::Machine;
+use seaworthy_engine::base::control_runs::served_requests::ONE_SHOT_TIME;
 use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_engine::base::property::{About, PropertyRule, Quoted, Violation, rule};
-use seaworthy_engine::base::service::ONE_SHOT_TIME;
-use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::Host;
 use seaworthy_engine::engine::judging::Judged;

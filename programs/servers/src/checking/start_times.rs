@@ -1,8 +1,8 @@
 //! A service that needs minutes to start without faults needs them after a fault too, so they are added to the time to recover.
 
 use super::ServerSituation;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::Host;
 use seaworthy_engine::interface::replica::Replica;

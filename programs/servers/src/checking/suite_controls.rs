@@ -1,6 +1,6 @@
-//! Corrects the verdict of a failed suite, or of a server that has not recovered, with what its [control runs](seaworthy_engine::base::suite_control) have shown.
+//! Corrects the verdict of a failed suite, or of a server that has not recovered, with what its [control runs](seaworthy_engine::base::control_runs::suite_control) have shown.
 
-use seaworthy_engine::base::suite_control::{SuiteControls, SuiteCourse};
+use seaworthy_engine::base::control_runs::suite_control::{SuiteControls, SuiteCourse};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::{Cutoff, RunReport, Verdict};
 

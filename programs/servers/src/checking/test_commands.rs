@@ -3,7 +3,7 @@
 use super::{ServerJudge, ServerSituation};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
-use seaworthy_engine::base::short_text::first_items;
+use seaworthy_engine::base::text::short_text::first_items;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_printed::cause::{

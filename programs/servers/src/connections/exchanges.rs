@@ -2,7 +2,7 @@
 
 use super::Streams;
 use super::arrivals::{Arrival, Content};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::scenarios::exchange::{Effect, Exchange, KEPT_BYTES, REQUEST_GAP};
 use std::collections::{BTreeMap, VecDeque};

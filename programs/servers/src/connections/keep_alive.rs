@@ -2,7 +2,7 @@
 
 use super::packet::EndId;
 use super::{Alarm, Output, State, Streams};
-use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_wire::host::StreamError;
 

@@ -15,8 +15,8 @@ mod time_wait;
 
 use keep_alive::KeepAlive;
 use packet::{EndId, ITEM_BYTES, Packet, Payload};
-use seaworthy_engine::base::host_fault::HostFault;
-use seaworthy_engine::base::sorted_map::SortedSet;
+use seaworthy_engine::base::collections::sorted_map::SortedSet;
+use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::{Call, HostEvent, StreamError};

@@ -11,7 +11,7 @@ use known_additions::KnownAdditions;
 use known_values::KnownValues;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{Completion, HistoryEvent};
-use seaworthy_engine::base::safe_text::printable_path;
+use seaworthy_engine::base::text::safe_text::printable_path;
 use seaworthy_engine::base::workloads::{answer_words, command_words};
 use seaworthy_engine::engine::trace::{DataFlow, Detail, FileCopy};
 use seaworthy_engine::interface::replica::Replica;

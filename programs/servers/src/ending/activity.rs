@@ -1,10 +1,10 @@
 //! Collects what the clients, the operator and the faults of a server have achieved in a run.
 
 use crate::ServerRun;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
+use seaworthy_engine::base::control_runs::served_requests::FinalAnswers;
+use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
-use seaworthy_engine::base::host_fault::HostFault;
-use seaworthy_engine::base::service::FinalAnswers;
-use seaworthy_engine::base::shared_sort::tree_of;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::Host;
 use seaworthy_engine::engine::report::{Activity, TriedSettings, Uptime};

@@ -7,7 +7,7 @@ use super::repairs::RepairWait;
 use crate::ServerRun;
 use crate::checking::{ServerJudge, ServiceChecks};
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::node_sets::{NodeSet, only};
+use seaworthy_engine::base::cluster::node_sets::{NodeSet, only};
 use seaworthy_engine::base::property::rule;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::event::Event;

@@ -1,7 +1,7 @@
 //! Makes the long waits at the end of a run cheaper. Most of their steps would be the housekeeping of a database that nobody uses.
 
 use crate::ServerRun;
-use seaworthy_engine::base::suite_control::SuiteControl;
+use seaworthy_engine::base::control_runs::suite_control::SuiteControl;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::interface::replica::Replica;
 

@@ -2,7 +2,7 @@
 
 use crate::ServerRun;
 use crate::checking::ServerJudge;
-use seaworthy_engine::base::node_sets::{NodeSet, only};
+use seaworthy_engine::base::cluster::node_sets::{NodeSet, only};
 use seaworthy_engine::base::property::{Violation, rule};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::event::Event;

@@ -5,8 +5,8 @@
 use crate::ServerRun;
 use crate::checking::ServerJudge;
 use crate::requests::REPAIR_TIME;
+use seaworthy_engine::base::control_runs::suite_control::SuiteControl;
 use seaworthy_engine::base::property::rule;
-use seaworthy_engine::base::suite_control::SuiteControl;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::world::Step;
 use seaworthy_engine::interface::replica::Replica;

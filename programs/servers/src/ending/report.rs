@@ -4,8 +4,8 @@ use crate::ServerRun;
 use crate::checking::Moment;
 use crate::recording::ServerRecording;
 use crate::server::ServerEffects;
+use seaworthy_engine::base::control_runs::suite_control::SuiteCourse;
 use seaworthy_engine::base::property::{Property, Violation};
-use seaworthy_engine::base::suite_control::SuiteCourse;
 use seaworthy_engine::engine::judging::LastRequests;
 use seaworthy_engine::engine::report::{FoundViolation, Reached, RunReport};
 use seaworthy_engine::engine::trace::Recording;
@@ -13,7 +13,7 @@ use seaworthy_engine::engine::world::{Step, Stop};
 use seaworthy_engine::interface::replica::Replica;
 
 use super::second_reads::can_go_on_after;
-use seaworthy_engine::base::internal_error;
+use seaworthy_engine::base::execution::internal_error;
 use seaworthy_wire::process_end::FINISHED;
 use std::mem::take;
 

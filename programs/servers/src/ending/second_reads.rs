@@ -7,7 +7,7 @@ use crate::checking::DoubtedLoss;
 use crate::event::ServerEvent;
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{NodeId, SessionId, Token};
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::history::ClientId;
 use seaworthy_engine::base::property::{Property, Violation};
 use seaworthy_engine::base::time::{Span, Time};

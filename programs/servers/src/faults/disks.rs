@@ -8,7 +8,7 @@ use crate::machine::files::FindValues;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::randomness::Stream;
-use seaworthy_engine::base::safe_text::printable_path;
+use seaworthy_engine::base::text::safe_text::printable_path;
 use seaworthy_engine::checking::Observation;
 use seaworthy_engine::engine::host::storage::{Disk, DiskFailure};
 use seaworthy_engine::engine::host::{Standing, position};

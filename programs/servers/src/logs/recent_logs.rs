@@ -2,8 +2,8 @@
 
 use super::lasting_errors::{Alarm, FinalPeriod, alarms};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::property::LastingError;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
 use seaworthy_printed::cause::TEMPLATES_MAX;
 use seaworthy_printed::cause::entry::Entry;

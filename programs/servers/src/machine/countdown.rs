@@ -1,7 +1,7 @@
 //! Counts the file operations of a server until a fault is due. Usually a repetition does not count, so the rename of a manifest
 //! is as likely a target as the thousand appends to a log together.
 
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::scenarios::model::{CrashPoint, FileFault};
 use std::collections::BTreeSet;
 

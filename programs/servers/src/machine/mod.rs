@@ -10,7 +10,7 @@ use countdown::Countdown;
 use files::ServerFiles;
 use process::{Process, Supervisor};
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::engine::host::Host;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::Scenario;

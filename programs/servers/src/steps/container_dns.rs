@@ -5,8 +5,8 @@
 
 use crate::ServerRun;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::host_fault::HostFault;
-use seaworthy_engine::base::node_sets::{NodeSet, only};
+use seaworthy_engine::base::cluster::node_sets::{NodeSet, only};
+use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::HostId;

@@ -4,7 +4,7 @@ use crate::ServerRun;
 use crate::features::Appearance;
 use crate::server::ServerEffects;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::counted_faults::CountedAs;
+use seaworthy_engine::base::fault::counted_faults::CountedAs;
 use seaworthy_engine::interface::replica::Replica;
 
 impl<R: Replica> ServerRun<'_, '_, R> {

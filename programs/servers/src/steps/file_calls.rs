@@ -10,7 +10,7 @@ use crate::machine::process::PendingSync;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::randomness::Stream;
-use seaworthy_engine::base::safe_text::printable_path;
+use seaworthy_engine::base::text::safe_text::printable_path;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::host::storage::DiskFailure;

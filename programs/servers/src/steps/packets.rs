@@ -7,7 +7,7 @@ use crate::connections::{Alarm, Output};
 use crate::event::ServerEvent;
 use crate::requests::wording::{readable, readable_with_headers};
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::host::position;

@@ -1,7 +1,7 @@
 //! Follows which replicas of a service the suite reaches. A pass says nothing about a replica that took no part in it.
 
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::node_sets::{NodeSet, members, only};
+use seaworthy_engine::base::cluster::node_sets::{NodeSet, members, only};
 
 /// Random balancing misses a replica in about 2 % of the runs that make so many passes for each one.
 const PASSES_PER_REPLICA: u32 = 4;

@@ -4,7 +4,7 @@
 
 use super::BACKOFF;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::base::collections::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::{Answer, Kind};
 use seaworthy_engine::engine::workload::retries::Backoff;

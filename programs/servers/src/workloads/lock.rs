@@ -1,8 +1,8 @@
 //! The clients that hold locks, and the resource behind each lock, which rejects a fencing token below one that it has seen.
 
 use super::Clients;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::{ClientId, Completion};
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::{Answer, Command, Kind, Workload, Workloads};
 use seaworthy_engine::engine::workload::command_source::Sending;

@@ -2,8 +2,8 @@
 
 use super::{Clients, FINAL_WAIT_MS, Request};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::{ClientId, Completion};
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::workloads::{Answer, Command, Start, Workload};
 use seaworthy_engine::scenarios::random_operations::{Dice, WAIT_MS};
 use seaworthy_history::workloads::OperationType;

@@ -1,9 +1,9 @@
 //! What last happened to each key: which keys to update again at the end, and which updates were last seen missing.
 
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::Completion;
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::short_text::first_items;
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::text::short_text::first_items;
 use seaworthy_engine::base::workloads::{Access, Answer, Command, Kind};
 use seaworthy_engine::engine::workload::command_source::OldKey;
 use seaworthy_history::workloads::OperationType;

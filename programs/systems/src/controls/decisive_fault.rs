@@ -6,7 +6,7 @@
 use super::needed_faults::has_passed;
 use super::scheduled_faults::{ScheduledFault, is_fault, scheduled_faults};
 use crate::explanation::{Candidates, shows_destroying_fault};
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;

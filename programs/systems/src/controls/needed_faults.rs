@@ -1,9 +1,9 @@
 //! Finds out whether the failure of a server needs a host fault, a wrong clock or a failed read.
 
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
+use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
-use seaworthy_engine::base::host_fault::HostFault;
-use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::engine::report::{RunReport, Verdict};
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_search::simulator::{RunRequest, Simulator};

@@ -1,8 +1,8 @@
 //! Finds out which settings the failure of a server needs, by repeating the run with one value changed at a time.
 
 use super::needed_faults::has_passed;
-use seaworthy_engine::base::catch_panic::catch_panic;
-use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
+use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_search::simulator::{RunRequest, Simulator};

@@ -1,7 +1,7 @@
 //! The faults in a scenario's timeline, ordered by when they struck in a recorded run.
 
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::trace::{Ending, HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use seaworthy_engine::scenarios::Scenario;

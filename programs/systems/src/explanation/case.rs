@@ -4,7 +4,7 @@ use super::lines::time;
 use super::operations::Operation;
 use super::trail::Trail;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::engine::trace::{DataFlow, Recording, TraceLine};
 use seaworthy_terms::HostId;
 

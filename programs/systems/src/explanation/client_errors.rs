@@ -1,8 +1,8 @@
 //! What the client of a server says about an operation that is never answered. Without that, a broken client looks like a dead server.
 
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent, command_name};
 use seaworthy_engine::base::property::rule;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{Recording, TraceEvent};
 use seaworthy_printed::printable;

@@ -2,7 +2,7 @@
 
 use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::engine::trace::{TraceEvent, TraceLine};
 use seaworthy_search::output::explanation::{Part, PathItem};
 use seaworthy_terms::HostId;

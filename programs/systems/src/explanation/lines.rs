@@ -1,7 +1,7 @@
 //! What the lines in the trace of a server say about its faults and files.
 
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{

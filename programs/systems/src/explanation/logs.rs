@@ -1,7 +1,7 @@
 //! Chooses from the log of a server the lines that are rare in its run. Those that repeat say little about one failure.
 
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::engine::trace::{TraceEvent, TraceLine};
 use seaworthy_printed::log_template::template;
 use seaworthy_printed::{is_alarm, printable};

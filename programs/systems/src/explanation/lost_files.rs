@@ -1,7 +1,7 @@
 //! Chooses which of the changes that a power loss undid a report names. A server may lose many, and one of them matters.
 
 use super::lines::losses;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::engine::trace::{Loss, TraceEvent, TraceLine};
 use seaworthy_printed::is_alarm;
 

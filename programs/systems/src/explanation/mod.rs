@@ -41,10 +41,10 @@ use lines::{file_call, is_lossy_crash, is_of_files, lines_until_failure, losses,
 use operations::{Operation, operations};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::{Completion, HistoryEvent};
 use seaworthy_engine::base::property::Subjects;
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{

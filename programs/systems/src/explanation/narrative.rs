@@ -3,7 +3,7 @@
 use super::exchanges::{Exchanges, Work};
 use super::lines::{is_lossy_crash, seconds};
 use super::lost_files::telling_losses;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::FoundViolation;
 use seaworthy_engine::engine::trace::{

@@ -1,7 +1,7 @@
 //! Quotes the lines that nodes logged along with the work that they kept repeating.
 
 use seaworthy_engine::base::property::Evidence;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::trace::{TraceEvent, TraceLine};
 use seaworthy_printed::log_template::template;
 use seaworthy_printed::printable;

@@ -7,7 +7,7 @@
 use super::lines::is_power_loss;
 use super::operations::Operation;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::base::collections::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::engine::trace::{DataFlow, FileCopy, Recording};
 use seaworthy_terms::HostId;
 use std::ops::RangeInclusive;

@@ -1,7 +1,7 @@
 //! The clients that work during a whole run, what they ask, and what is checked when the faults have ended.
 
 use super::parts::ServerRun;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::Kind;
 use seaworthy_engine::scenarios::model::{Distribution, Operations, Workload};

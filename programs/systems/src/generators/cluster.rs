@@ -3,8 +3,8 @@
 use super::parts::ServerRun;
 use super::settings::draw_settings;
 use crate::scenarios::suite::{SuiteScenarios, as_on_one_machine};
-use seaworthy_engine::base::capabilities::Feature;
-use seaworthy_engine::base::design::Timeouts;
+use seaworthy_engine::base::declarations::capabilities::Feature;
+use seaworthy_engine::base::declarations::design::Timeouts;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::Kind;
 use seaworthy_engine::scenarios::model::Distribution;

@@ -5,7 +5,7 @@ use super::parts::ServerRun;
 use super::parts::survey_results::{Pace, ReadySuite};
 use super::survey::suites::{BURST, WATCHED_TIMEOUTS, end_of_setup};
 use crate::scenarios::suite::TestCommand;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_search::generators::language::draw::whole_micros;

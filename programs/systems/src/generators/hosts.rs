@@ -3,7 +3,7 @@
 use super::parts::ServerRun;
 use super::parts::outages::FAILED_READ;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Clock, FaultPointRule};
 use seaworthy_engine::scenarios::scalar::Ppm;

@@ -19,7 +19,7 @@ use super::survey::survey_start;
 use super::survey::transfers::triggers_of_transfers;
 use super::windows::{WINDOWS, Window};
 use super::{situations, walk};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::Distribution;
 use seaworthy_engine::scenarios::scalar::Target;

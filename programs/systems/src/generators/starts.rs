@@ -5,7 +5,7 @@ use super::drivers::add_test_commands;
 use super::parts::ServerRun;
 use super::parts::outages::{ABSENCES, Process};
 use super::survey::start::{ready_time, start_until};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::Workload;
 use seaworthy_engine::scenarios::scalar::Target;

@@ -2,10 +2,10 @@
 
 use super::ServerRuns;
 use super::second_run::Interrupted;
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::control_runs::suite_control::{SuiteControls, SuiteCourse};
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::property::{Property, rule};
 use seaworthy_engine::base::randomness::Randomness;
-use seaworthy_engine::base::suite_control::{SuiteControls, SuiteCourse};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::{Kind, KindExt};
 use seaworthy_engine::engine::report::RunReport;

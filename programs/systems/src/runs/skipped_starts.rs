@@ -1,7 +1,7 @@
 //! Saves most starts of a Linux program that can never start, without a change of the verdict.
 
 use super::second_run::first_or_second;
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::world::Settings;
 

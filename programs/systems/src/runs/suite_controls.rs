@@ -1,11 +1,11 @@
-//! Makes the [control runs](seaworthy_engine::base::suite_control) for a suite that has failed after the faults.
+//! Makes the [control runs](seaworthy_engine::base::control_runs::suite_control) for a suite that has failed after the faults.
 
 use super::ServerRuns;
 use super::longer_waits::longer_wait;
 use super::second_run::{Interrupted, first_or_second};
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::control_runs::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::randomness::Randomness;
-use seaworthy_engine::base::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::engine::world::{Options, Settings};

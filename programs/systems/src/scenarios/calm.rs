@@ -1,7 +1,7 @@
 //! The run without faults that shows whether a server works, and which of its nodes serve.
 
-use seaworthy_engine::base::declaration::Declaration;
-use seaworthy_engine::base::service::{CalmServices, Service};
+use seaworthy_engine::base::control_runs::served_requests::{CalmServices, Service};
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Distribution, Workload};

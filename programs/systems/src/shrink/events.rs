@@ -2,10 +2,10 @@
 
 use super::removal::{EVEN, chance_among, remove_parts};
 use super::timeline::{Entry, Operations, Timeline};
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::base::history::command_name;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::scenarios::model::{Action, Scenario};
 use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_search::shrink::recording_to_scenario::without_cuts_of_absent_clients;

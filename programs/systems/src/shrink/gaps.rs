@@ -2,7 +2,7 @@
 //! comes so late.
 
 use super::removal::{EVEN, chance_among, remove_parts};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, Scenario};
 use seaworthy_search::moved_times::with_times;

@@ -3,7 +3,7 @@
 //! Each part has a chance that the failure needs it. A candidate lacks the set of parts with the greatest expected gain. If it passes,
 //! the chances of these parts rise, so that they are next tried in smaller sets.
 
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_search::shrink::search::Search;

@@ -1,8 +1,8 @@
 //! Removes the nodes, clients, host faults, fault points and settings that a failure does not need.
 
 use super::removal::{chance_among, remove_parts};
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::base::workloads::{Command, without_size};
 use seaworthy_engine::scenarios::model::{Action, Operations, Scenario};
 use seaworthy_engine::scenarios::scalar::{Ppm, Target};

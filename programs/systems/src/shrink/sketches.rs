@@ -8,7 +8,7 @@ use super::gaps::{excess, without_times};
 use super::setup::plain;
 use super::timeline::{Entry, Operation};
 use super::written_run::WrittenRun;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::Command;
 use seaworthy_engine::scenarios::model::{Action, Scenario, TimelineEvent};

@@ -1,9 +1,9 @@
 //! The events of a timeline, with what a run has shown about its operations, and with the repair of each fault.
 
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::{CommandText, Completion, HistoryEvent, OperationId};
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{Recording, TraceEvent};

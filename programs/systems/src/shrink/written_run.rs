@@ -1,7 +1,7 @@
 //! Writes all faults and operations of a run on the timeline, so that parts of it can be tried alone.
 
 use super::timeline::{Operations, Timeline};
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::history::{Completion, HistoryEvent, command_name};
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::time::Span;

@@ -20,7 +20,7 @@ pub use table::Property;
 pub use table::{Definition, TABLE};
 pub use violation::Violation;
 
-use super::interned_text::interned;
+use super::text::interned_text::interned;
 use broken_rules::BrokenRules;
 use seaworthy_core::types::NodeId;
 use std::fmt;

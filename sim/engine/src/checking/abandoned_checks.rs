@@ -5,8 +5,8 @@
 
 use super::general::without_raft_state::WithoutRaftState;
 use super::{Checkers, Visibility};
-use crate::base::capabilities::{Capabilities, Shows};
-use crate::base::declaration::Declaration;
+use crate::base::declarations::capabilities::{Capabilities, Shows};
+use crate::base::declarations::declaration::Declaration;
 use crate::base::property::rule::Trusted;
 use crate::base::property::{Property, PropertyRule, TABLE, Violation};
 use crate::checking::Observation;

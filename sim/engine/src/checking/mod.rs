@@ -62,11 +62,11 @@ pub(crate) use raft::confirmed_reads::Leases;
 pub(crate) use raft::lease_promises::LeaseTiming;
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
-use crate::base::capabilities::Capabilities;
-use crate::base::declaration::Declaration;
+use crate::base::cluster::quorums::Quorum;
+use crate::base::declarations::capabilities::Capabilities;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::observation::SnapshotFact;
 use crate::base::property::{Property, PropertyRule, Sentence, Unchecked, Violation, rule};
-use crate::base::quorums::Quorum;
 use general::crash_consistency::CrashConsistency;
 use general::exactly_once::ExactlyOnce;
 use general::leaders_of_terms::LeadersOfTerms;

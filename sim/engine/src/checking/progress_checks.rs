@@ -5,8 +5,8 @@ use super::ClientRequest;
 use super::progress::{
     AnswerRate, Availability, LeaderStability, Patience, ProgressSettings, RequestsAnswered, WhileFaultsLast,
 };
-use crate::base::capabilities::Shows;
-use crate::base::declaration::Declaration;
+use crate::base::declarations::capabilities::Shows;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::health::{FaultTimes, Grades, Mishap};
 use crate::base::property::{Property, Violation, rule};

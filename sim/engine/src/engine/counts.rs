@@ -1,9 +1,9 @@
 //! What the world counts in a run, for its report and its expectations.
 
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::fault::FaultKind;
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::DiskFault;
-use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{MessageCounts, OperationCounts};
 use seaworthy_core::types::NodeId;
 

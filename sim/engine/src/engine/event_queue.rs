@@ -1,6 +1,6 @@
 //! The queue of future events, ordered by time and then by the order of scheduling.
 
-use crate::base::shared_sort::SharedSort;
+use crate::base::collections::shared_sort::SharedSort;
 use crate::base::time::Time;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

@@ -6,7 +6,7 @@
 
 use super::report::{RunReport, Verdict};
 use super::trace::Recording;
-use crate::base::declaration::Declaration;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 

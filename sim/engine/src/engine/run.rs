@@ -1,6 +1,6 @@
 //! Runs one scenario in a world.
 
-use crate::base::declaration::Declaration;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::randomness::Randomness;
 use crate::engine::erased::Erased;
 use crate::engine::expected_violation::run_to_expected_violation;

@@ -1,7 +1,7 @@
 //! How an application is tested: the commands that clients send, their text form, and what must hold.
 
-use crate::base::capabilities::Shows;
-use crate::base::declaration::Declaration;
+use crate::base::declarations::capabilities::Shows;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::history::{ClientId, key_text};
 use crate::base::randomness::Randomness;
 use crate::base::workloads::{self, Carrier, Workloads};

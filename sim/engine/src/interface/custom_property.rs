@@ -2,7 +2,7 @@
 
 pub use super::faults::{ActiveFault, Faults};
 
-use crate::base::node_role::NodeRole;
+use crate::base::cluster::node_role::NodeRole;
 use crate::base::observation::View;
 use crate::base::property::{Property, Sentence, Violation};
 use crate::base::time::Time;

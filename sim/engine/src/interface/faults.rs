@@ -1,6 +1,6 @@
 //! The faults of a run, as the properties of a user see them.
 
-use crate::base::sorted_map::SortedMap;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
 

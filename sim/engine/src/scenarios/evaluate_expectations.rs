@@ -3,12 +3,12 @@
 use serde::{Deserialize, Serialize};
 
 use super::model::Predicate;
+use crate::base::collections::shared_sort::SharedSort;
 use crate::base::history::{ClientId, Completion};
 use crate::base::observation::View;
 use crate::base::property::{About, Evidence, Property, Quoted, Sentence, Subjects};
-use crate::base::safe_text::in_one_line;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::entry_count;
+use crate::base::text::safe_text::in_one_line;
+use crate::base::text::short_text::entry_count;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};

@@ -1,10 +1,10 @@
 //! What the design of a system changes in a scenario, and which claims need another design.
 
 use super::model::{Action, Cluster, HoldsFor, Liveness, Predicate, Scenario};
-use crate::base::capabilities::{Capabilities, Feature};
-use crate::base::declaration::Declaration;
-use crate::base::design::{DeclaredDesign, Timeouts};
-use crate::base::quorums::Quorum;
+use crate::base::cluster::quorums::Quorum;
+use crate::base::declarations::capabilities::{Capabilities, Feature};
+use crate::base::declarations::declaration::Declaration;
+use crate::base::declarations::design::{DeclaredDesign, Timeouts};
 use std::borrow::Cow;
 
 impl Cluster {

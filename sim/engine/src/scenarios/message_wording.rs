@@ -1,6 +1,6 @@
 //! Text functions for diagnostics: quoting and listing names.
 
-use crate::base::nearest_name::nearest;
+use crate::base::text::nearest_name::nearest;
 
 /// The first `limit` characters of `text`, with control characters escaped.
 pub fn shown(text: &str, limit: usize) -> String {

@@ -2,8 +2,8 @@
 
 use super::json_text;
 use super::model::{Action, Operations, TimelineEvent};
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::randomness::{Randomness, Stream};
-use crate::base::sorted_map::SortedMap;
 use crate::base::workloads::{Access, Command, Kind, Start, Workload, with_size, without_size};
 use seaworthy_core::kv;
 use std::collections::{BTreeMap, BTreeSet};

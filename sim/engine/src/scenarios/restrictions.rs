@@ -2,8 +2,8 @@
 
 use super::model::{Action, Distribution, Fault, ReadModeName, Rule, Scenario, Verdict};
 use super::scalar::Ppm;
-use crate::base::capabilities::Feature;
-use crate::base::declaration::Declaration;
+use crate::base::declarations::capabilities::Feature;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::interface::replica::MessageKind;
 use std::mem;

@@ -3,8 +3,8 @@
 //! They are filled in before a scenario runs, so every file that Seaworthy saves for a server states them.
 
 use super::model::{Action, Scenario};
-use crate::base::declaration::Declaration;
-use crate::base::host_fault::HostFault;
+use crate::base::declarations::declaration::Declaration;
+use crate::base::fault::host_fault::HostFault;
 use std::borrow::Cow;
 
 impl Declaration {

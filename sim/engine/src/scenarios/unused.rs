@@ -2,7 +2,7 @@
 
 use super::message_wording::{alternatives, instead_of};
 use super::model::Action;
-use crate::base::node_role::NodeRoles;
+use crate::base::cluster::node_role::NodeRoles;
 use crate::interface::replica::{MessageKind, MessageName};
 use serde::{Deserialize, Deserializer, Serialize};
 

@@ -8,7 +8,7 @@ use super::language::schedule::Impairment;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
 use super::long_endings::{Load, lose_leader_for_long, serve_until_stall_shows};
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, Link};

@@ -3,8 +3,8 @@
 use super::language::draw::Odds::{self, OneIn};
 use super::language::schedule::Impairment;
 use super::language::script::{SETTLE_TIME, Script};
-use seaworthy_engine::base::capabilities::Feature;
-use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::scenarios::model::{CommandName, Distribution, ReadModeName, Workload};
 
 const PATIENT_CLIENTS: Odds = OneIn(3);

@@ -12,7 +12,7 @@ use super::language::script::{FIRST_LEADER, Script};
 use super::language::settings::Setting::*;
 use super::{GENERATORS, Generator, RECOVERIES, SWARM, ScenarioWriter, UPGRADES};
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
 

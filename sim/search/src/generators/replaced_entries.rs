@@ -6,7 +6,7 @@ use super::language::draw::Weighted;
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::Action;
 use seaworthy_engine::scenarios::scalar::Target;

@@ -4,8 +4,8 @@ use super::FULL_RAFT;
 use super::language::draw::Draw;
 use super::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::capabilities::{Capabilities, Feature, Shows};
-use seaworthy_engine::base::design::{DeclaredDesign, Design};
+use seaworthy_engine::base::declarations::capabilities::{Capabilities, Feature, Shows};
+use seaworthy_engine::base::declarations::design::{DeclaredDesign, Design};
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
 use std::time::Duration;
 

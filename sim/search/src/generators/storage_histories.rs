@@ -9,7 +9,7 @@ use super::language::draw::Weighted;
 use super::language::schedule::{Impairment, Messages, SYNC};
 use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::MessageKind;

@@ -7,9 +7,9 @@ use super::language::draw::Odds::{self, AllButOneIn, Never, OneIn};
 use super::language::draw::Weighted;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::shared_sort::tree_of;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{
     Action, CommandName, Distribution, Fault, Link, Nemesis, ReadModeName, Workload,

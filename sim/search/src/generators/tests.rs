@@ -191,7 +191,8 @@ fn a_mutant_keeps_the_actions_of_its_parent_in_their_order_and_adds_more() {
 fn mutants_are_valid_with_the_shortest_and_the_longest_timeouts() {
     for millis in [[1, 2, 2], [60_000, 120_000, 120_000]] {
         let [heartbeat, min, max] = millis.map(std::time::Duration::from_millis);
-        let design = seaworthy_engine::base::design::Design::new().timeouts(heartbeat, min, max);
+        let design =
+            seaworthy_engine::base::declarations::design::Design::new().timeouts(heartbeat, min, max);
         let mut system = FULL_RAFT.clone();
         system.declaration = system.declaration.with_design(design).unwrap();
         for seed in 0..short_or_full(100, 3_000) {

@@ -14,7 +14,7 @@ use super::language::timed_runs::Operations;
 use super::{handovers, leader_changes, reconfigurations, staged, storage_histories};
 pub use rollout::HUNG_SYNC_TIME;
 use rollout::Rollout;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, Distribution, Fault, Nemesis};

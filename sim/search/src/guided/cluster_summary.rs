@@ -3,7 +3,7 @@
 use crate::generators::language::amendments::StartingPoint;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, NodeId};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::trace::Record;

@@ -8,7 +8,7 @@ use crate::generators::language::schedule::{Impairment, Messages};
 use crate::generators::language::script::{SETTLE_TIME, Script};
 use crate::generators::leader_changes::BY_CAMPAIGN;
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, CRASH_POINTS};

@@ -6,8 +6,8 @@ pub mod detection_study;
 
 use crate::simulator::{RunRequest, Simulator};
 use crate::sweep::{Mix, SWARM, Source, SourceError};
-use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
-use seaworthy_engine::base::interleaving::{Need, run_tasks};
+use seaworthy_engine::base::execution::catch_panic::{Panic, catch_panic};
+use seaworthy_engine::base::execution::interleaving::{Need, run_tasks};
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::checking::Visibility;
 use seaworthy_engine::engine::report::{FoundViolation, RunReport};

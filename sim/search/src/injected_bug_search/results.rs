@@ -3,8 +3,8 @@
 use super::shrunk_sizes::{ShrinkResult, ShrinkSummary};
 use super::{BugSearch, SearchEnd, SearchResult};
 use crate::sweep::SWARM;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::engine::report::SCHEMA_VERSION;
 use seaworthy_engine::interface::replica::InjectedBug;
 use serde::Serialize;
@@ -288,7 +288,7 @@ impl BugsReport {
 mod tests {
     use super::*;
     use crate::shrink::Size;
-    use seaworthy_engine::base::catch_panic::Panic;
+    use seaworthy_engine::base::execution::catch_panic::Panic;
     use seaworthy_engine::base::time::Time;
     use seaworthy_engine::engine::report::FoundViolation;
     use seaworthy_engine::systems::builtin::bug_catalogue::find;

@@ -3,7 +3,7 @@
 //! Both crates are switched on only while a run is recorded for a reader. At all other times, their macros skip each line as they
 //! do in a program without a logger.
 
-use seaworthy_engine::base::library_lines::{self, Collector};
+use seaworthy_engine::base::execution::library_lines::{self, Collector};
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::engine::report::RunReport;

@@ -1,7 +1,7 @@
 //! Cut links, as periods of the timeline in which the same links were cut.
 
-use seaworthy_engine::base::shared_sort::tree_of;
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::network::Owner;
 use seaworthy_engine::engine::trace::{Record, TraceLine};

@@ -3,12 +3,12 @@
 use super::surveyor::Surveyor;
 use crate::files::tested::TestedFiles;
 use crate::strategy::SearchStrategy;
-use seaworthy_engine::base::capabilities::Feature;
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::declarations::capabilities::Feature;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::nearest_name::nearest;
-use seaworthy_engine::base::program::program;
 use seaworthy_engine::base::property::{Property, PropertyRule};
+use seaworthy_engine::base::text::nearest_name::nearest;
+use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::interface::custom_property::When;
 use seaworthy_engine::interface::replica::InjectedBug;
 use seaworthy_engine::scenarios::CommandText;
@@ -159,7 +159,7 @@ impl SystemDescription {
     /// The name, the properties that the user has switched off, and the rules that are off.
     #[doc(hidden)]
     pub fn name_with_unchecked(&self) -> String {
-        let unchecked: seaworthy_engine::base::sorted_map::SortedSet<_> =
+        let unchecked: seaworthy_engine::base::collections::sorted_map::SortedSet<_> =
             self.declaration.unchecked.by_user.iter().collect();
         let text =
             unchecked.iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"));

@@ -99,9 +99,12 @@ pub fn template(name: &str) -> String {
 }
 
 /// Like [`template`], but uses only what `system` supports.
-pub fn template_for(system: &seaworthy_engine::base::declaration::Declaration, name: &str) -> String {
+pub fn template_for(
+    system: &seaworthy_engine::base::declarations::declaration::Declaration,
+    name: &str,
+) -> String {
+    use seaworthy_engine::base::cluster::quorums::Quorum;
     use seaworthy_engine::base::fault::FaultKind;
-    use seaworthy_engine::base::quorums::Quorum;
     use seaworthy_engine::base::time::Span;
     const CRASH: Outage =
         Outage { action: "crash", repair: r#""restart": "all""#, words: ["crashes", "starts again"] };

@@ -13,8 +13,8 @@ use super::simplify_scenario::{CLIENT_LATENCY, drop_clients, drop_nodes, drop_sl
 use super::versions::drop_versions;
 use crate::scenarios::validation::MAX_TIMELINE_EVENTS;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;

@@ -62,7 +62,7 @@ mod tests;
 use crate::simulator::Simulator;
 use candidate::Candidate;
 use search::{SEEDS_PER_ATTEMPT, Search};
-use seaworthy_engine::base::catch_panic::Panic;
+use seaworthy_engine::base::execution::catch_panic::Panic;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::scenarios::model::{Expectation, Liveness, Predicate};
 use seaworthy_engine::scenarios::{Scenario, json_text};

@@ -3,7 +3,7 @@
 use crate::output::explanation::statement_for;
 use crate::scenarios::{SystemDescription, name_for};
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_engine::engine::report::{FoundViolation, RunReport};
 use seaworthy_engine::interface::replica::InjectedBug;
 use seaworthy_engine::scenarios::model::{Action, Scenario, TimelineEvent, Verdict};

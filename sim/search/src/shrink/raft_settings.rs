@@ -1,7 +1,7 @@
 //! Takes the settings of Raft out of a shrunk scenario for another system.
 
 use crate::simulator::Simulator;
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::scenarios::Scenario;
 

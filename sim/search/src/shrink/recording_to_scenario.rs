@@ -3,8 +3,8 @@
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::{ClientId, HistoryEvent, RecordedEvent};
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::network::{LossCause, Owner};
 use seaworthy_engine::engine::trace::{AppliedAction, Detail, MessageLabel, Record, Recording};

@@ -1,7 +1,7 @@
 //! Replaces a timeline's waits and names with the times and nodes of one run, because the passes move and remove single events.
 
 use crate::simulator::Simulator;
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::scenarios::Scenario;
 
 pub(super) struct ResolvedRun {

@@ -13,7 +13,7 @@ use super::test_setup::keeps_setup;
 use super::trials::{Budget, Failing, Outcome, Trial, outcomes};
 use super::{Failure, Options, Progress};
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::RunReport;

@@ -5,8 +5,8 @@ use super::firings::{drop_firings, drop_points};
 use super::recording_to_scenario::without_cuts_of_absent_clients;
 use super::search::Search;
 use super::tail::truncated;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::shared_sort::tree_of;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::MessageKind;
 use seaworthy_engine::scenarios::model::{

@@ -7,7 +7,7 @@ use super::search::Search;
 use super::simplify_rules::simplify_rules;
 use super::simplify_scenario::{drop_nodes, reset_settings};
 use super::timing::{Timing, reduce_causal_events, simplify_timing, space_evenly};
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, Scenario, Verdict};
 

@@ -1,7 +1,7 @@
 //! The size of a failing run.
 
 use crate::output::explanation::causal_depth;
-use seaworthy_engine::base::counted_faults::injected_faults;
+use seaworthy_engine::base::fault::counted_faults::injected_faults;
 use seaworthy_engine::base::history::HistoryEvent;
 use seaworthy_engine::engine::network::Owner;
 use seaworthy_engine::engine::report::{OperationCounts, RunReport};

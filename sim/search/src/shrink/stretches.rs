@@ -9,7 +9,7 @@ use super::search::Search;
 use super::tail::truncated;
 use crate::moved_times::with_times;
 use crate::output::artifact::long_runs::is_long;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Distribution, Scenario};
 use std::ops::Range;

@@ -1,8 +1,8 @@
 //! Removes the old version, as far as a failure does not need it.
 
 use super::search::Search;
+use seaworthy_engine::base::cluster::version::Version;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::version::Version;
 use seaworthy_engine::scenarios::model::{Action, Scenario, TimelineEvent};
 use seaworthy_engine::scenarios::scalar::Target;
 

@@ -1,4 +1,4 @@
-use super::parallel::AHEAD_MAX;
+use super::schedule::parallel::AHEAD_MAX;
 use super::*;
 use crate::generators::{FULL_RAFT, SWARM};
 use crate::scenarios::parse;

@@ -2,7 +2,7 @@
 //!
 //! A test cannot be moved to another process. So a shell waits until a pipe from this one is closed, and then prints a file.
 
-use seaworthy_engine::base::program::{command_of_test, test_name};
+use seaworthy_engine::base::text::program::{command_of_test, test_name};
 use seaworthy_printed::printable;
 use std::fs::File;
 use std::process::{Child, Command, Stdio};

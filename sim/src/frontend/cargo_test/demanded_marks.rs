@@ -1,6 +1,6 @@
 //! The marks that a test demands of its sweep.
 
-use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::base::text::nearest_name::nearest;
 use seaworthy_engine::engine::report::Reached;
 use seaworthy_engine::scenarios::message_wording::quoted;
 

@@ -1,9 +1,9 @@
 //! The message of a test that fails, and the files that it names.
 
 use super::crash_notice::CrashNotice;
-use seaworthy_engine::base::program::test_command;
 use seaworthy_engine::base::property::Unchecked;
-use seaworthy_engine::base::safe_text::{path_argument, shell_quoted};
+use seaworthy_engine::base::text::program::test_command;
+use seaworthy_engine::base::text::safe_text::{path_argument, shell_quoted};
 use seaworthy_engine::engine::report::{Verdict, headline, run_identity};
 use seaworthy_engine::engine::trace::{Recording, RecordingLimit};
 use seaworthy_engine::scenarios::Scenario;

@@ -6,8 +6,8 @@
 
 use super::failure_message::{absolute_folder, cause_line, command_line};
 use super::test_runs::{Effort, Repeats};
-use seaworthy_engine::base::program::test_name;
-use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::text::program::test_name;
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::{headline, run_identity};
 use seaworthy_search::output::artifact::has_trace;
 use seaworthy_search::simulator::Simulator;

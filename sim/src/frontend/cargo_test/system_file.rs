@@ -5,7 +5,7 @@ use super::{Runs, Sweep};
 use crate::frontend::system::System;
 use seaworthy_core::Raft;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_engine::base::text::safe_text::safe_text;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::FoundViolation;
 use seaworthy_search::simulator::Simulator;

@@ -1,7 +1,7 @@
 use super::failure_message::failure_message;
 use super::*;
 use seaworthy_engine::base::property::PropertyRule;
-use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::base::text::safe_text::portable_path;
 use seaworthy_engine::engine::report::Verdict;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::scenarios::Scenario;

@@ -2,7 +2,7 @@
 
 use super::puppet::{SCRIPT, timeline};
 use super::server::{DESIGN, Server};
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::engine::run::run_replica;
 use seaworthy_engine::engine::specification::TestedApplication;

@@ -21,8 +21,8 @@ pub(crate) use volumes::SharedVolume;
 
 use content::{Content, SECTOR, Sector, SharedPart};
 use machine::Machine;
-use seaworthy_engine::base::host_fault::HostFault;
-use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
+use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::time::Time;
 use seaworthy_wire::host::machine::FileAttributes;
 use seaworthy_wire::host::{Call, FileKind, ROOT, StoredFile};

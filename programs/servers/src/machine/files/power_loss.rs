@@ -2,9 +2,9 @@
 
 use super::content::{self, SECTOR};
 use super::{Change, DirtySector, Entry, FileChange, Inode, PAGE, ServerFiles};
-use seaworthy_engine::base::host_fault::HostFault;
-use seaworthy_engine::base::safe_text::printable_path;
-use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
+use seaworthy_engine::base::fault::host_fault::HostFault;
+use seaworthy_engine::base::text::safe_text::printable_path;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::storage::file_system::{CrashLosses, Draw};
 use seaworthy_engine::engine::trace::{Loss, Zeros};

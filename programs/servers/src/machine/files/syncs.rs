@@ -2,7 +2,7 @@
 
 use super::content::{self, SECTOR};
 use super::{Change, DirtySector, Entry, Inode, PAGE, ROOT, ServerFiles};
-use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::host::storage::file_system::Draw;
 use std::collections::BTreeSet;

@@ -3,7 +3,7 @@
 use super::has_same_object;
 use crate::requests::Write;
 use crate::requests::protocols::{Nature, Outcome};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Time;
 use std::ops::Range;
 

@@ -4,8 +4,8 @@
 //! [`Drain`] counts the deliveries of each message, and remembers when a message has last come for the first time. A message blocks
 //! the queue if it has come too often while others were due, and no new one has come within the time limit of the final reads.
 
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::property::{PropertyRule, Violation};
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_history::workloads::Rule;
 use seaworthy_printed::printable;

@@ -10,8 +10,8 @@ pub(super) use trial::QueueTrial;
 
 use super::{Clients, FINAL_WAIT_MS};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::ClientId;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::workloads::{Command, Workload};
 use seaworthy_engine::scenarios::random_operations::{Dice, WAIT_MS};
 

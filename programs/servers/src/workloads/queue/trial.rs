@@ -4,9 +4,9 @@
 //! fault, such as a dead connection. So the server then gets its time to settle, and only a second loss is a violation.
 
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::{Completion, OperationId};
 use seaworthy_engine::base::property::{Evidence, PropertyRule, Violation};
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::{Answer, Command};
 use seaworthy_history::workloads::Rule;

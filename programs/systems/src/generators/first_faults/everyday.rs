@@ -11,7 +11,7 @@ use crate::generators::parts::outages::STOP;
 use crate::generators::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
 use crate::generators::parts::times::BEYOND_LEASES;
 use ExchangeFault::*;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::ExchangeFault;
 use seaworthy_search::generators::language::draw::whole_micros;

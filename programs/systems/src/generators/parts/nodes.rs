@@ -1,7 +1,7 @@
 //! The nodes at which parts can aim, and which losses the cluster tolerates.
 
 use super::ServerRun;
-use seaworthy_engine::base::quorums::Quorum;
+use seaworthy_engine::base::cluster::quorums::Quorum;
 use seaworthy_engine::scenarios::scalar::Target;
 
 impl ServerRun<'_> {

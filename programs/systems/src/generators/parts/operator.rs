@@ -2,8 +2,8 @@
 
 use super::ServerRun;
 use super::survey_results::Occasion;
+use seaworthy_engine::base::cluster::quorums::MAX_NODES;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::quorums::MAX_NODES;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, FileFault};
 use seaworthy_engine::scenarios::scalar::{Target, targets};

@@ -6,7 +6,7 @@
 
 use super::ServerRun;
 use super::outages::{Outage, Process, number_of};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
 use seaworthy_engine::scenarios::scalar::Target;

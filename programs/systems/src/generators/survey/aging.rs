@@ -7,7 +7,7 @@ use super::start::{ready_time, start_until};
 use super::suites::time_of_first_fault;
 use crate::generators::parts::ServerRun;
 use crate::generators::parts::survey_results::{Aging, Chore};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::FileFault;
 use seaworthy_engine::scenarios::scalar::Target;

@@ -10,7 +10,7 @@ use super::start::start_until;
 use crate::generators::parts::ServerRun;
 use crate::generators::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
 use crate::scenarios::suite::TestCommand;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::exchange::{Effect, Exchange, REPETITIONS_MAX, words};
 use seaworthy_engine::scenarios::scalar::Target;

@@ -4,7 +4,7 @@
 use crate::generators::parts::ServerRun;
 use crate::generators::parts::survey_results::{ExchangePoint, FirstStart, Moment};
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::exchange::{Effect, Exchange, words};
 use seaworthy_engine::scenarios::model::{CrashPoint, FileFault};

@@ -8,7 +8,7 @@ use crate::generators::parts::survey_results::ReadyCluster;
 use crate::generators::parts::{START, ServerRun};
 use crate::scenarios::suite::shows_suite;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::scenarios::model::CrashPoint;
 use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};

@@ -1,8 +1,8 @@
 use seaworthy_core::kv::Store;
-use seaworthy_engine::base::capabilities::Capabilities;
-use seaworthy_engine::base::declaration::Declaration;
-use seaworthy_engine::base::design::Design;
-use seaworthy_engine::base::server_design::ServerDesign;
+use seaworthy_engine::base::declarations::capabilities::Capabilities;
+use seaworthy_engine::base::declarations::declaration::Declaration;
+use seaworthy_engine::base::declarations::design::Design;
+use seaworthy_engine::base::declarations::server_design::ServerDesign;
 use seaworthy_engine::engine::report::{Verdict, headline};
 use seaworthy_engine::engine::specification::TestedApplication;
 use seaworthy_search::generators::sample_systems::{any_design, systems};

@@ -5,7 +5,7 @@ use crate::generators::parts::aimed_faults::{AimedFault, share_starts};
 use crate::generators::parts::survey_results::{ExchangePoint, Pace, Urgency};
 use crate::generators::parts::times::BEYOND_LEASES;
 use ExchangeFault::*;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::ExchangeFault;
 use seaworthy_terms::TestKind;

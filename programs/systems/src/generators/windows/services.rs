@@ -3,7 +3,7 @@
 use crate::generators::parts::ServerRun;
 use crate::generators::parts::outages::*;
 use crate::generators::parts::times::BEYOND_LEASES;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::scalar::Target;
 

@@ -1,7 +1,7 @@
 //! The JSON of `docker compose config`, in which each key has its long form.
 
 use super::source::Source;
-use seaworthy_engine::base::node_role::{NAME_MAX, is_name, is_plain};
+use seaworthy_engine::base::cluster::node_role::{NAME_MAX, is_name, is_plain};
 use seaworthy_terms::RestartPolicy;
 use serde::Deserialize;
 use serde_json::Value;

@@ -3,7 +3,7 @@
 
 use super::model::{Project, Service};
 use super::source::{Source, variables_in};
-use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_history::formats::decode_text;
 use seaworthy_printed::printable;
 use seaworthy_search::files::{note_input, note_private_input};

@@ -1,7 +1,7 @@
 //! The option `--suite`: makes a service the test suite, or adds one that is.
 
 use super::model::{Healthcheck, Project, Service};
-use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_printed::printable;
 
 /// The service that runs the suite.

@@ -5,8 +5,8 @@ use super::step::Step;
 use super::{CheckResult, Results, design, inputs};
 use crate::process::ProcessSystem;
 use crate::process::hello::ProcessFeature;
-use seaworthy_engine::base::quorums::MAX_NODES;
-use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::cluster::quorums::MAX_NODES;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
 use serde_json::json;
 
 /// How far a cluster has come.

@@ -9,7 +9,7 @@ use crate::process::hello::ProcessFeature;
 use crate::process::output::Record;
 use crate::process::shared_fields::Number;
 use seaworthy_core::role::Role;
-use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::base::collections::sorted_map::{SortedMap, SortedSet};
 use serde_json::json;
 use std::collections::BTreeSet;
 

@@ -8,7 +8,7 @@ use crate::process::input::HELLO;
 use crate::process::line::quote_exchange;
 use crate::process::output::Output;
 use crate::process::promises::Promises;
-use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::base::text::nearest_name::nearest;
 use seaworthy_printed::printable;
 use seaworthy_process::connection::Exchange;
 use serde::de::{self, DeserializeOwned, Visitor};

@@ -3,10 +3,10 @@
 use crate::process::line::quote;
 use crate::process::{ProcessSystem, TRANSCRIPT_BYTES_MAX};
 use crate::runs::skipped_starts::with_skipped_starts;
-use seaworthy_engine::base::node_role::name_of_node;
+use seaworthy_engine::base::cluster::node_role::name_of_node;
+use seaworthy_engine::base::cluster::version::Version;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::time::Span;
-use seaworthy_engine::base::version::Version;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::world::Settings;
 use seaworthy_engine::scenarios::Scenario;

@@ -2,7 +2,7 @@
 //!
 //! The simulator's streams have no sequence numbers and no acknowledgements, so these are made up to fit the data.
 
-use seaworthy_engine::base::node_role::NodeRoles;
+use seaworthy_engine::base::cluster::node_role::NodeRoles;
 use seaworthy_engine::base::time::Time;
 use seaworthy_servers::inspection::{Arrival, Content};
 use seaworthy_terms::HostId;

@@ -4,7 +4,7 @@
 //! its answers to the final reads. They are not judged.
 
 use super::{SweepFeatures, collecting};
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Purpose;
 use seaworthy_search::simulator::{RunRequest, Simulator};

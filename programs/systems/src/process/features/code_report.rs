@@ -1,7 +1,7 @@
 //! Turns the blocks that a sweep has reached into functions and lines.
 
 use super::reached_code::{ReachedCode, ReachedProgram, Visits, unmatched_in_all};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_wire::blocks::{BlockCode, Function, LeftOut};
 use serde::Serialize;
 use std::cmp::Reverse;

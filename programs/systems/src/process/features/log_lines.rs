@@ -1,7 +1,7 @@
 //! Counts the templates in the logs of a sweep, and lists those that have appeared only after a fault.
 
-use seaworthy_engine::base::safe_text::path_argument;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_printed::phrases::contains_phrase;
 use seaworthy_printed::printable;

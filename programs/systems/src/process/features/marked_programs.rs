@@ -6,7 +6,7 @@ use super::reached_code::ReachedCode;
 use crate::process::code_observer;
 use crate::process::code_observer::HostObserver;
 use crate::scenarios::calm::CalmScenarios;
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, TimelineEvent};

@@ -19,7 +19,7 @@ pub use marked_programs::MarkedPrograms;
 
 use log_lines::LogLines;
 use reached_code::ReachedCode;
-use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_engine::engine::report::Gap;
 use seaworthy_printed::printable;
 use seaworthy_search::simulator::RunRequest;

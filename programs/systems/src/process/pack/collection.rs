@@ -2,8 +2,8 @@
 
 use super::{Checks, FORMAT, INDEX, Index, LIMITS, PackedSystem, SAVED};
 use crate::process::system_file::{images_and_secrets, text_and_real_path};
-use seaworthy_engine::base::short_text::grouped;
-use seaworthy_engine::base::version::Version;
+use seaworthy_engine::base::cluster::version::Version;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_printed::printable;
 use seaworthy_search::files::private_part;
 use seaworthy_wire::inputs::{Entry, Lookup, names_in, real_path};

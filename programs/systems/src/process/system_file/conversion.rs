@@ -2,7 +2,7 @@
 
 use super::Mistake;
 use super::schema::{SCHEMA, example, is_of_top, takes_text};
-use seaworthy_engine::base::nearest_name::right_spelling;
+use seaworthy_engine::base::text::nearest_name::right_spelling;
 use seaworthy_history::formats::{nanoseconds_since_1970, parse_duration};
 use seaworthy_terms::RestartPolicy;
 use seaworthy_wire::commands::memory_size;

@@ -2,7 +2,7 @@
 
 use super::Mistake;
 use super::document::Document;
-use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_wire::commands::{CommandLine, Commands};
 use std::collections::BTreeMap;
 

@@ -4,7 +4,7 @@ use super::Mistake;
 use super::declaration::fields_of;
 use super::document::Document;
 use super::schema::example;
-use seaworthy_engine::base::nearest_name::right_spelling;
+use seaworthy_engine::base::text::nearest_name::right_spelling;
 use seaworthy_wire::requests::{Body, Message, Protocol, Request, Statement, SyntaxError, Template};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

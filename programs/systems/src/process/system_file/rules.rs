@@ -10,7 +10,7 @@ use super::workloads::{declared, operation_named, with_commands};
 use super::{Mistake, services};
 use crate::process::hello::check_unchecked;
 use seaworthy_engine::base::fault::FAULT_KINDS;
-use seaworthy_engine::base::nearest_name::right_spelling;
+use seaworthy_engine::base::text::nearest_name::right_spelling;
 use seaworthy_history::workloads::Operation;
 use seaworthy_terms::{NAME_RULE, STALL_POINTS, is_name};
 use seaworthy_wire::commands::services::SuiteCommand;

@@ -2,10 +2,10 @@
 
 use super::Mistake;
 use super::document::Document;
-use seaworthy_engine::base::deployment::{Deployment, NETWORK};
+use seaworthy_engine::base::cluster::deployment::{Deployment, NETWORK};
+use seaworthy_engine::base::cluster::quorums::MAX_NODES;
 use seaworthy_engine::base::fault::FAULT_KINDS;
-use seaworthy_engine::base::nearest_name::right_spelling;
-use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::base::text::nearest_name::right_spelling;
 use seaworthy_terms::{Milestone, RestartPolicy, STALL_POINTS};
 use seaworthy_wire::commands::services::Service;
 use seaworthy_wire::commands::{Commands, Role};

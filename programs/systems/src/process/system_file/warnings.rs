@@ -6,7 +6,7 @@ use super::shell_text::{NamedFile, named_files, needed_variables, words};
 use super::workloads::operation_named;
 use super::{Mistake, overridden_settings};
 use seaworthy_engine::base::excuse::Excuse;
-use seaworthy_engine::base::nearest_name::right_spelling;
+use seaworthy_engine::base::text::nearest_name::right_spelling;
 use seaworthy_history::workloads::Operation;
 use seaworthy_wire::commands::{CommandLine, Commands, Guarantee, Role};
 use seaworthy_wire::requests::Task;

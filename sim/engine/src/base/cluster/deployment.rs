@@ -1,6 +1,6 @@
 //! What a system file says about the nodes of one role: their supervisor, their faults, and their place in the order of starts.
 
-use super::fault::{FaultKind, Scope};
+use crate::base::fault::{FaultKind, Scope};
 use seaworthy_terms::{Milestone, RestartPolicy};
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;

@@ -47,7 +47,7 @@ fn is_well_formed(name: &str) -> bool {
 /// an editor may mark them as invalid.
 ///
 /// ```
-/// # mod seaworthy_sim { pub use seaworthy_engine::base::node_role::NodeRole; }
+/// # mod seaworthy_sim { pub use seaworthy_engine::base::cluster::node_role::NodeRole; }
 /// use seaworthy_sim::NodeRole;
 ///
 /// const ROLES: &[NodeRole] = &[

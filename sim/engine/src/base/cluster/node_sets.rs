@@ -1,6 +1,6 @@
 //! Sets of nodes as bits.
 
-use crate::base::quorums::{Quorum, Quorums};
+use crate::base::cluster::quorums::{Quorum, Quorums};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 

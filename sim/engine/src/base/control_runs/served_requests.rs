@@ -1,9 +1,9 @@
 //! What the nodes of a server answer. A standby is meant to refuse some requests, or all, and nothing in a system declares that. So a
 //! run without faults shows which requests every node serves, and only these are demanded of each node after faults.
 
-use super::sorted_map::SortedMap;
-use super::time::Span;
-use super::workloads::Kind;
+use crate::base::collections::sorted_map::SortedMap;
+use crate::base::time::Span;
+use crate::base::workloads::Kind;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::fmt;

@@ -1,7 +1,7 @@
 //! Before a failed suite blames the application, control runs ask whether the faults matter, and whether more time would help.
 
-use super::service::CalmFindings;
-use super::time::{Span, Time};
+use super::served_requests::CalmFindings;
+use crate::base::time::{Span, Time};
 
 /// How a control run treats the suite.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,14 +1,13 @@
 //! What a system under test shows to the checkers, assumes of its links, and supports.
 
-use super::fault::ProtocolNeeds;
-use crate::base::fault::FaultKind;
+use crate::base::fault::{FaultKind, ProtocolNeeds};
 use crate::base::property::Property;
 
 /// Declares what a [`Replica`](crate::interface::replica::Replica) exposes, assumes and supports. Random scenarios stay
 /// within these capabilities, and a scenario file that needs more is rejected.
 ///
 /// ```
-/// # mod seaworthy_sim { pub use seaworthy_engine::base::capabilities::*; }
+/// # mod seaworthy_sim { pub use seaworthy_engine::base::declarations::capabilities::*; }
 /// use seaworthy_sim::{Capabilities, Feature};
 ///
 /// const OVER_TCP: Capabilities = Capabilities {
@@ -177,7 +176,7 @@ impl Capabilities {
         is_possible && !self.rules_out(fault)
     }
 
-    pub(super) fn rules_out(&self, fault: FaultKind) -> bool {
+    pub(crate) fn rules_out(&self, fault: FaultKind) -> bool {
         self.unsupported_faults.contains(&fault)
     }
 }

@@ -1,17 +1,16 @@
 //! The one record of what a system shows, assumes, supports and promises.
 
-use super::fault::{MACHINE_REVISION, ProtocolNeeds, ServerNeeds};
 use super::invalid_field::InvalidField;
-use crate::base::capabilities::{Capabilities, Feature, Shows};
-use crate::base::design::DeclaredDesign;
+use crate::base::cluster::node_role::{FIXED_NODES_MAX, NodeRoles, name_of_node};
+use crate::base::control_runs::served_requests::{CalmEnds, CalmServices};
+use crate::base::control_runs::suite_control::{KnownSuiteControls, SuiteControl};
+use crate::base::declarations::capabilities::{Capabilities, Feature, Shows};
+use crate::base::declarations::design::DeclaredDesign;
+use crate::base::declarations::server_design::DeclaredServer;
 use crate::base::excuse::Excuse;
-use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::host_fault::HostFault;
-use crate::base::node_role::{FIXED_NODES_MAX, NodeRoles, name_of_node};
+use crate::base::fault::host_fault::HostFault;
+use crate::base::fault::{FAULT_KINDS, FaultKind, MACHINE_REVISION, ProtocolNeeds, ServerNeeds};
 use crate::base::property::{Need, Property, Unchecked};
-use crate::base::server_design::DeclaredServer;
-use crate::base::service::{CalmEnds, CalmServices};
-use crate::base::suite_control::{KnownSuiteControls, SuiteControl};
 use crate::base::time::Span;
 use crate::base::workloads::Workload;
 use seaworthy_core::membership::Membership;

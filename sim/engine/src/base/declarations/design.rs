@@ -1,10 +1,10 @@
 //! How a system declares the ways in which it differs from the Raft paper, or overrides a scenario's settings.
 
 use super::invalid_field::InvalidField;
-use crate::base::capabilities::Feature;
+use crate::base::cluster::quorums::{MAX_NODES, Quorums};
+use crate::base::declarations::capabilities::Feature;
+use crate::base::declarations::server_design::{DeclaredServer, ServerDesign};
 use crate::base::property::PropertyRule;
-use crate::base::quorums::{MAX_NODES, Quorums};
-use crate::base::server_design::{DeclaredServer, ServerDesign};
 use crate::base::time::Span;
 use std::time::Duration;
 
@@ -99,7 +99,7 @@ impl Design {
     /// judged by majorities: every majority of the old configuration must overlap every majority of the new one.
     ///
     /// ```
-    /// # use seaworthy_engine::base::design::Design;
+    /// # use seaworthy_engine::base::declarations::design::Design;
     /// // With four voters, an election needs three, but a commit needs only two.
     /// let design = Design::new().quorums(4, 3, 2);
     /// ```
@@ -142,7 +142,7 @@ impl Design {
     /// may write and commit an entry in one step. That step's sync completes instantly, so no crash comes in between.
     ///
     /// ```
-    /// # use seaworthy_engine::base::design::Design;
+    /// # use seaworthy_engine::base::declarations::design::Design;
     /// let design = Design::new().blocking_sync();
     /// ```
     pub fn blocking_sync(mut self) -> Self {
@@ -205,7 +205,7 @@ impl Design {
     /// declaration it is only a suspect, and two leaders in term 0 are ignored.
     ///
     /// ```
-    /// # use seaworthy_engine::base::design::Design;
+    /// # use seaworthy_engine::base::declarations::design::Design;
     /// let design = Design::new().one_leader_per_term();
     /// ```
     pub fn one_leader_per_term(mut self) -> Self {
@@ -233,7 +233,7 @@ impl Design {
     /// [`Boot::is_old_version`](crate::interface::replica::Boot::is_old_version). See `docs/search-deeper.md#test-an-upgrade` for a guide.
     ///
     /// ```
-    /// # use seaworthy_engine::base::design::Design;
+    /// # use seaworthy_engine::base::declarations::design::Design;
     /// let design = Design::new().upgrades();
     /// ```
     pub fn upgrades(mut self) -> Self {
@@ -259,7 +259,7 @@ impl Design {
     /// `election_timeout_max` exceeds the file's. Any other time stays as written.
     ///
     /// ```
-    /// # use seaworthy_engine::base::design::Design;
+    /// # use seaworthy_engine::base::declarations::design::Design;
     /// use std::time::Duration;
     ///
     /// let ms = Duration::from_millis;
@@ -295,7 +295,7 @@ impl Design {
     /// also avoids changes that would leave a learner in the cluster.
     ///
     /// ```
-    /// # use seaworthy_engine::base::design::Design;
+    /// # use seaworthy_engine::base::declarations::design::Design;
     /// let design = Design::new().cluster_sizes([3, 5]);
     /// ```
     pub fn cluster_sizes(mut self, sizes: impl IntoIterator<Item = u64>) -> Self {
@@ -310,7 +310,7 @@ impl Design {
     /// names.
     ///
     /// ```
-    /// # use seaworthy_engine::base::design::Design;
+    /// # use seaworthy_engine::base::declarations::design::Design;
     /// let design = Design::new().without_rule("monotonicity.vote");
     /// ```
     pub fn without_rule(mut self, name: &str) -> Self {

@@ -1,9 +1,9 @@
 //! The checks that a system does not get, although it could if it showed or declared more.
 
-use crate::base::capabilities::Feature;
-use crate::base::declaration::Declaration;
+use crate::base::declarations::capabilities::Feature;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::property::{Need, Property, TABLE};
-use crate::base::serialized_name::serialized_name;
+use crate::base::text::serialized_name::serialized_name;
 use serde::{Deserialize, Serialize};
 
 /// The properties that are off for one reason.
@@ -121,10 +121,10 @@ const AS_RAFT_NODE: &str = "if it is a Raft, derive it from `RaftNode` (see `exp
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::capabilities::{Capabilities, Shows};
-    use crate::base::design::Design;
+    use crate::base::declarations::capabilities::{Capabilities, Shows};
+    use crate::base::declarations::design::Design;
+    use crate::base::declarations::server_design::ServerDesign;
     use crate::base::property::Property;
-    use crate::base::server_design::ServerDesign;
 
     fn in_rust(capabilities: Capabilities, design: Design) -> Declaration {
         Declaration { is_linked: true, ..Declaration::new(capabilities) }.with_design(design).unwrap()

@@ -1,12 +1,12 @@
 //! The declarations that apply only to servers.
 
-use super::excuse::Excuse;
-use super::time::Span;
-use super::workloads::{SIZE_MAX, Workload};
+use crate::base::excuse::Excuse;
+use crate::base::time::Span;
+use crate::base::workloads::{SIZE_MAX, Workload};
 use std::collections::BTreeMap;
 
 /// Describes what a server supports and which faults it should survive. Pass it to
-/// [`Design::server`](crate::base::design::Design::server), and see `docs/faults.md` for a guide.
+/// [`Design::server`](crate::base::declarations::design::Design::server), and see `docs/faults.md` for a guide.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 #[must_use]

@@ -76,7 +76,7 @@ fn with_mode<T>(mode: Mode, work: impl FnOnce() -> T) -> T {
 #[cfg(all(feature = "coroutines", unix, any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod coroutines {
     use super::{Mode, Need, NextTask, with_mode};
-    use crate::base::catch_panic::without_catching;
+    use crate::base::execution::catch_panic::without_catching;
     use generator::{Generator, Gn};
 
     /// The other process displaces our code from the caches, and each round of the tasks must load it again. But more tasks
@@ -87,7 +87,7 @@ mod coroutines {
     /// As for a thread. Only the pages in use take memory.
     const STACK_WORDS: usize = (2 << 20) / size_of::<usize>();
 
-    pub(super) fn interleave(next: NextTask<'_>, task: &(dyn Fn(u64) + Sync)) {
+    pub(crate) fn interleave(next: NextTask<'_>, task: &(dyn Fn(u64) + Sync)) {
         let (mut running, mut spare) = (Vec::new(), Vec::<Generator<'_, (), ()>>::new());
         let mut limit = FIRST_TASKS;
         with_mode(Mode::On, || {
@@ -118,14 +118,14 @@ mod coroutines {
     }
 
     #[expect(deprecated, reason = "its successor needs an argument, which a `Replica` cannot pass on")]
-    pub(super) fn suspend() {
+    pub(crate) fn suspend() {
         without_catching(|| generator::yield_with(()));
     }
 
     #[cfg(test)]
     mod tests {
         use super::super::*;
-        use crate::base::catch_panic::catch_panic;
+        use crate::base::execution::catch_panic::catch_panic;
         use std::sync::Mutex;
 
         /// What three tasks after a first one have noted, in order.
@@ -166,7 +166,7 @@ mod coroutines {
 
 #[cfg(not(all(feature = "coroutines", unix, any(target_arch = "x86_64", target_arch = "aarch64"))))]
 mod coroutines {
-    pub(super) fn interleave(_: super::NextTask<'_>, _: &(dyn Fn(u64) + Sync)) {}
+    pub(crate) fn interleave(_: super::NextTask<'_>, _: &(dyn Fn(u64) + Sync)) {}
 
-    pub(super) fn suspend() {}
+    pub(crate) fn suspend() {}
 }

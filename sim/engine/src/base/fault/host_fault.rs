@@ -95,7 +95,7 @@ impl HostFault {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::serialized_name::serialized_name;
+    use crate::base::text::serialized_name::serialized_name;
 
     #[test]
     fn a_host_fault_has_the_same_name_in_scenarios_and_in_declarations() {

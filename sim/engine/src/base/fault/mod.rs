@@ -9,6 +9,9 @@
 //! `CONTRIBUTING.md` in the repository says how to add a fault.
 
 mod kinds;
+pub mod host_fault;
+pub mod counted_faults;
+pub mod fault_counts;
 
 pub use kinds::facts::CountedAs;
 pub(crate) use kinds::facts::{MACHINE_REVISION, ProtocolNeeds, Scope, ServerNeeds};

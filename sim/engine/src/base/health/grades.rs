@@ -1,7 +1,7 @@
 //! The grades of hosts and links, and the mishaps of single messages, syncs and pieces of work.
 
+use crate::base::cluster::node_sets::{NodeSet, only};
 use crate::base::excuse::Excuse;
-use crate::base::node_sets::{NodeSet, only};
 use crate::base::time::Span;
 use seaworthy_core::types::NodeId;
 

@@ -14,8 +14,8 @@ pub(crate) use fault_times::FaultTimes;
 pub(crate) use grades::{Grades, HostGrade, LinkGrade, Mishap};
 pub(crate) use thresholds::Thresholds;
 
+use crate::base::cluster::node_sets::{NodeSet, members, only, position};
 use crate::base::excuse::Excuse;
-use crate::base::node_sets::{NodeSet, members, only, position};
 use crate::base::time::{Span, Time};
 use seaworthy_core::types::NodeId;
 

@@ -4,7 +4,7 @@
 
 use super::Property::{self, *};
 use super::TABLE;
-use crate::base::nearest_name::nearest;
+use crate::base::text::nearest_name::nearest;
 use Trusted::{Answers, AppliedEntries};
 use seaworthy_history::workloads::Rule;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -20,7 +20,7 @@ pub struct PropertyRule {
     pub statement: &'static str,
     /// What can go wrong without it; `None` if a violation is a harm in itself.
     pub risk: Option<&'static str>,
-    /// The part of a [`Design`](crate::base::design::Design) with which a correct system may behave differently.
+    /// The part of a [`Design`](crate::base::declarations::design::Design) with which a correct system may behave differently.
     pub declaration: Option<&'static str>,
     /// If other checkers rely on it: what they can still trust of a node after a violation.
     pub(crate) leaves: Option<Trusted>,

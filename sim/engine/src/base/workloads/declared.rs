@@ -63,7 +63,7 @@ fn option_names(kind: Kind) -> &'static [&'static str] {
     }
 }
 
-/// A workload to pass to [`ServerDesign::workload`](crate::base::server_design::ServerDesign::workload). Start with a
+/// A workload to pass to [`ServerDesign::workload`](crate::base::declarations::server_design::ServerDesign::workload). Start with a
 /// constructor such as [`register`](Self::register), and then adjust it with the methods that apply to that kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]

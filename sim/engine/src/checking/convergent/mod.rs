@@ -9,10 +9,10 @@ mod session_guarantees;
 pub(crate) use convergence::{Replicas, difference, unequal};
 pub(crate) use session_guarantees::SessionGuarantees;
 
+use crate::base::collections::shared_sort::SharedSort;
 use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{About, Property, Quoted, Sentence, Violation};
-use crate::base::shared_sort::SharedSort;
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;

@@ -7,7 +7,7 @@
 
 use crate::base::history::{HistoryEvent, OperationId};
 use crate::base::property::{About, Property, Quoted, Violation};
-use crate::base::short_text::short_debug;
+use crate::base::text::short_text::short_debug;
 use crate::checking::ApplicationChecker;
 use seaworthy_core::Application;
 use seaworthy_core::encoding::{Encoding, PieceReader};

@@ -6,9 +6,9 @@
 //! these states. A write that becomes durable must lead to the next state in the list. After a restart, the disk must
 //! be in one of the remaining states, or still in the last one reported.
 
+use crate::base::collections::sorted_map::SortedSet;
 use crate::base::observation::HardStateFact;
 use crate::base::property::{About, Subject, Subjects, Violation, rule};
-use crate::base::sorted_map::SortedSet;
 use crate::checking::observed::hash_chain::Gap;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
 use seaworthy_core::types::{EntryId, NodeId};

@@ -4,8 +4,8 @@
 //! Requests of one session must run in the order of their numbers. So the index of the latest request of each session
 //! is enough to find a repetition: any lower number that runs later has run before, or was given up by its client.
 
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::property::{About, Property, Sentence, Violation};
-use crate::base::sorted_map::SortedMap;
 use crate::checking::observed::node_and_membership_text::{entry_text, nth_applied};
 use crate::checking::observed::per_index::PerIndex;
 use crate::checking::violation;

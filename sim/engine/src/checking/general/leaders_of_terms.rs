@@ -3,9 +3,9 @@
 //! Some correct systems have several leaders with one number, such as one per shard. So two leaders are a violation only if
 //! the system declares `one_leader_per_term`. Otherwise they are noted for a warning.
 
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::observation::View;
 use crate::base::property::{About, Violation, rule};
-use crate::base::sorted_map::SortedMap;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::role::Role;

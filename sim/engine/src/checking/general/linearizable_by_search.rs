@@ -1,10 +1,10 @@
 //! Linearizability of any application, if nodes show only their answers: a search for an order of the operations.
 
 use super::application_checker::SeenAnswers;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::{Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
-use crate::base::short_text::short_debug;
-use crate::base::sorted_map::SortedMap;
+use crate::base::text::short_text::short_debug;
 use crate::checking::ApplicationChecker;
 use crate::checking::linearizability::{client_number, evidence_of, process_number};
 use seaworthy_core::Application;

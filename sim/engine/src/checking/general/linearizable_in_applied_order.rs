@@ -12,10 +12,10 @@
 //! If all of this holds, the history is linearizable.
 
 use super::application_checker::SeenAnswers;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::{Completion, HistoryEvent, OperationId};
 use crate::base::property::{About, Property, Sentence, Violation};
-use crate::base::short_text::short_debug;
-use crate::base::sorted_map::SortedMap;
+use crate::base::text::short_text::short_debug;
 use crate::checking::ApplicationChecker;
 use crate::checking::observed::node_and_membership_text::nth_applied;
 use seaworthy_core::Application;

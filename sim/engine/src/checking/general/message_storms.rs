@@ -4,9 +4,9 @@
 //! or applied. So a storm is a second with a great many messages and few such causes. A message that has waited for a second, for
 //! example behind a disk that hangs, counts as a cause too, because its own cause lies in an earlier period.
 
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::property::{About, Violation, rule};
-use crate::base::short_text::grouped;
-use crate::base::sorted_map::SortedMap;
+use crate::base::text::short_text::grouped;
 use crate::base::time::{Span, Time};
 use crate::checking::Observation;
 use seaworthy_core::types::NodeId;

@@ -5,7 +5,7 @@
 //! an unknown outcome. The same works for a range of cuts, and a history that is wrong for a range is wrong for each cut in it. So a
 //! bisection finds a cut, or shows that there is none.
 
-use crate::base::sorted_map::SortedMap;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::time::Time;
 use seaworthy_history::workloads::{Anomaly, Answer, Checker, Command, Workload};
 use seaworthy_history::{Outcome, Value};

@@ -5,7 +5,7 @@
 
 use crate::base::observation::View;
 use crate::base::property::{About, Property, Violation};
-use crate::base::short_text::entry_count;
+use crate::base::text::short_text::entry_count;
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, entry_text};
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::per_index::PerIndex;

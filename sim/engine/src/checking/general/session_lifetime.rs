@@ -8,8 +8,8 @@
 //! The same table judges what clients are told. A client knows its session only once that is open, and no session opens twice.
 //! So one that is open now has not ended before.
 
+use crate::base::collections::sorted_map::{SortedMap, SortedSet};
 use crate::base::property::{About, Property, Violation, rule};
-use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::checking::observed::per_index::PerIndex;
 use crate::checking::violation;
 use seaworthy_core::kv::Limits;

@@ -5,9 +5,9 @@
 //! moment up to now. Later answers may have ruled that state out; this is not checked, because it would need the past
 //! of every state. Nor must a client's stale reads be in order: one may return an older value than the one before.
 
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::{Completion, HistoryEvent, OperationId};
 use crate::base::property::{About, Property, Violation};
-use crate::base::sorted_map::SortedMap;
 use crate::checking::linearizability::Checker;
 use seaworthy_core::kv::Command;
 use seaworthy_core::raft::ReadMode;

@@ -3,13 +3,13 @@
 use super::bounded_resources::{self, Limits};
 use super::exactly_once::{ExactlyOnce, Execution};
 use super::replicas_agree::ReplicasAgree;
-use crate::base::capabilities::Shows;
-use crate::base::node_role::NodeRoles;
-use crate::base::node_sets::{NodeSet, only};
+use crate::base::cluster::node_role::NodeRoles;
+use crate::base::cluster::node_sets::{NodeSet, only};
+use crate::base::collections::sorted_map::SortedMap;
+use crate::base::declarations::capabilities::Shows;
 use crate::base::observation::View;
 use crate::base::property::{About, Sentence, Unchecked, Violation, rule};
-use crate::base::short_text::{entry_count, ordinal};
-use crate::base::sorted_map::SortedMap;
+use crate::base::text::short_text::{entry_count, ordinal};
 use crate::checking::Observation;
 use crate::checking::observed::node_and_membership_text::nth_applied;
 use crate::checking::observed::observed_cluster::ObservedCluster;

@@ -1,11 +1,11 @@
 //! The workloads of a server, as the checkers of `seaworthy-history` judge them.
 
 use super::power_losses::{Finding, PowerLosses};
-use crate::base::declaration::Declaration;
+use crate::base::collections::sorted_map::SortedMap;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
 use crate::base::property::{Evidence, Property, PropertyRule, Violation};
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::base::workloads::{Carrier, Command, Kind, KindExt, promises};
 use crate::checking::ApplicationChecker;

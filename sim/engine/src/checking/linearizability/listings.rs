@@ -4,8 +4,8 @@
 //! of them could be right: the checker judges every key on its own.
 
 use super::{Checker, NotLinearizable, Store, process_number};
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::{ClientId, OperationId};
-use crate::base::sorted_map::SortedMap;
 use seaworthy_core::kv::{Answer, Command, KEYS_MAX};
 use seaworthy_core::types::Bytes;
 use seaworthy_history::{OnlineChecker, OpenOperation, Outcome};

@@ -23,9 +23,9 @@ mod tests;
 
 pub(crate) use contradiction::{client_number, evidence_of, process_number};
 
+use crate::base::collections::sorted_map::{SortedMap, SortedSet};
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
 use crate::base::property::Evidence;
-use crate::base::sorted_map::{SortedMap, SortedSet};
 use listings::{Listing, Range};
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;

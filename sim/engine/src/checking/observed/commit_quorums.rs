@@ -1,8 +1,8 @@
 //! The configurations whose quorums may commit an entry, besides the one in force before the step.
 
 use super::observed_cluster::ObservedCluster;
+use crate::base::cluster::quorums::Quorum;
 use crate::base::observation::View;
-use crate::base::quorums::Quorum;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::JointMajority;
 use seaworthy_core::types::{LogIndex, NodeId};

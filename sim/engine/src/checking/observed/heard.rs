@@ -3,9 +3,9 @@
 //! A node learns only from messages, so the recent deliveries say all that it can know. A step merely records its delivery. The
 //! chains of messages are followed when a checker asks, which it does once for each read and each extension of a lease.
 
-use crate::base::node_sets::{NodeSet, members, only, position};
+use crate::base::cluster::node_sets::{NodeSet, members, only, position};
+use crate::base::cluster::quorums::MAX_NODES;
 use crate::base::property::{About, Sentence};
-use crate::base::quorums::MAX_NODES;
 use crate::base::time::Time;
 use crate::checking::delivery::{Delivery, Moment};
 use seaworthy_core::types::NodeId;

@@ -2,7 +2,7 @@
 
 use super::observed_cluster::ObservedCluster;
 use crate::base::property::{About, Sentence, Subject, Subjects};
-use crate::base::short_text::ordinal;
+use crate::base::text::short_text::ordinal;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::JointMajority;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};

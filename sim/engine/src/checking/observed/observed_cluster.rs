@@ -10,11 +10,11 @@ use super::observed_environment::ObservedEnvironment;
 use super::observed_snapshots::ObservedSnapshots;
 use super::recent_configurations::RecentConfigurations;
 use super::view_summary::ViewSummary;
-use crate::base::design::DeclaredDesign;
+use crate::base::cluster::quorums::MAX_NODES;
+use crate::base::collections::shared_sort::SharedSort;
+use crate::base::declarations::design::DeclaredDesign;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use crate::base::property::Unchecked;
-use crate::base::quorums::MAX_NODES;
-use crate::base::shared_sort::SharedSort;
 use crate::base::time::Time;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
@@ -22,7 +22,7 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::sync::Arc;
 
 pub(crate) use super::observed_node::ObservedNode;
-pub(crate) use crate::base::node_sets::position;
+pub(crate) use crate::base::cluster::node_sets::position;
 
 /// The cluster as the facts describe it.
 #[derive(Clone, Debug)]

@@ -1,7 +1,7 @@
 //! The health of the hosts and links, and the times of the latest events after which a cluster needs time to settle.
 
+use crate::base::cluster::node_sets::{NodeSet, only, position};
 use crate::base::health::{Health, HostGrade};
-use crate::base::node_sets::{NodeSet, only, position};
 use crate::base::time::Time;
 use seaworthy_core::types::{NodeId, Term};
 

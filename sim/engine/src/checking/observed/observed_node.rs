@@ -5,7 +5,7 @@ use super::nodes_by_term::NodesByTerm;
 use super::observed_configurations::MembershipHistory;
 use super::observed_state::ObservedState;
 use super::view_summary::ViewSummary;
-use crate::base::node_sets::position;
+use crate::base::cluster::node_sets::position;
 use crate::base::observation::{HardStateFact, View, knows_of_removal};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;

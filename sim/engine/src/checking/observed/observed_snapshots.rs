@@ -2,8 +2,8 @@
 //! index is kept.
 
 use super::hash_chain::Link;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::observation::SnapshotFact;
-use crate::base::sorted_map::SortedMap;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId};
 

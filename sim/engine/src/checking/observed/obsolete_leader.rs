@@ -2,10 +2,10 @@
 
 use super::node_and_membership_text::NodeAtTerm;
 use super::observed_cluster::{ObservedCluster, ObservedNode};
+use crate::base::cluster::node_sets::{is_quorum, only};
+use crate::base::cluster::quorums::Quorum;
 use crate::base::health::{HostGrade, LinkGrade};
-use crate::base::node_sets::{is_quorum, only};
 use crate::base::property::{About, Sentence};
-use crate::base::quorums::Quorum;
 
 /// A clause to append to the detail of a violation; empty if there is no such leader.
 pub(crate) fn remark(observed: &ObservedCluster) -> Sentence {

@@ -1,8 +1,8 @@
 //! The requests that clients have sent to each node and that the node has not answered yet.
 
 use super::observed_cluster::position;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::observation::RequestKind;
-use crate::base::sorted_map::SortedMap;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{NodeId, SessionId, Token};
 use std::collections::BTreeMap;

@@ -2,8 +2,8 @@
 //! leadership is **provisional**: a crash would undo the election, so nothing may depend on it yet.
 
 use super::observed_cluster::ObservedCluster;
+use crate::base::cluster::quorums::Quorum;
 use crate::base::observation::{HardStateFact, View};
-use crate::base::quorums::Quorum;
 
 impl ObservedCluster {
     /// Whether the node needs no other node to win an election in the step to `view`, or to commit afterwards.

@@ -1,8 +1,8 @@
 //! Which nodes must answer to confirm a read or to support a lease.
 
 use super::observed_cluster::{ObservedCluster, ObservedNode};
-use crate::base::node_sets::{NodeSet, is_quorum, only};
-use crate::base::quorums::Quorum;
+use crate::base::cluster::node_sets::{NodeSet, is_quorum, only};
+use crate::base::cluster::quorums::Quorum;
 use crate::base::time::Time;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;

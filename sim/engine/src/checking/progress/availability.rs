@@ -24,12 +24,12 @@
 //!
 //! The last four are the limits of Raft itself. The scenarios in `limits` show what happens beyond them.
 
+use crate::base::cluster::node_sets::{NodeSet, is_quorum, members, those_of};
+use crate::base::cluster::quorums::Quorum;
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{HostGrade, LastFault, LinkGrade};
-use crate::base::node_sets::{NodeSet, is_quorum, members, those_of};
 use crate::base::observation::RequestKind;
 use crate::base::property::{About, Property, Violation};
-use crate::base::quorums::Quorum;
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::name_nodes;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};

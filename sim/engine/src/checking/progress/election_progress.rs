@@ -13,13 +13,13 @@
 //!   it, so that most of its requests come in a term that is over.
 
 use super::ProgressSettings;
-use crate::base::capabilities::Activation;
+use crate::base::cluster::node_sets::{NodeSet, is_quorum, members, only, those_of};
+use crate::base::cluster::quorums::Quorum;
+use crate::base::declarations::capabilities::Activation;
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault, LinkGrade};
-use crate::base::node_sets::{NodeSet, is_quorum, members, only, those_of};
 use crate::base::observation::View;
 use crate::base::property::{About, Property, Violation};
-use crate::base::quorums::Quorum;
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::{Voters, name_nodes};
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};

@@ -24,7 +24,7 @@ pub(super) use leader_stability::LeaderStability;
 pub(crate) use requests_answered::RequestsAnswered;
 pub(crate) use settings::ProgressSettings;
 
-use crate::base::capabilities::Activation;
+use crate::base::declarations::capabilities::Activation;
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::FaultTimes;
 use crate::base::observation::View;

@@ -14,12 +14,12 @@
 //!
 //! This needs the applied entries, but no state of Raft.
 
+use crate::base::cluster::node_sets::{NodeSet, is_quorum, members, only, those_of};
+use crate::base::cluster::quorums::{Quorum, Quorums};
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault};
-use crate::base::node_sets::{NodeSet, is_quorum, members, only, those_of};
 use crate::base::observation::{RequestKind, View};
 use crate::base::property::{About, Property, Violation};
-use crate::base::quorums::{Quorum, Quorums};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::observed_cluster::position;
 use crate::checking::{Observation, violation};

@@ -11,9 +11,9 @@
 //! declaration `answers_every_request`, each node owes a reply to each request until it crashes.
 
 use super::repeated_refusals::Refusals;
+use crate::base::cluster::node_sets::{NodeSet, only};
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault, Mishap};
-use crate::base::node_sets::{NodeSet, only};
 use crate::base::observation::View;
 use crate::base::property::{Evidence, Violation, rule};
 use crate::base::time::{Span, Time};

@@ -1,6 +1,6 @@
 //! What the checkers of progress know about the scenario.
 
-use crate::base::quorums::Quorums;
+use crate::base::cluster::quorums::Quorums;
 use crate::base::time::Span;
 
 /// What may be expected of a system in one scenario.

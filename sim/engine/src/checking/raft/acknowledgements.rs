@@ -5,7 +5,7 @@
 //! - It keeps those entries for the rest of the term, because the leader may commit them at any time.
 //! - A leader does not raise a match index on an acknowledgement from an earlier term.
 
-use crate::base::node_sets::{NodeSet, only, position};
+use crate::base::cluster::node_sets::{NodeSet, only, position};
 use crate::base::observation::{Promise, View};
 use crate::base::property::{About, Violation, rule};
 use crate::checking::delivery::Delivery;

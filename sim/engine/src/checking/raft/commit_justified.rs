@@ -5,9 +5,9 @@
 //! Every entry is committed first by some leader, so it is enough to check the steps that extend the committed log.
 //! Followers that commit later are compared with that log in `state_machine_safety`.
 
+use crate::base::cluster::quorums::Quorum;
 use crate::base::observation::View;
 use crate::base::property::{About, Violation, rule};
-use crate::base::quorums::Quorum;
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, Voters, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::types::Term;

@@ -10,11 +10,11 @@
 //! A node may join a retry with an earlier attempt, so a read begins with its first attempt that was not refused on arrival. A later
 //! refusal does not count, because the attempt may be in a log by then.
 
+use crate::base::cluster::node_sets::{NodeSet, only, position};
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::ClientId;
-use crate::base::node_sets::{NodeSet, only, position};
 use crate::base::observation::{RequestKind, View};
 use crate::base::property::{About, Property, UnconfirmedRead, Violation, rule};
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::checking::ClientRequest;
 use crate::checking::delivery::Moment;

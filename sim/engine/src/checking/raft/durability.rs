@@ -8,8 +8,8 @@
 //!   votes and acknowledgements. To take part again it must first be a member without a vote. Until then its lost
 //!   entries still count towards the quorum in the first rule: it cannot help to replace them.
 
+use crate::base::cluster::quorums::Quorum;
 use crate::base::property::{About, Violation, rule};
-use crate::base::quorums::Quorum;
 use crate::checking::general::exactly_once::{ExactlyOnce, Execution};
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;

@@ -6,10 +6,10 @@
 //!
 //! A sole voter may lead before its vote is durable, as long as it sends and commits nothing until then.
 
-use crate::base::node_sets::{NodeSet, only};
+use crate::base::cluster::node_sets::{NodeSet, only};
+use crate::base::cluster::quorums::Quorum;
 use crate::base::observation::View;
 use crate::base::property::{About, Violation, rule};
-use crate::base::quorums::Quorum;
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, Voters, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::types::{NodeId, Term};

@@ -10,7 +10,7 @@
 //! Nodes do not report how long they promise. It is the shortest election timeout in the thesis, and the longest one in some libraries.
 //! The first lease of a term tells them apart, because it cannot count from before the campaign.
 
-use crate::base::node_sets::{NodeSet, only, position};
+use crate::base::cluster::node_sets::{NodeSet, only, position};
 use crate::base::observation::View;
 use crate::base::property::{About, PropertyRule, Sentence, Violation, rule};
 use crate::base::time::{Span, Time};

@@ -1,9 +1,9 @@
 //! Tracks how nodes compact their logs, for the checker of bounded resources. It knows when a node may be busy with a snapshot, and
 //! how much of the log each snapshot leaves.
 
+use crate::base::collections::sorted_map::{SortedMap, SortedSet};
 use crate::base::observation::{LogFacts, SnapshotFact, View};
 use crate::base::property::{About, Violation, rule};
-use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::checking::general::bounded_resources::Limits;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;

@@ -14,7 +14,7 @@
 //! With [`Activation::WhenApplied`] a node uses the last configuration that it has applied. Its leader needs no entry of
 //! its own term before a change: that rule protects against uncommitted configurations in use, and there are none.
 
-use crate::base::capabilities::Activation;
+use crate::base::declarations::capabilities::Activation;
 use crate::base::observation::View;
 use crate::base::property::{About, Sentence, Violation, rule};
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};

@@ -4,7 +4,7 @@
 //! cannot know which of those will stay. With the declaration `learners_campaign`, a learner may also campaign after a
 //! candidate with an older log has asked for its vote, because that candidate may need it.
 
-use crate::base::node_sets::{NodeSet, only};
+use crate::base::cluster::node_sets::{NodeSet, only};
 use crate::base::observation::View;
 use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};

@@ -3,7 +3,7 @@
 //! A voter compares logs in a transfer too (thesis §3.10). The target was up to date when it was told to campaign, so skipping the
 //! comparison rarely elects a wrong leader. In any other election, `leader_completeness` soon sees the consequence.
 
-use crate::base::node_sets::{NodeSet, only, position};
+use crate::base::cluster::node_sets::{NodeSet, only, position};
 use crate::base::observation::{Promise, View};
 use crate::base::property::{About, Violation, rule};
 use crate::checking::delivery::Delivery;

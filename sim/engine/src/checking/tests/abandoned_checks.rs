@@ -1,7 +1,7 @@
 //! After a broken rule that is switched off, the checkers that do not rely on it go on.
 
 use super::scripted_cluster::ScriptedCluster;
-use crate::base::design::Design;
+use crate::base::declarations::design::Design;
 use crate::base::property::Property::{self, *};
 use crate::checking::Observation;
 

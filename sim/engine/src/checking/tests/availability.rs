@@ -2,8 +2,8 @@
 
 use super::membership::voters;
 use super::scripted_cluster::ScriptedCluster;
+use crate::base::cluster::node_sets::NodeSet;
 use crate::base::health::{Grades, HostGrade, LinkGrade};
-use crate::base::node_sets::NodeSet;
 use crate::base::observation::RequestKind;
 use crate::base::property::Property::Availability;
 use crate::base::time::{Span, Time};

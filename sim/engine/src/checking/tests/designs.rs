@@ -1,7 +1,7 @@
 //! A declaration excuses what it names and nothing else, and so does the switch of a rule.
 
 use super::scripted_cluster::ScriptedCluster;
-use crate::base::design::Design;
+use crate::base::declarations::design::Design;
 use crate::base::observation::Promise;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, NodeId};

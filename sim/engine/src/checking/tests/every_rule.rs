@@ -2,8 +2,8 @@
 
 use super::progress::SETTINGS;
 use super::scripted_cluster::{ScriptedCluster, Write, limits};
-use crate::base::capabilities::{Capabilities, Shows};
-use crate::base::declaration::Declaration;
+use crate::base::declarations::capabilities::{Capabilities, Shows};
+use crate::base::declarations::declaration::Declaration;
 use crate::base::health::Grades;
 use crate::base::observation::{EntryFact, Promise, RequestKind, SnapshotFact};
 use crate::base::property::rule::RULES;

@@ -2,9 +2,9 @@
 
 use super::membership::voters;
 use super::scripted_cluster::ScriptedCluster;
+use crate::base::cluster::node_sets::NodeSet;
 use crate::base::excuse::Excuse;
 use crate::base::health::Grades;
-use crate::base::node_sets::NodeSet;
 use crate::base::property::Property::LeaderStability;
 use crate::base::time::{Span, Time};
 use crate::checking::observation::Observation;

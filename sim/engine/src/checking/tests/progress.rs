@@ -1,8 +1,8 @@
 //! The checkers of progress accuse a node that stands still, and accept each of its excuses.
 
 use super::scripted_cluster::ScriptedCluster;
-use crate::base::capabilities::{Capabilities, Shows};
-use crate::base::declaration::Declaration;
+use crate::base::declarations::capabilities::{Capabilities, Shows};
+use crate::base::declarations::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap};
 use crate::base::observation::{CarriedEntries, Promise, RequestKind};
@@ -14,7 +14,7 @@ use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{LogIndex, NodeId};
 
 pub(crate) const SETTINGS: ProgressSettings = ProgressSettings {
-    quorums: crate::base::quorums::Quorums::MAJORITIES,
+    quorums: crate::base::cluster::quorums::Quorums::MAJORITIES,
     timeout: Span(100),
     shortest_timeout: Span(50),
     timeout_spread: Span(50),

@@ -5,7 +5,7 @@ mod reads;
 mod changes;
 
 use super::scripted_cluster::{ScriptedCluster, Snapshot, Write, limits};
-use crate::base::design::DeclaredDesign;
+use crate::base::declarations::design::DeclaredDesign;
 use crate::base::observation::{EntryFact, Promise};
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::{Randomness, Stream};

@@ -1,9 +1,9 @@
 //! A cluster without any logic of its own: each test calls its methods in the order of the steps that it needs, correct
 //! or not, and every step is reported to the checkers.
 
-use crate::base::capabilities::Capabilities;
-use crate::base::declaration::Declaration;
-use crate::base::design::Design;
+use crate::base::declarations::capabilities::Capabilities;
+use crate::base::declarations::declaration::Declaration;
+use crate::base::declarations::design::Design;
 use crate::base::observation::{
     CarriedEntries, EntryFact, FollowerView, HardStateFact, LogFacts, Promise, RequestKind, SnapshotFact,
     View,

@@ -4,12 +4,12 @@ pub mod clock;
 pub mod cpu;
 pub mod storage;
 
+pub use crate::base::cluster::node_sets::position;
+use crate::base::cluster::version::Version;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::ClientId;
-pub use crate::base::node_sets::position;
 use crate::base::observation::{EntryFact, LogFacts, View};
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::base::version::Version;
 use crate::checking::Statement;
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;

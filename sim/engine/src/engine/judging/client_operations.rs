@@ -1,10 +1,10 @@
 //! Follows each operation from its client into the log, for the checkers that understand commands.
 
 use super::late_answers::{CheckerInput, LateAnswers};
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Unchecked, Violation};
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::ApplicationChecker;
 use seaworthy_core::Application;

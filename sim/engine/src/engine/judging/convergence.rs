@@ -1,9 +1,9 @@
 //! Shows the nodes and the clients of a convergent system to its checkers.
 
 use super::{Answer, ClientEvent, Judge, Situation};
-use crate::base::declaration::Declaration;
+use crate::base::cluster::node_role::NodeRoles;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::excuse::Excuse;
-use crate::base::node_role::NodeRoles;
 use crate::base::property::{Property, Sentence, Unchecked, Violation};
 use crate::base::time::Time;
 use crate::checking::convergent::{

@@ -1,7 +1,7 @@
 //! Shows the cluster to the properties of a user.
 
 use super::{Judge, Situation, Stop};
-use crate::base::declaration::Declaration;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
 use crate::interface::custom_property::{Cluster, CustomCheckers, CustomProperty, Faults, RunningNode, When};

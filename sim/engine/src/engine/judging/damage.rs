@@ -4,9 +4,9 @@
 //! and only the rules against invented values stay in force.
 
 use super::{Judge, Situation};
+use crate::base::cluster::quorums::Quorum;
 use crate::base::excuse::Excuse;
 use crate::base::property::Property;
-use crate::base::quorums::Quorum;
 use crate::engine::host::Host;
 use crate::interface::replica::Replica;
 use seaworthy_core::role::Role;

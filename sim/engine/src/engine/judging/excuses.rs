@@ -1,11 +1,11 @@
 //! Collects the excuses of a run: the properties and rules that apply to the system, and that the run has not judged.
 
 use super::{Judge, Situation, Stop};
-use crate::base::capabilities::Shows;
-use crate::base::declaration::Declaration;
+use crate::base::control_runs::served_requests::FinalAnswers;
+use crate::base::declarations::capabilities::Shows;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::property::{Definition, Property, PropertyRule, TABLE, rule};
-use crate::base::service::FinalAnswers;
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::Checkers;

@@ -2,9 +2,9 @@
 
 use super::time_limits::Waits;
 use super::{Judge, Situation, Stop};
+use crate::base::collections::shared_sort::tree_of;
 use crate::base::history::{ClientId, Completion};
 use crate::base::property::About;
-use crate::base::shared_sort::tree_of;
 use crate::engine::host::position;
 use crate::interface::replica::Replica;
 use crate::scenarios::evaluate_expectations::{Missed, RunState, check};

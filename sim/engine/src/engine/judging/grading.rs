@@ -1,9 +1,9 @@
 //! Grades the hosts and links for the checkers of progress, and tells them of mishaps.
 
 use super::{Judge, Situation, Stop};
+use crate::base::cluster::node_sets::NodeSet;
 use crate::base::excuse::Excuse;
 use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap, Thresholds};
-use crate::base::node_sets::NodeSet;
 use crate::base::time::{Span, Time};
 use crate::checking::Observation;
 use crate::engine::host::{Host, position};

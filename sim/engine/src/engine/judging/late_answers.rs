@@ -5,8 +5,8 @@
 //! inputs of the checkers are kept for a second check (`late_answer_check`).
 
 use super::ClientEvent;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::base::workloads::{Carrier, Command};
 use crate::engine::specification::Specification;

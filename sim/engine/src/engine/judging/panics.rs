@@ -1,7 +1,7 @@
 //! Decides whether a panic during a run is the fault of the system or of a checker.
 
 use super::{Judge, Stop};
-use crate::base::catch_panic::{Panic, portable_location};
+use crate::base::execution::catch_panic::{Panic, portable_location};
 use crate::engine::report::violation_by_panic;
 use crate::interface::replica::Replica;
 use std::path::Path;

@@ -1,9 +1,9 @@
 //! Whether a cluster has recovered after the last fault.
 
 use super::{Judge, Situation};
-use crate::base::capabilities::Feature;
+use crate::base::cluster::quorums::Quorum;
+use crate::base::declarations::capabilities::Feature;
 use crate::base::property::{Property, PropertyRule, Sentence, Violation, rule};
-use crate::base::quorums::Quorum;
 use crate::checking::Checkers;
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;

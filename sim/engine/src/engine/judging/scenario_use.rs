@@ -2,11 +2,11 @@
 //! marks, messages and snapshots that it expects occur.
 
 use super::{Judge, Situation};
-use crate::base::capabilities::Shows;
+use crate::base::declarations::capabilities::Shows;
 use crate::base::fault::FaultKind;
-use crate::base::nearest_name::nearest;
 use crate::base::observation::LogFacts;
 use crate::base::property::{About, Property};
+use crate::base::text::nearest_name::nearest;
 use crate::base::time::Time;
 use crate::engine::host::position;
 use crate::engine::trace::InnerKinds;

@@ -2,8 +2,8 @@
 
 use super::client_operations::ClientOperations;
 use super::late_answers::LateAnswers;
-use crate::base::capabilities::Feature;
-use crate::base::declaration::Declaration;
+use crate::base::declarations::capabilities::Feature;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::property::Property;
 use crate::base::time::Span;

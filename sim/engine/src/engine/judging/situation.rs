@@ -1,6 +1,6 @@
 //! What the judge may read of the world.
 
-use crate::base::declaration::Declaration;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::time::Time;
 use crate::engine::counts::Counts;
 use crate::engine::host::Host;

@@ -1,7 +1,7 @@
 //! Checks that the facts which nodes state agree. Each kind of fact is a cause of its own, with its own switch.
 
 use super::Judge;
-use crate::base::declaration::Declaration;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::property::Violation;
 use crate::checking::{Disagreement, Statement, kind_of_fact};
 use crate::interface::replica::Replica;

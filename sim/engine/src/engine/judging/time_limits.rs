@@ -1,10 +1,10 @@
 //! The expectations `answered_within` and `leaderless_at_most`, which are checked at every step.
 
 use super::{Judge, Situation, Stop};
+use crate::base::cluster::quorums::Quorum;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::About;
-use crate::base::quorums::Quorum;
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::host::{Host, position};
 use crate::interface::replica::Replica;

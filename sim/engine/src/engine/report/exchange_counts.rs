@@ -2,8 +2,8 @@
 
 use super::not_judged::{Gap, is_zero};
 use super::suite_counts::counted;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::first_items;
+use crate::base::collections::shared_sort::SharedSort;
+use crate::base::text::short_text::first_items;
 use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,6 @@
 //! The violation that ended a run, with the moment at which it was found and the evidence for it.
 
-use crate::base::catch_panic::{Panic, UNKNOWN_LOCATION};
+use crate::base::execution::catch_panic::{Panic, UNKNOWN_LOCATION};
 use crate::base::property::{About, Evidence, Property, PropertyRule, Quoted, Subjects, Violation};
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;

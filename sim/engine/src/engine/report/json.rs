@@ -3,8 +3,8 @@
 use super::{
     Cutoff, FoundViolation, MessageCounts, Missed, OperationCounts, RunReport, Verdict, evidence_in,
 };
+use crate::base::collections::shared_sort::tree_of;
 use crate::base::property::Evidence;
-use crate::base::shared_sort::tree_of;
 use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -59,7 +59,7 @@ pub struct RunRecord<V = Verdict> {
     /// How often each kind of fault happened. This includes the effects of faults (`lost_writes`, `torn_write`, `lost_name`,
     /// `rename_before_data`, `zero_tail` and `refused_disk`), repairs (`heal` and `restart`), and settings (`clock_drift`,
     /// and host faults such as `real_machine` and `time_wait`).
-    #[serde(deserialize_with = "crate::base::fault_counts::read_faults")]
+    #[serde(deserialize_with = "crate::base::fault::fault_counts::read_faults")]
     pub faults: BTreeMap<String, u64>,
 }
 

@@ -2,7 +2,7 @@
 
 use super::not_judged::Gap;
 use super::suite_counts::counted;
-use crate::base::short_text::grouped;
+use crate::base::text::short_text::grouped;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,9 +4,9 @@ mod gaps;
 
 pub use gaps::Gap;
 
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::excuse::Excuse;
 use crate::base::property::PropertyRule;
-use crate::base::sorted_map::SortedMap;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

@@ -7,9 +7,9 @@ use super::{
     Activity, Cutoff, ExchangeChoice, Extent, Findings, FoundViolation, Gap, NotJudged, RunReport, SdkUse,
     Suspects, TwoLeaders, Verdict, WaitCounts,
 };
-use crate::base::service::FinalAnswers;
-use crate::base::shared_sort::tree_of;
-use crate::base::suite_control::SuiteCourse;
+use crate::base::collections::shared_sort::tree_of;
+use crate::base::control_runs::served_requests::FinalAnswers;
+use crate::base::control_runs::suite_control::SuiteCourse;
 use crate::scenarios::Unused;
 use crate::scenarios::model::EndedWait;
 use seaworthy_core::types::NodeId;

@@ -1,7 +1,7 @@
 //! What programs have declared through the SDKs of Antithesis. Unlike the names of a system file, these are known only from runs.
 
 use super::not_judged::{Gap, is_zero};
-use crate::base::short_text::{first_items, grouped};
+use crate::base::text::short_text::{first_items, grouped};
 use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

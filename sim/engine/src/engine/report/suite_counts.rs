@@ -1,8 +1,8 @@
 //! What the passes of an ordinary suite have left untested, in one run or in several.
 
 use super::not_judged::Gap;
-use crate::base::service::Tries;
-use crate::base::short_text::grouped;
+use crate::base::control_runs::served_requests::Tries;
+use crate::base::text::short_text::grouped;
 use seaworthy_printed::{TestTally, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

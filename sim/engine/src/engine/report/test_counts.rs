@@ -3,8 +3,8 @@
 use super::Extent;
 use super::not_judged::Gap;
 use super::suite_counts::{SuiteCounts, counted};
-use crate::base::service::Tries;
-use crate::base::short_text::{first_items, grouped};
+use crate::base::control_runs::served_requests::Tries;
+use crate::base::text::short_text::{first_items, grouped};
 use seaworthy_printed::printable;
 use seaworthy_terms::{SUITE, TestKind};
 use serde::{Deserialize, Serialize};

@@ -1,9 +1,9 @@
 //! Which values of a system file's settings the runs have tried, alone and in pairs.
 
 use super::not_judged::Gap;
-use crate::base::safe_text::Shell;
-use crate::base::server_design::DeclaredServer;
-use crate::base::short_text::{first_items, grouped, listed};
+use crate::base::declarations::server_design::DeclaredServer;
+use crate::base::text::safe_text::Shell;
+use crate::base::text::short_text::{first_items, grouped, listed};
 use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

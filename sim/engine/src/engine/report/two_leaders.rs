@@ -1,7 +1,7 @@
 //! Two leaders of one term, in a system that has not asked for that check.
 
 use super::Gap;
-use crate::base::short_text::grouped;
+use crate::base::text::short_text::grouped;
 use serde::{Deserialize, Serialize};
 
 /// Two nodes that led the same term. A sweep keeps one run as an example, and counts the rest.

@@ -1,9 +1,9 @@
 //! How often the timeline's waits reached their situations.
 
 use super::not_judged::Gap;
-use crate::base::serialized_name::serialized_name;
-use crate::base::service::Tries;
-use crate::base::short_text::{grouped, listed};
+use crate::base::control_runs::served_requests::Tries;
+use crate::base::text::serialized_name::serialized_name;
+use crate::base::text::short_text::{grouped, listed};
 use crate::scenarios::model::{NodeSituation, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! Reads the structure of a value from its `Debug` form, or from any text with brackets and commas.
 
-use crate::base::work_counter::count_work;
+use crate::base::execution::work_counter::count_work;
 
 /// The session and the number of a client's request.
 pub type RequestId = (u64, u64);

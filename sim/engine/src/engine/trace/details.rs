@@ -4,9 +4,9 @@
 use super::bracketed_text::RequestId;
 use super::data_flow::DataFlow;
 use super::written_log::{Write, WrittenLog};
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::ClientId;
 use crate::base::observation::{LogFacts, RequestKind, View};
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::Disagreement;
 use crate::checking::Observation;

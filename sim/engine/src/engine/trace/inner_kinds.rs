@@ -2,8 +2,8 @@
 
 use super::system_text::guarded;
 use super::value_names::wrapped_kind;
-use crate::base::catch_panic::catch_panic;
-use crate::base::short_text::debug_up_to;
+use crate::base::execution::catch_panic::catch_panic;
+use crate::base::text::short_text::debug_up_to;
 use crate::interface::replica::{MessageKind, MessageName};
 use std::fmt::{self, Debug, Write};
 

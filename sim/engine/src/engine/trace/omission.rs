@@ -4,8 +4,8 @@
 //! each kind, the cuts that are in force, and the open and the last operations. A [`NodeSoFar`] replaces the details of a node.
 
 use super::{Detail, NodeSoFar, PlacedDetail, Record, Recording, TraceLine};
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::{HistoryEvent, RecordedEvent};
-use crate::base::sorted_map::SortedMap;
 use crate::engine::network::Owner;
 use crate::scenarios::model::Action;
 use std::mem::discriminant;

@@ -3,7 +3,7 @@
 
 use super::bracketed_text::{Group, Outline, Part, request_text, requests};
 use super::value_names::{Names, are_fields, is_body, split_type};
-use crate::base::shared_sort::SharedSort;
+use crate::base::collections::shared_sort::SharedSort;
 use seaworthy_printed::printable;
 
 /// How much of a value is left out.

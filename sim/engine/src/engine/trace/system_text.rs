@@ -3,8 +3,8 @@
 use super::Record;
 use super::bracketed_text::Outline;
 use super::shortened::{Width, shortened, shortened_outline};
-use crate::base::catch_panic::catch_panic;
-use crate::base::short_text::{debug_up_to, entry_count, ordinal};
+use crate::base::execution::catch_panic::catch_panic;
+use crate::base::text::short_text::{debug_up_to, entry_count, ordinal};
 use crate::interface::replica::MessageName;
 use seaworthy_core::types::{NodeId, Term};
 use seaworthy_printed::printable;
@@ -95,7 +95,7 @@ pub(super) fn record_text(record: &Record) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::work_counter::work_of;
+    use crate::base::execution::work_counter::work_of;
 
     #[test]
     fn a_long_value_is_read_once() {

@@ -1,7 +1,7 @@
 //! Messages that wait for a later event of a trace, such as their arrival. A run may have very many at a time.
 
+use crate::base::execution::work_counter::count_work;
 use crate::base::observation::Promise;
-use crate::base::work_counter::count_work;
 use crate::interface::replica::{MessageFacts, MessageKind};
 use std::collections::BTreeSet;
 

@@ -1,9 +1,9 @@
 //! The trait by which clients get the commands of an application.
 
+use crate::base::control_runs::served_requests::{Service, Tries};
 use crate::base::history::{ClientId, Completion, OperationId};
 use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
-use crate::base::service::{Service, Tries};
 use crate::base::time::{Span, Time};
 use crate::base::workloads::Kind;
 use seaworthy_core::Application;

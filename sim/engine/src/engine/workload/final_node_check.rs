@@ -5,13 +5,13 @@
 
 use super::command_source::OldKey;
 use super::retries::{Backoff, next_node};
-use crate::base::declaration::Declaration;
+use crate::base::cluster::node_sets::{NodeSet, members, only};
+use crate::base::collections::sorted_map::{SortedMap, SortedSet};
+use crate::base::control_runs::served_requests::{FinalAnswers, Service};
+use crate::base::declarations::declaration::Declaration;
 use crate::base::history::{ClientId, OperationId};
-use crate::base::node_sets::{NodeSet, members, only};
 use crate::base::property::{About, Violation, rule};
-use crate::base::service::{FinalAnswers, Service};
-use crate::base::short_text::listed;
-use crate::base::sorted_map::{SortedMap, SortedSet};
+use crate::base::text::short_text::listed;
 use crate::base::time::{Span, Time};
 use crate::scenarios::Scenario;
 use seaworthy_core::types::NodeId;

@@ -10,9 +10,9 @@
 //!   and most of all with the number of concurrent ones. Its memory grows with the number of keys, so the generator
 //!   reports keys that are no longer used ([`Generator::retired`]).
 
+use crate::base::collections::sorted_map::{SortedMap, SortedSet};
 use crate::base::history::{ClientId, Completion};
 use crate::base::randomness::{Randomness, Stream};
-use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::scenarios::model::{CommandName, Workload};
 use seaworthy_core::kv::{Answer, Command, ValueType};
 use seaworthy_core::types::Bytes;

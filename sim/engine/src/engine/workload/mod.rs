@@ -19,11 +19,11 @@ pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_smal
 pub use command_source::{CommandSource, Delays, Wanted};
 pub(crate) use store_commands::StoreCommands;
 
-use crate::base::declaration::{Declaration, Requests};
+use crate::base::cluster::node_sets::NodeSet;
+use crate::base::collections::sorted_map::SortedMap;
+use crate::base::declarations::declaration::{Declaration, Requests};
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
-use crate::base::node_sets::NodeSet;
 use crate::base::randomness::{Randomness, Stream};
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::duration_sampler::Sampler;
 use crate::scenarios::Scenario;

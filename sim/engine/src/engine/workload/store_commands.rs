@@ -2,10 +2,10 @@
 
 use super::command_source::{CommandSource, Wanted};
 use super::generator::{Generator, Issuer, KeyUse};
+use crate::base::collections::shared_sort::tree_of;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::{ClientId, Completion};
 use crate::base::randomness::Randomness;
-use crate::base::shared_sort::tree_of;
-use crate::base::sorted_map::SortedMap;
 use crate::scenarios::model::{Action, Scenario, TimelineEvent};
 use seaworthy_core::kv::{Command, Store};
 use seaworthy_core::types::Bytes;

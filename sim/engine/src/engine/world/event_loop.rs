@@ -10,8 +10,8 @@
 use super::nodes::Occasion;
 use super::waits::Scheduled;
 use super::{Nodes, Phase, Step, Stop, World, limits};
-use crate::base::catch_panic::{Panic, catch_panic};
-use crate::base::interruption::RunDeadline;
+use crate::base::execution::catch_panic::{Panic, catch_panic};
+use crate::base::execution::interruption::RunDeadline;
 use crate::engine::agenda::Due;
 use crate::engine::event::Event;
 use crate::engine::report::{Cutoff, RunReport};

@@ -1,8 +1,8 @@
 //! Ends a run that exceeds a limit, and says which events there are so many of.
 
 use super::{Nodes, Stop, World};
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::grouped;
+use crate::base::collections::shared_sort::SharedSort;
+use crate::base::text::short_text::grouped;
 use crate::engine::agenda::Due;
 use crate::engine::event::Event;
 use crate::engine::report::Cutoff;

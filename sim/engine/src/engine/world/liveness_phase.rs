@@ -1,7 +1,7 @@
 //! The second phase of a run: all faults have ended, and the world goes on until the judge is content.
 
 use super::{Nodes, Step, Stop, World};
-use crate::base::declaration::FINAL_READS_TIME_LIMIT;
+use crate::base::declarations::declaration::FINAL_READS_TIME_LIMIT;
 use crate::base::property::{Property, Sentence, Violation, rule};
 use crate::base::time::Span;
 use crate::engine::event::Event;

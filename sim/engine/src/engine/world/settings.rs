@@ -2,7 +2,7 @@
 
 use super::construction::Blueprint;
 use super::{Nodes, Options, World};
-use crate::base::declaration::Declaration;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::call_watcher::CallWatcher;

@@ -1,10 +1,10 @@
 //! Builds the hosts and the settings that a scenario describes.
 
-use crate::base::capabilities::{Capabilities, Feature};
-use crate::base::declaration::Declaration;
+use crate::base::collections::sorted_map::SortedMap;
+use crate::base::declarations::capabilities::{Capabilities, Feature};
+use crate::base::declarations::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::observation::{HardStateFact, View};
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::host::clock::Clock;
 use crate::engine::host::cpu::Cpu;

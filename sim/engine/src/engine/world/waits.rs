@@ -1,7 +1,7 @@
 //! Carries out `wait_until`. While a wait lasts, the scenario's own clock stands still, so its later events happen that much later.
 
 use super::{Nodes, Phase, Stop, World};
-use crate::base::serialized_name::serialized_name;
+use crate::base::text::serialized_name::serialized_name;
 use crate::base::time::{Span, Time};
 use crate::engine::event::Event;
 use crate::engine::host::{Standing, position};

@@ -1,7 +1,7 @@
 //! Turns clients' requests into proposals and reads with numeric ids, and the library's decisions into replies.
 
 use super::event::State;
-use crate::base::design::{DeclaredDesign, Design};
+use crate::base::declarations::design::{DeclaredDesign, Design};
 use crate::interface::replica::Boot;
 use crate::interface::replica::disk_content::{Disk, Entry};
 use crate::interface::replica::kv_service::{Consensus, KvService, Reply};

@@ -9,7 +9,7 @@ use seaworthy_core::types::{Bytes, EntryId, Instant, LogIndex, NodeId, Term};
 /// An input of a [`RaftLibrary`](super::RaftLibrary) whose messages have the type `M`.
 ///
 /// Only a leader receives `Propose`, `ChangeMembers`, `Transfer` and `StepDown`. The last three and `Compact` also
-/// require their [`Feature`](crate::base::capabilities::Feature).
+/// require their [`Feature`](crate::base::declarations::capabilities::Feature).
 #[derive(Clone, Debug)]
 pub enum Event<M> {
     /// A tick has passed.

@@ -5,7 +5,7 @@ use super::event::{Event, State};
 use super::storage::{Record, Storage};
 use super::ticks::Ticks;
 use super::{Envelope, RaftLibrary, RaftNode};
-use crate::base::capabilities::{Activation, Feature};
+use crate::base::declarations::capabilities::{Activation, Feature};
 use crate::base::observation::View;
 use crate::interface::replica::Effects;
 use crate::interface::replica::disk_content::{Disk, Entry, HardState, Snapshot, Write};

@@ -11,8 +11,8 @@ pub use event::{Event, State};
 pub use io::Io;
 pub use ticks::Ticks;
 
-use crate::base::capabilities::Capabilities;
-use crate::base::design::Design;
+use crate::base::declarations::capabilities::Capabilities;
+use crate::base::declarations::design::Design;
 use crate::interface::replica::{Boot, RaftMessage};
 use io::Surroundings;
 use seaworthy_core::types::{NodeId, Term};

@@ -6,8 +6,8 @@ use super::io::{Io, Surroundings};
 use super::storage::{Record, Storage};
 use super::ticks::Ticks;
 use super::{Envelope, RaftLibrary, RaftNode};
-use crate::base::capabilities::{Capabilities, Feature, Shows};
-use crate::base::design::Design;
+use crate::base::declarations::capabilities::{Capabilities, Feature, Shows};
+use crate::base::declarations::design::Design;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use crate::interface::replica::disk_content::Disk;
 use crate::interface::replica::{

@@ -3,8 +3,8 @@
 use super::Replica;
 use super::fault_points::{FaultPoints, Firing};
 use super::marks::Marks;
-use crate::base::attachment::Attachment;
-use crate::base::library_lines;
+use crate::base::collections::attachment::Attachment;
+use crate::base::execution::library_lines;
 use crate::base::observation::View;
 use crate::base::property::Violation;
 use seaworthy_core::Application;

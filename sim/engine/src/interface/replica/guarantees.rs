@@ -1,12 +1,12 @@
 //! What a system promises its clients: linearizability, or convergence with optional guarantees about each client's
 //! reads.
 
-pub use crate::base::declaration::Requests;
-pub use crate::base::node_role::NodeRole;
+pub use crate::base::cluster::node_role::NodeRole;
+pub use crate::base::declarations::declaration::Requests;
 
 use super::{NoClients, Replica};
-use crate::base::declaration::Declaration;
-use crate::base::node_role::NodeRoles;
+use crate::base::cluster::node_role::NodeRoles;
+use crate::base::declarations::declaration::Declaration;
 use seaworthy_core::Application;
 use seaworthy_core::encoding::Encoding;
 use serde::{Deserialize, Serialize};

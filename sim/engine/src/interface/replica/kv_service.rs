@@ -3,8 +3,8 @@
 
 use super::Boot;
 use super::disk_content::{Entry, Snapshot};
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::property::{About, Violation, rule};
-use crate::base::sorted_map::SortedMap;
 use seaworthy_core::config::Config as Settings;
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request, StateMachine};
 use seaworthy_core::kv::{Command, Store};
@@ -23,12 +23,12 @@ pub trait Consensus {
     fn leader(&self) -> Option<NodeId>;
 
     /// Whether this leader has committed an entry of its own term. If you declare
-    /// [`no_early_reads`](crate::base::design::Design::no_early_reads), [`KvService`] refuses reads until then.
+    /// [`no_early_reads`](crate::base::declarations::design::Design::no_early_reads), [`KvService`] refuses reads until then.
     fn has_committed_in_own_term(&self) -> bool;
 
     /// Appends data to this leader's log. Returns the new entry's id, or `None` if the library refuses.
     ///
-    /// If you declare [`late_proposals`](crate::base::design::Design::late_proposals) and use [`KvService::start`], the
+    /// If you declare [`late_proposals`](crate::base::declarations::design::Design::late_proposals) and use [`KvService::start`], the
     /// library may append the data in a later step. In that case, return the next free index with the current term.
     fn propose(&mut self, data: Bytes) -> Option<EntryId>;
 
@@ -99,7 +99,7 @@ impl KvService {
         service
     }
 
-    /// Like [`KvService::new`], but also follows the system's [design](crate::base::design::Design).
+    /// Like [`KvService::new`], but also follows the system's [design](crate::base::declarations::design::Design).
     #[track_caller]
     pub fn start(boot: &Boot<'_>, snapshot: Option<&Snapshot>) -> Self {
         let mut service = Self::new(boot.config, snapshot);
@@ -111,7 +111,7 @@ impl KvService {
     }
 
     /// Passes reads to a leader even before it has committed an entry of its term. This is the default, so the call only
-    /// matters if the design declares [`no_early_reads`](crate::base::design::Design::no_early_reads).
+    /// matters if the design declares [`no_early_reads`](crate::base::declarations::design::Design::no_early_reads).
     #[must_use]
     pub fn passing_early_reads(self) -> Self {
         Self { passed_reads: PassedReads::EarlyToo, ..self }
@@ -359,7 +359,7 @@ impl KvService {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::catch_panic::catch_panic;
+    use crate::base::execution::catch_panic::catch_panic;
     use seaworthy_core::types::SessionId;
 
     /// A library that has committed nothing, and only notes the contexts of its reads.

@@ -1,6 +1,6 @@
 //! The marks of a run: how often its nodes have said that something happened.
 
-use crate::base::shared_sort::tree_of;
+use crate::base::collections::shared_sort::tree_of;
 use std::collections::BTreeMap;
 
 /// The most different marks of a run.

@@ -1,6 +1,6 @@
 //! The name of a kind of message that Raft does not have.
 
-use crate::base::interned_text::interned;
+use crate::base::text::interned_text::interned;
 use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;

@@ -34,11 +34,11 @@ pub use seaworthy_core::raft::{Input, Instruction};
 pub use service::Service;
 pub use storage_format::{SparseFile, StorageFormat};
 
-use crate::base::capabilities::Capabilities;
-use crate::base::design::{DeclaredDesign, Design};
-use crate::base::node_role::{NodeRole, NodeRoles};
+use crate::base::cluster::node_role::{NodeRole, NodeRoles};
+use crate::base::cluster::version::Version;
+use crate::base::declarations::capabilities::Capabilities;
+use crate::base::declarations::design::{DeclaredDesign, Design};
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
-use crate::base::version::Version;
 use guarantees::Guarantees;
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
@@ -84,7 +84,7 @@ use std::ops::AddAssign;
 /// | use sockets and files, as a server | [`RUNTIME`](Self::RUNTIME), [`design`](Self::design) and the trait `host::Server` |
 ///
 /// # Raft implementations
-/// Most Rafts can implement the smaller `RaftLibrary` trait instead. To check Raft's own properties without it, declare [`Shows::RaftState`](crate::base::capabilities::Shows::RaftState) and
+/// Most Rafts can implement the smaller `RaftLibrary` trait instead. To check Raft's own properties without it, declare [`Shows::RaftState`](crate::base::declarations::capabilities::Shows::RaftState) and
 /// implement [`view`](Self::view), [`describe_message`](Self::describe_message),
 /// [`describe_write`](Self::describe_write) and [`describe_durable`](Self::describe_durable). If you use leases, also
 /// implement [`lease_until`](Self::lease_until). A system that reports only `role` and `term` can still declare
@@ -261,7 +261,7 @@ pub trait Replica: Sized + 'static {
     /// Declares how the system differs from the Raft paper, and which scenario settings it overrides.
     ///
     /// ```
-    /// # use seaworthy_engine::base::design::Design;
+    /// # use seaworthy_engine::base::declarations::design::Design;
     /// fn design() -> Design {
     ///     Design::new().blocking_sync().cluster_sizes([3, 5])
     /// }

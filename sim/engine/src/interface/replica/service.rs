@@ -56,7 +56,7 @@ impl<A: Application> Service<A> {
         effects.reply(token, Ok(outcome));
     }
 
-    /// Applies the next log entry in a Raft that [exposes its state](crate::base::capabilities::Shows::RaftState). Use
+    /// Applies the next log entry in a Raft that [exposes its state](crate::base::declarations::capabilities::Shows::RaftState). Use
     /// this instead of [`apply`](Self::apply) and [`apply_empty`](Self::apply_empty). Pass the entry's `term`, and its
     /// token and request, or `None` for a no-op.
     pub fn apply_in_term<R: Replica<Application = A>>(

@@ -1,7 +1,7 @@
 //! What an action is for, what it needs, what it leaves in force, and which action ends that.
 
 use super::Action;
-use crate::base::declaration::Declaration;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::scenarios::scalar::{Ppm, Target};
 

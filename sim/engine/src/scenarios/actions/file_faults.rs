@@ -5,7 +5,7 @@ use super::facts::{ActionFacts as Facts, Lasting};
 use super::fields::Field;
 use super::notation::name;
 use crate::base::fault::FaultKind;
-use crate::base::serialized_name::serialized_name;
+use crate::base::text::serialized_name::serialized_name;
 use serde::{Deserialize, Serialize};
 
 pub(super) const FILE_FAULT: Description = describe! {

@@ -1,6 +1,6 @@
 //! How the texts of actions write nodes, shares and durations.
 
-use crate::base::serialized_name::serialized_name;
+use crate::base::text::serialized_name::serialized_name;
 use crate::scenarios::distribution::Distribution;
 use crate::scenarios::scalar::{Ppm, Target};
 

@@ -1,7 +1,7 @@
 //! What a timeline's waits came to in one run: how long each took, and which node it named.
 
 use super::{Action, Scenario, TimelineEvent, Wait};
-use crate::base::shared_sort::SharedSort;
+use crate::base::collections::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;

@@ -12,7 +12,7 @@ pub fn value() -> Value {
 
 #[cfg(test)]
 pub(super) mod derived {
-    use crate::base::shared_sort::tree_of;
+    use crate::base::collections::shared_sort::tree_of;
     use crate::scenarios::model::{ReadModeName, Scenario};
     use schemars::generate::SchemaSettings;
     use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};

@@ -1,7 +1,7 @@
 //! Which versions of a system a scenario uses.
 
 use super::{Action, Scenario};
-use crate::base::version::Version;
+use crate::base::cluster::version::Version;
 use crate::scenarios::scalar::Target;
 
 #[doc(hidden)]

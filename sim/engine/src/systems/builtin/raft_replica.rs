@@ -1,12 +1,12 @@
 //! `seaworthy-core` as a [`Replica`]: the simulator runs the same code as the real server.
 
 use super::bug_catalogue::CATALOGUE;
-use crate::base::capabilities::Capabilities;
-use crate::base::design::Design;
+use crate::base::collections::sorted_map::SortedMap;
+use crate::base::declarations::capabilities::Capabilities;
+use crate::base::declarations::design::Design;
 use crate::base::observation::{
     EntryFact, FollowerView, HardStateFact, LogFacts, Promise, SnapshotFact, View,
 };
-use crate::base::sorted_map::SortedMap;
 use crate::interface::replica::{
     BackgroundWork, Boot, Effects, InitialState, InjectedBug, Input, InputOf, MessageFacts, MessageKind,
     Replica, SparseFile, StorageFormat, Work, WriteFacts,

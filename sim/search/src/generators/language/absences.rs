@@ -5,7 +5,7 @@ use super::draw::Weighted;
 use super::moves::Activity;
 use super::schedule::{Impairment, Messages};
 use super::script::{SETTLE_TIME, Script};
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::scenarios::model::Action;
 use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;

@@ -1,9 +1,9 @@
 //! The claim of a random scenario, which lists its features.
 
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::message_wording::count;
 use seaworthy_engine::scenarios::model::{Action, Cluster, ReadModeName, TimelineEvent, Verdict, Workload};

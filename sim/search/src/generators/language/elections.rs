@@ -4,7 +4,7 @@ use super::draw::Odds::{self, OneIn};
 use super::draw::Weighted;
 use super::schedule::{Impairment, Messages, SYNC};
 use super::script::{LATENCY, SETTLE_TIME, Script};
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::scenarios::model::Action;
 use seaworthy_engine::scenarios::scalar::Target;
 

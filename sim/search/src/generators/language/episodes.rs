@@ -8,7 +8,7 @@ use super::moves::Activity;
 use super::schedule::{Impairment, Messages, millis};
 use super::script::{SETTLE_TIME, Script};
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::MessageKind;

@@ -9,7 +9,7 @@ use super::draw::{Weighted, whole_micros};
 use super::schedule::{Impairment, Messages};
 use super::script::Script;
 use super::traffic::KEYS;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::MessageKind;
 use seaworthy_engine::scenarios::model::{Action, Distribution, ReadModeName};

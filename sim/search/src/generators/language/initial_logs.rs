@@ -3,7 +3,7 @@
 use super::draw::Odds::{self, OneIn};
 use super::draw::{Draw, Weighted};
 use super::script::Script;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::scenarios::model::{Cluster, InitialDisk};
 use std::iter::repeat_n;
 use std::ops::RangeInclusive;

@@ -6,7 +6,7 @@ use super::draw::Odds::{self, AllButOneIn, OneIn};
 use super::draw::{Draw, Weighted};
 use super::schedule::Impairment;
 use super::script::Script;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, Cluster, Distribution};
 use seaworthy_engine::scenarios::scalar::Target;

@@ -4,9 +4,9 @@
 use super::draw::Weighted;
 use super::schedule::rule_for_all;
 use super::script::{FIRST_LEADER, Script};
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::cluster::quorums::MAX_NODES;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::quorums::MAX_NODES;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, Rule, Verdict};
 use seaworthy_engine::scenarios::scalar::{Target, targets};

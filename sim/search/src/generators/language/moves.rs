@@ -5,7 +5,7 @@ use super::draw::Odds::{self, AllButOneIn, OneIn};
 use super::draw::Weighted;
 use super::schedule::{Impairment, Messages};
 use super::script::{LATENCY, SETTLE_TIME, Script};
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::MessageKind;
 use seaworthy_engine::scenarios::model::{Action, ReadModeName};

@@ -2,7 +2,7 @@
 
 use super::draw::Odds::{self, AllButOneIn};
 use super::script::Script;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::scenarios::model::{Action, ReadModeName};
 use seaworthy_engine::scenarios::scalar::Target;

@@ -6,9 +6,9 @@
 mod period;
 
 use period::Period;
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::MessageKind;
 use seaworthy_engine::scenarios::model::{

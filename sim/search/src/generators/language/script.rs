@@ -6,7 +6,7 @@ use super::draw::Odds::{self, AllButOneIn};
 use super::schedule::{SYNC, Schedule, rule_for_all};
 use super::situation_table::SituationTable;
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::base::cluster::quorums::MAX_NODES;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, Fault, Nemesis, Verdict, Workload};

@@ -2,7 +2,7 @@
 
 use super::draw::Odds::{self, OneIn};
 use super::script::{SETTLE_TIME, Script};
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::ReadModeName;
 use seaworthy_engine::scenarios::scalar::Target;

@@ -14,9 +14,9 @@ use super::draw::Odds::{self, OneIn};
 use super::operators::is_operator_request;
 use super::schedule::{Schedule, millis};
 use super::script::{LATENCY, SETTLE_TIME, Script};
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::collections::shared_sort::{SharedSort, tree_of};
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::shared_sort::{SharedSort, tree_of};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{

@@ -2,7 +2,7 @@ use super::*;
 use crate::generators::LATE_MESSAGES;
 use crate::simulator::{RunRequest, Simulator};
 use seaworthy_core::role::Role;
-use seaworthy_engine::base::capabilities::Capabilities;
+use seaworthy_engine::base::declarations::capabilities::Capabilities;
 use seaworthy_engine::engine::trace::Record;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Verdict;

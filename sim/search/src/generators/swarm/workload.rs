@@ -4,7 +4,7 @@ use super::STEPS;
 use crate::generators::language::draw::Odds::{self, OneIn};
 use crate::generators::language::draw::{Draw, Weighted, whole_micros};
 use crate::generators::language::script::Script;
-use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Cluster, CommandName, Distribution, Workload};
 use seaworthy_engine::scenarios::scalar::Ppm;

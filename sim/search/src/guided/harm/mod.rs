@@ -14,7 +14,7 @@ use crate::injected_bug_search::MAX_STEPS;
 use crate::simulator::{RunRequest, Simulator};
 use crate::sweep::run_parallel_ordered;
 use fork_points::{ForkPoint, ForkPoints};
-use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
+use seaworthy_engine::base::execution::catch_panic::{Panic, catch_panic};
 use seaworthy_engine::base::property::{Property, PropertyRule};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::{FoundViolation, Verdict};

@@ -1,7 +1,7 @@
 //! The first difference between two traces, as text.
 
 use super::Difference;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::trace::TraceLine;
 use std::fmt;
 

@@ -2,8 +2,8 @@
 
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::{CommandText, Completion, HistoryEvent, OperationId, RecordedEvent};
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::report::RunRecord;
 use seaworthy_engine::engine::trace::TraceLine;

@@ -4,8 +4,8 @@
 //! there (Lamport 1978).
 
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::ClientId;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::engine::report::{FoundViolation, RunReport};
 use seaworthy_engine::engine::trace::arrows::sending_lines;
 use seaworthy_engine::engine::trace::{Record, Recording, TraceEvent, TraceLine};

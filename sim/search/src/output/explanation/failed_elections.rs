@@ -6,7 +6,7 @@ use super::selection::Rank::Origin;
 use super::selection::Selection;
 use super::steps::{Step, Steps};
 use seaworthy_core::role::Role;
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::interface::replica::{MessageFacts, MessageKind};
 
 /// The most requests for votes that are shown before all other causes.

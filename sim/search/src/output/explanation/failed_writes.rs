@@ -5,12 +5,12 @@
 use super::steps::{Effect, Input, Steps};
 use super::summary::clock;
 use seaworthy_core::types::SessionId;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::history::{
     ClientId, CommandText, Completion, HistoryEvent, OperationId, RecordedEvent,
 };
 use seaworthy_engine::base::observation::RequestKind;
 use seaworthy_engine::base::property::Subjects;
-use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_printed::printable;
 use std::collections::BTreeMap;
 

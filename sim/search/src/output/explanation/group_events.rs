@@ -3,9 +3,9 @@
 use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps, TextWrite};
 use crate::output::cut_links::cut_periods;
 use seaworthy_core::types::{NodeId, Term, Token};
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::{ClientId, HistoryEvent, OperationId, RecordedEvent};
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::trace::arrows::sending_lines;
 use seaworthy_engine::engine::trace::bracketed_text::RequestId;

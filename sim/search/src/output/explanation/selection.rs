@@ -3,9 +3,9 @@
 use super::causal_past::CausalPast;
 use super::steps::{Effect, Input, Step, Steps};
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::base::property::Subjects;
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::engine::trace::{TraceEvent, UNKNOWN_WRITE};
 use std::cmp::Reverse;
 

@@ -3,11 +3,11 @@
 use crate::output::cut_links::CutPeriod;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
+use seaworthy_engine::base::execution::work_counter::count_work;
 use seaworthy_engine::base::history::{ClientId, OperationId};
 use seaworthy_engine::base::observation::{HardStateFact, RequestKind, View};
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::{Span, Time};
-use seaworthy_engine::base::work_counter::count_work;
 use seaworthy_engine::engine::network::LossCause;
 use seaworthy_engine::engine::trace::bracketed_text::RequestId;
 use seaworthy_engine::engine::trace::{MessageLabel, Recording, ReplyNotation, TraceLine, Write, WrittenLog};

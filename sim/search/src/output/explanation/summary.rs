@@ -6,7 +6,7 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::observation::View;
 use seaworthy_engine::base::property::Subjects;
-use seaworthy_engine::base::short_text::entry_count;
+use seaworthy_engine::base::text::short_text::entry_count;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::checking::{MembershipText, list_nodes};
 use seaworthy_engine::engine::report::RunReport;

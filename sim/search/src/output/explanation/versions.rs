@@ -3,10 +3,10 @@
 use super::steps::{Input, Steps};
 use super::summary::clock;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::cluster::version::Version;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
-use seaworthy_engine::base::version::Version;
 use seaworthy_engine::checking::list_nodes;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::arrows::sending_lines;

@@ -4,7 +4,7 @@ use super::cycle::cycle;
 use super::line_kinds::Kind;
 use super::page_data::{Line, Operation, PageData, Source};
 use crate::output::artifact::HistoryKind;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::engine::report::{Conclusion, Fingerprint, SCHEMA_VERSION, VERSION, Verdict};
 use seaworthy_history::CycleStep;
 use seaworthy_history::formats::{Place, Quotation};

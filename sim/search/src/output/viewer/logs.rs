@@ -1,7 +1,7 @@
 //! The logs of the nodes over time, as changes that the page replays up to its cursor.
 
 use seaworthy_core::types::{EntryId, NodeId};
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::engine::trace::{Detail, Record, Recording, Write, WrittenLog};
 use serde::Serialize;
 

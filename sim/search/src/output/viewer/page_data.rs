@@ -12,9 +12,9 @@ use crate::output::cut_links::{CutPeriod, cut_periods};
 use crate::output::explanation::{Explanation, line_with_names, subjects_of};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::OperationId;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::base::workloads::{answer_words, command_words};
 use seaworthy_engine::engine::report::{

@@ -4,7 +4,7 @@ pub(super) mod json_path;
 
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{AnnotationKind, Group, Level, Origin, Renderer, Report, Snippet};
-use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_engine::base::text::safe_text::safe_text;
 use seaworthy_engine::scenarios::shown;
 use seaworthy_printed::printable_character;
 use serde::Serialize;

@@ -3,7 +3,7 @@
 use super::node_roles::NUMBERS;
 use jsonc_parser::ast::{NumberLit, Object, ObjectProp, ObjectPropName, StringLit, Value};
 use jsonc_parser::common::Range;
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::scenarios::model::Cluster;
 
 /// Writes the nearest size that the system supports into `tree`, whose short forms are expanded.

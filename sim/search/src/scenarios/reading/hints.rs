@@ -1,6 +1,6 @@
 //! What was meant by a word that scenarios do not have. The most similar name can mean something else, so these go by meaning.
 
-use seaworthy_engine::base::nearest_name::words;
+use seaworthy_engine::base::text::nearest_name::words;
 use seaworthy_engine::base::time::Span;
 
 /// The fields that mean what other tools call `name`. A place has at most one of them.

@@ -9,7 +9,7 @@ use crate::scenarios::diagnostic::json_path::bytes;
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
 use jsonc_parser::ast::{NumberLit, Value};
 use jsonc_parser::common::Ranged;
-use seaworthy_engine::base::node_role::NodeRoles;
+use seaworthy_engine::base::cluster::node_role::NodeRoles;
 use seaworthy_engine::scenarios::message_wording::{alternatives, count, quoted};
 use seaworthy_engine::scenarios::model::Cluster;
 use std::ops::Range;

@@ -11,7 +11,7 @@ use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::diagnostic::{Diagnostics, Problem, json_path};
 use crate::scenarios::{SystemDescription, validation};
 use jsonc_parser::ast::{Object, ObjectProp, ObjectPropName, Value};
-use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::base::text::nearest_name::nearest;
 use seaworthy_engine::scenarios::Scenario;
 
 /// Adds to `diagnostics` the mistakes of `tree` that do not follow from those of its structure.

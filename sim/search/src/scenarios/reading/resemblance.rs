@@ -3,8 +3,8 @@
 use super::hints::fields_for;
 use super::schema_tree::{self, Field, Kind, SchemaNode};
 use jsonc_parser::ast::{ObjectProp, Value};
-use seaworthy_engine::base::nearest_name::{are_opposites, words};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::text::nearest_name::{are_opposites, words};
 use seaworthy_engine::scenarios::message_wording::{all_of, alternatives, quoted};
 use std::cmp::Reverse;
 

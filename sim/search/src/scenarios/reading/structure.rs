@@ -8,7 +8,7 @@ use crate::scenarios::diagnostic::json_path::{Path, bytes};
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
 use jsonc_parser::ast::{Object, ObjectProp, Value};
 use jsonc_parser::common::Ranged;
-use seaworthy_engine::base::nearest_name::{nearest, nearest_of};
+use seaworthy_engine::base::text::nearest_name::{nearest, nearest_of};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::message_wording::{all_of, alternatives, quoted, shown};
 use seaworthy_engine::scenarios::scalar::{NodeName, Ppm};

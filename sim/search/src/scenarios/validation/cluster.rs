@@ -2,7 +2,7 @@
 
 use super::Validator;
 use crate::scenarios::diagnostic::json_path::Path;
-use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::base::cluster::quorums::MAX_NODES;
 use seaworthy_engine::scenarios::model::{Cluster, InitialDisk};
 use seaworthy_engine::scenarios::scalar::Ppm;
 use std::collections::BTreeSet;

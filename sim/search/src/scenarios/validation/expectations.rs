@@ -2,7 +2,7 @@
 
 use super::{MAX_CLIENT, MAX_TIMELINE_EVENTS, Validator};
 use crate::scenarios::diagnostic::json_path::Path;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::property::rule::{OF_SUSPECTS, is_name_of_suspects};
 use seaworthy_engine::base::time::Span;

@@ -2,7 +2,7 @@
 
 use super::{MAX_RULES, Validator};
 use crate::scenarios::diagnostic::json_path::Path;
-use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::base::text::nearest_name::nearest;
 use seaworthy_engine::scenarios::message_wording::{alternatives, quoted};
 use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_terms::STALL_POINTS;

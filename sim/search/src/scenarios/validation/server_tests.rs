@@ -1,8 +1,8 @@
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::capabilities::Capabilities;
-use seaworthy_engine::base::declaration::Declaration;
-use seaworthy_engine::base::design::Design;
-use seaworthy_engine::base::server_design::ServerDesign;
+use seaworthy_engine::base::declarations::capabilities::Capabilities;
+use seaworthy_engine::base::declarations::declaration::Declaration;
+use seaworthy_engine::base::declarations::design::Design;
+use seaworthy_engine::base::declarations::server_design::ServerDesign;
 
 const ACTIONS: [&str; 5] = [
     r#"{"kill": ["leader", 2]}"#,

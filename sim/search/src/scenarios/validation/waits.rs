@@ -2,9 +2,9 @@
 
 use super::Validator;
 use crate::scenarios::diagnostic::json_path::Path;
-use seaworthy_engine::base::serialized_name::serialized_name;
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::short_text::is_name;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
+use seaworthy_engine::base::text::short_text::is_name;
 use seaworthy_engine::scenarios::message_wording::quoted;
 use seaworthy_engine::scenarios::model::{Action, Wait};
 use seaworthy_engine::scenarios::scalar::NodeName;

@@ -3,7 +3,7 @@
 use super::{Validator, longest};
 use crate::scenarios::diagnostic::json_path::Path;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::{Command, without_size};
 use seaworthy_engine::scenarios::message_wording::shown;

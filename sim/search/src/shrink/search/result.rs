@@ -6,7 +6,7 @@ use crate::shrink::name_and_claim::labelled;
 use crate::shrink::raft_settings::without_raft_settings;
 use crate::shrink::size::repairs_of_run;
 use crate::shrink::{Failure, ShrunkScenario};
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::scenarios::Scenario;
 use std::sync::Arc;
 

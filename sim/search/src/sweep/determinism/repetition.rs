@@ -3,11 +3,11 @@
 //! A quick repetition reveals the order of a hash map, random numbers and shared state. But a whole run takes only milliseconds,
 //! so code that measures a timeout with the real clock behaves the same each time. To reveal that, a repetition can pause halfway.
 
-use super::{Outcome, Source};
 use crate::output::artifact::compare_traces;
 use crate::simulator::{RunRequest, Simulator};
+use crate::sweep::{Outcome, Source};
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::call_watcher::CallWatcher;
@@ -18,7 +18,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 /// This outlasts the usual timeouts of a protocol, and moves a clock that counts whole seconds.
-pub(super) const PAUSE: Duration = Duration::from_secs(1);
+pub(crate) const PAUSE: Duration = Duration::from_secs(1);
 
 /// Two entries of a hash map keep their order half of the time, so a single repetition proves little.
 const REPETITIONS_MAX: u64 = 10;
@@ -43,7 +43,7 @@ pub fn is_linked_state_machine(simulator: &Simulator) -> bool {
 }
 
 /// Blocks the run's thread for a while.
-pub(super) type Wait<'a> = &'a (dyn Fn() + Sync);
+pub(crate) type Wait<'a> = &'a (dyn Fn() + Sync);
 
 /// Calls `wait` before one step of a run.
 struct Pause<'a> {
@@ -74,12 +74,12 @@ fn whole_pause() {
 }
 
 /// How often a run must come out the same before we trust it.
-pub(super) fn repetitions_of(report: &RunReport) -> u64 {
+pub(crate) fn repetitions_of(report: &RunReport) -> u64 {
     (STEPS_OF_REPETITIONS / report.steps.max(1)).clamp(1, REPETITIONS_MAX)
 }
 
 /// Repeats a run, with a pause if `wait` is given. Returns the run's new outcome, or `None` if it came out the same.
-pub(super) fn repeat(
+pub(crate) fn repeat(
     simulator: &Simulator,
     source: &Source,
     first: &RunReport,
@@ -102,7 +102,7 @@ fn request<'a>(scenario: &'a Scenario, seed: u64, pause: Option<&'a Pause<'a>>) 
 }
 
 /// Checks that a failure replays, which takes over a second. Returns the run's new outcome if it doesn't.
-pub(super) fn repeat_failure(simulator: &Simulator, source: &Source, failure: &RunReport) -> Option<Outcome> {
+pub(crate) fn repeat_failure(simulator: &Simulator, source: &Source, failure: &RunReport) -> Option<Outcome> {
     // This violation already says that the run cannot be repeated, and why.
     if failure.violated() == Some(Property::DeterministicApplication) {
         return None;
@@ -112,7 +112,7 @@ pub(super) fn repeat_failure(simulator: &Simulator, source: &Source, failure: &R
 }
 
 /// Says where the runs of a seed part, and what can cause that.
-pub(super) fn explain_difference(simulator: &Simulator, scenario: &Scenario, seed: u64) -> Vec<String> {
+pub(crate) fn explain_difference(simulator: &Simulator, scenario: &Scenario, seed: u64) -> Vec<String> {
     let record = |pause: Option<&Pause<'_>>| {
         let recorded = request(scenario, seed, pause).recorded_within(RecordingLimit::END_ONLY);
         let (report, mut recording) = simulator.execute(recorded.without_logs());
@@ -141,7 +141,7 @@ pub(super) fn explain_difference(simulator: &Simulator, scenario: &Scenario, see
 }
 
 /// The first event in which two recordings differ, as text.
-pub(super) fn difference_of_traces(one: &Recording, other: &Recording) -> String {
+pub(crate) fn difference_of_traces(one: &Recording, other: &Recording) -> String {
     match compare_traces(&one.trace, &other.trace) {
         _ if one.omitted.until.or(other.omitted.until).is_some() => {
             "the run is too long to compare its traces: give it a shorter duration".into()

@@ -4,10 +4,10 @@
 //! the thread and the runs before them are all different. Runs that did something new come first, because the mistake may be in
 //! code that only one fault reaches.
 
-use super::parallel::{run_parallel_ordered, spawn_for_runs, spawn_job};
 use super::repetition::{PAUSE, repeat, repeat_failure, repetitions_of};
-use super::{Batch, Outcome};
 use crate::simulator::Simulator;
+use crate::sweep::schedule::parallel::{run_parallel_ordered, spawn_for_runs, spawn_job};
+use crate::sweep::{Batch, Outcome};
 use seaworthy_engine::engine::report::RunReport;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;

@@ -1,8 +1,8 @@
 //! Checks the determinism of a server with the shared start of a run, which the sweep has made already.
 
-use super::difference;
 use crate::simulator::{RunRequest, Simulator};
-use seaworthy_engine::base::catch_panic::catch_panic;
+use crate::sweep::difference;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::scenarios::Scenario;

@@ -4,9 +4,9 @@
 //! When a release makes an id finer, the failure keeps the ids that earlier releases gave it, and listing any of them covers it. No
 //! failure's current id may be another failure's older id, or listing the first would hide the second.
 
-use super::{Failure, FailureCause};
+use crate::sweep::{Failure, FailureCause};
 use seaworthy_engine::base::property::{Evidence, Property};
-use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_engine::engine::report::{former_suspect_id, suspect_id};
 use seaworthy_printed::signature::Signature;
 use seaworthy_terms::SUITE;
@@ -15,7 +15,7 @@ use std::sync::LazyLock;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// Before an id from 0.1.7, this keeps it from also covering the failures that only had it in an earlier release.
-pub(super) const EXACT: char = '=';
+pub(crate) const EXACT: char = '=';
 
 const NAME_MAX: usize = 48;
 const DIGITS: usize = 8;
@@ -87,7 +87,7 @@ impl Failure {
     }
 
     /// Whether the failure's id says only which rule was broken, and perhaps after which disk fault or which replies.
-    pub(super) fn has_id_of_rule_alone(&self) -> bool {
+    pub(crate) fn has_id_of_rule_alone(&self) -> bool {
         let evidence = self.evidence();
         matches!(self.subject(), Some(Subject::Violation(property)) if property != Property::NoPanic)
             && evidence.printed().is_none()
@@ -192,7 +192,7 @@ fn hashed(name: &str, parts: Parts) -> String {
 }
 
 /// Whether 0.1.5 has made this id from an exit code alone. It would cover unrelated bugs, so it matches nothing.
-pub(super) fn is_wordless(id: &str) -> bool {
+pub(crate) fn is_wordless(id: &str) -> bool {
     static IDS: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
         let codes = (-255..=255).map(Some).chain([None]);
         codes
@@ -203,7 +203,7 @@ pub(super) fn is_wordless(id: &str) -> bool {
 }
 
 /// Whether a word has the form of an id.
-pub(super) fn is_id(word: &str) -> bool {
+pub(crate) fn is_id(word: &str) -> bool {
     word.split_once('-').is_some_and(|(name, hash)| {
         name.len() <= NAME_MAX
             && name.chars().all(is_in_name)

@@ -1,9 +1,9 @@
 //! A failed run of a sweep, and the command that repeats it.
 
-use super::{Outcome, Source, difference};
-use seaworthy_engine::base::program::program;
+use crate::sweep::{Outcome, Source, difference};
 use seaworthy_engine::base::property::Evidence;
-use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::text::program::program;
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::{Fingerprint, FoundViolation, Missed, Verdict, evidence_of_panic};
 use std::path::PathBuf;
 
@@ -39,7 +39,7 @@ pub enum FailureCause {
 
 impl FailureCause {
     /// The cause as one of a few names, as in files.
-    pub(super) fn name(&self) -> &'static str {
+    pub(crate) fn name(&self) -> &'static str {
         match self {
             Self::Violation(_) => "violation",
             Self::Expectation(_) => "expectation",

@@ -1,6 +1,6 @@
 //! A [`Failure`] as JSON. Each file stores the evidence beside the failure, so its reader calls [`Failure::restore_evidence`].
 
-use super::{Failure, FailureCause};
+use crate::sweep::{Failure, FailureCause};
 use seaworthy_engine::base::property::{Evidence, Property};
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::{Fingerprint, FoundViolation, Missed, evidence_in_old_panic};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 /// How many forms of a cause are kept. The first ones by id stay, so that shards keep the same ones as the whole sweep.
-pub(super) const FORMS_MAX: usize = 30;
+pub(crate) const FORMS_MAX: usize = 30;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct KnownCause {
@@ -14,7 +14,7 @@ pub struct KnownCause {
     /// The number of runs that failed with this cause.
     pub runs: u64,
     /// The number of runs that violated each property or rule, by name.
-    pub(super) violated: BTreeMap<String, u64>,
+    pub(crate) violated: BTreeMap<String, u64>,
     /// The locations of the runs' panics. An id doesn't include a line number, so it may cover several.
     pub places: BTreeSet<String>,
     /// The shortest of those runs, or `None` if the cause did not appear.
@@ -22,32 +22,32 @@ pub struct KnownCause {
     /// An entry for each message with which these runs failed, sorted by id and text. Releases up to 0.1.6 stored none for a
     /// cause without a message.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) forms: Vec<Form>,
+    pub(crate) forms: Vec<Form>,
     /// Whether there were more forms than `forms` can hold.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) has_more_forms: bool,
+    pub(crate) has_more_forms: bool,
 }
 
 /// The runs of a listed cause that look alike.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Form {
+pub(crate) struct Form {
     /// The form's own id, which differs from the listed one if that comes from an earlier release.
-    pub(super) id: String,
+    pub(crate) id: String,
     /// The log patterns of what these runs printed, or else the rule that they broke.
-    pub(super) text: String,
+    pub(crate) text: String,
     /// Whether the id is made from nothing but a rule and a disk fault, so that it fits unrelated bugs too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) from_rule_alone: bool,
+    pub(crate) from_rule_alone: bool,
     /// The number of runs with this form.
-    pub(super) runs: u64,
+    pub(crate) runs: u64,
     /// The shortest of those runs.
-    pub(super) shortest: KnownRun,
+    pub(crate) shortest: KnownRun,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct KnownRun {
     /// The length of the run.
-    pub(super) steps: u64,
+    pub(crate) steps: u64,
     /// The command-line argument that selects its scenario.
     pub argument: String,
     /// Its seed.
@@ -66,7 +66,7 @@ impl KnownCause {
     }
 
     /// Adds the runs of another shard.
-    pub(super) fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         if self.reason.is_empty() {
             self.reason.clone_from(&other.reason);
         }

@@ -12,7 +12,7 @@ const BYTES_MAX: u64 = 1 << 20;
 
 /// The reasons by their ids, as the file spells them.
 #[derive(Debug, Default)]
-pub struct KnownFile(pub(super) BTreeMap<String, String>);
+pub struct KnownFile(pub(crate) BTreeMap<String, String>);
 
 impl KnownFile {
     /// Without a path, no cause is known. The error names the file and the line.

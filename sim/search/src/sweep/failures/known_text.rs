@@ -2,9 +2,9 @@
 
 use super::cause_id::{EXACT, is_wordless};
 use super::known_cause::{FORMS_MAX, Form, KnownCause, KnownRun};
-use super::replay_command;
-use seaworthy_engine::base::program::program;
-use seaworthy_engine::base::safe_text::path_argument;
+use crate::sweep::replay_command;
+use seaworthy_engine::base::text::program::program;
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::Gap;
 use seaworthy_engine::scenarios::message_wording::count;
 use seaworthy_printed::printable;

@@ -3,13 +3,13 @@
 //! Runs report their own gaps through `Reached::gaps`. This module adds those that only a whole sweep can know, such as a fault that
 //! never happened. Every output format prints this one list.
 
-use super::Summary;
-use super::turns::FIRST_FAULTS_AT_ONCE;
 use crate::generators::{EACH_EXCHANGE, FIRST_FAULTS, Generator, LATE_MESSAGES};
-use seaworthy_engine::base::counted_faults::{CountedAs, injected_faults};
+use crate::sweep::Summary;
+use crate::sweep::schedule::turns::FIRST_FAULTS_AT_ONCE;
+use seaworthy_engine::base::declarations::missing_checks::MissingChecks;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::missing_checks::MissingChecks;
-use seaworthy_engine::base::short_text::{first_items, grouped};
+use seaworthy_engine::base::fault::counted_faults::{CountedAs, injected_faults};
+use seaworthy_engine::base::text::short_text::{first_items, grouped};
 use seaworthy_engine::engine::report::{ExchangeChoice, Gap};
 use seaworthy_printed::printable;
 use seaworthy_terms::{ADVICE_ON_MARKS, STALL_POINTS};
@@ -38,7 +38,7 @@ pub enum Lists {
 }
 
 impl Lists {
-    pub(super) fn of(self, names: impl Iterator<Item = String>) -> Option<String> {
+    pub(crate) fn of(self, names: impl Iterator<Item = String>) -> Option<String> {
         let names = Vec::from_iter(names);
         match self {
             _ if names.is_empty() => None,
@@ -115,7 +115,7 @@ impl Summary {
     }
 
     /// How to get the faults that this sweep lacked.
-    pub(super) fn remedy_for_faults(&self) -> &'static str {
+    pub(crate) fn remedy_for_faults(&self) -> &'static str {
         match self.exchange_choice() {
             ExchangeChoice::Random if RUNS_FOR_ALL_FAULTS <= self.tally.runs => {
                 "More runs are unlikely to help, so write a scenario with these faults."

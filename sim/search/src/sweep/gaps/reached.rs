@@ -1,9 +1,9 @@
 //! What the runs of a sweep have reached in the code of the system, and what they have not used of their scenarios.
 
-use super::checks::Checks;
-use super::{Source, Summary};
 use crate::generators::{Generator, LATE_MESSAGES, late_messages};
 use crate::scenarios::{Diagnostics, SystemDescription, warnings_about};
+use crate::sweep::results::checks::Checks;
+use crate::sweep::{Source, Summary};
 use seaworthy_engine::base::fault::FAULT_KINDS;
 use seaworthy_engine::engine::report::{Reached, RunReport};
 
@@ -19,11 +19,11 @@ impl Summary {
     }
 
     /// The checks that the system does not get.
-    pub fn missing_checks(&self) -> &[seaworthy_engine::base::missing_checks::MissingChecks] {
+    pub fn missing_checks(&self) -> &[seaworthy_engine::base::declarations::missing_checks::MissingChecks] {
         self.checks.as_ref().map_or(&[], |checks| &checks.missing)
     }
 
-    pub(super) fn count_reached(&mut self, position: usize, argument: &str, report: &RunReport) {
+    pub(crate) fn count_reached(&mut self, position: usize, argument: &str, report: &RunReport) {
         if report.reached.suspects.ranked.is_empty() {
             self.reached.add(&report.reached);
         } else {
@@ -40,7 +40,7 @@ impl Summary {
         self.scenarios[position].note_unexercised();
     }
 
-    pub(super) fn has_random_scenarios(&self) -> bool {
+    pub(crate) fn has_random_scenarios(&self) -> bool {
         self.scenarios.iter().any(|figures| Generator::named(&figures.argument).is_some())
     }
 

@@ -1,9 +1,9 @@
 //! Which pairs of a situation and a move a sweep reached. A pair only counts if the wait for its situation succeeded.
 
-use super::{Batch, Lists, Summary};
 use crate::generators::{Generator, SITUATIONS, SituationTable};
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::serialized_name::serialized_name;
+use crate::sweep::{Batch, Lists, Summary};
+use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_engine::engine::report::Gap;
 use seaworthy_printed::printable;
 
@@ -35,7 +35,7 @@ impl Summary {
     }
 
     /// Other shards reach what this one leaves out, so only the whole sweep reports this.
-    pub(super) fn unreached_situations(&self, lists: Lists) -> Option<Gap> {
+    pub(crate) fn unreached_situations(&self, lists: Lists) -> Option<Gap> {
         let table = self.situation_table().filter(|_| self.shard.is_none())?;
         let planned = self.checks.as_ref().and_then(|checks| checks.situations.as_ref());
         let waits = &self.reached.waits;

@@ -1,9 +1,9 @@
 //! The faults that the random scenarios of a sweep kept away from a server, or from some of its services.
 
-use super::Summary;
-use crate::sweep::ruled_out_faults::RuledOutFaults;
+use crate::sweep::Summary;
+use crate::sweep::results::ruled_out_faults::RuledOutFaults;
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
-use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_engine::engine::report::{Activity, Gap};
 use std::collections::BTreeMap;
 
@@ -11,13 +11,13 @@ use std::collections::BTreeMap;
 const ENDINGS: [FaultKind; 3] = [FaultKind::Crash, FaultKind::Kill, FaultKind::Stop];
 
 impl Summary {
-    pub(super) fn spared_nodes(&self) -> Vec<Gap> {
+    pub(crate) fn spared_nodes(&self) -> Vec<Gap> {
         let Some((activity, ruled_out)) = self.random_runs_of_server() else { return Vec::new() };
         let never_ended = never_ended(activity, ruled_out, self.remedy_for_faults());
         services_with_tests(activity).into_iter().chain(never_ended).collect()
     }
 
-    pub(super) fn ruled_out_faults(&self) -> Vec<Gap> {
+    pub(crate) fn ruled_out_faults(&self) -> Vec<Gap> {
         let Some((activity, ruled_out)) = self.random_runs_of_server() else { return Vec::new() };
         ruled_out_for_roles(activity, ruled_out).into_iter().chain(ruled_out_for_system(ruled_out)).collect()
     }

@@ -1,10 +1,10 @@
 //! For each property, rule and assertion, the runs of a sweep in which it has held, was violated or was not judged.
 
 use super::checks::violated_names;
-use super::{Failure, Summary};
+use crate::sweep::{Failure, Summary};
+use seaworthy_engine::base::collections::shared_sort::{SharedSort, tree_of};
 use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_engine::base::property::PropertyRule;
-use seaworthy_engine::base::shared_sort::{SharedSort, tree_of};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The counts of one check. Together they are the runs that have ended with a verdict.

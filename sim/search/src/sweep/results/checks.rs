@@ -3,12 +3,12 @@
 use crate::files::tested::TestedProgram;
 use crate::generators::SituationTable;
 use crate::scenarios::{SystemDescription, UsedImage};
-use crate::sweep::ruled_out_faults::RuledOutFaults;
-use seaworthy_engine::base::capabilities::Shows;
-use seaworthy_engine::base::declaration::Declaration;
-use seaworthy_engine::base::missing_checks::MissingChecks;
-use seaworthy_engine::base::program::program;
+use crate::sweep::results::ruled_out_faults::RuledOutFaults;
+use seaworthy_engine::base::declarations::capabilities::Shows;
+use seaworthy_engine::base::declarations::declaration::Declaration;
+use seaworthy_engine::base::declarations::missing_checks::MissingChecks;
 use seaworthy_engine::base::property::{Property, PropertyRule, rule};
+use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::base::workloads::promises;
 use seaworthy_engine::engine::report::{FoundViolation, RunReport, Verdict};
 use seaworthy_history::workloads::Rule;
@@ -18,33 +18,33 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Checks {
     /// The properties, rules and declared assertions, without the properties that are switched off.
-    pub(super) names: Vec<String>,
+    pub(crate) names: Vec<String>,
     /// By name, the runs that have violated it and have not failed for that, because their scenario expects a violation.
-    pub(super) expected_violations: BTreeMap<String, u64>,
+    pub(crate) expected_violations: BTreeMap<String, u64>,
     /// The checks that the system doesn't get.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) missing: Vec<MissingChecks>,
     #[serde(default, skip_serializing_if = "RuledOutFaults::is_empty")]
-    pub(super) ruled_out: RuledOutFaults,
+    pub(crate) ruled_out: RuledOutFaults,
     /// Whether the system is a server without `posix_names`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) keeps_order_of_names: bool,
+    pub(crate) keeps_order_of_names: bool,
     /// The runs that `late-messages` needs to try all its pairs; `None` if the sweep does not use that generator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) late_message_pairs: Option<u64>,
+    pub(crate) late_message_pairs: Option<u64>,
     /// Whether a run in which `late-messages` learns the kinds of messages ended early.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) may_miss_message_kinds: bool,
+    pub(crate) may_miss_message_kinds: bool,
     /// The pairs that `situations` goes through; `None` if the sweep made no run of that generator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) situations: Option<SituationTable>,
+    pub(crate) situations: Option<SituationTable>,
     /// Whether the system shows the state of a Raft.
     pub is_raft: bool,
     /// What the commands begin with that repeat the runs.
     pub program: String,
     /// What a shard has tested. Empty in the shards of releases up to 0.1.7.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) programs: Vec<TestedProgram>,
+    pub(crate) programs: Vec<TestedProgram>,
     /// The files that the page shows.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub files: BTreeSet<TestedFile>,
@@ -62,7 +62,7 @@ pub struct TestedFile {
 }
 
 impl Checks {
-    pub(super) fn of(system: &SystemDescription) -> Self {
+    pub(crate) fn of(system: &SystemDescription) -> Self {
         let mut names = Vec::new();
         // Suspects have a section of their own, and would be listed as held here.
         for property in system.checked_properties().filter(|property| *property != Property::SUSPECT) {
@@ -94,7 +94,7 @@ impl Checks {
         }
     }
 
-    pub(super) fn count(&mut self, report: &RunReport) {
+    pub(crate) fn count(&mut self, report: &RunReport) {
         let expected = report.violation.iter().filter(|_| report.verdict != Verdict::Violation);
         for name in expected.flat_map(violated_names).chain(report.reached.not_judged.passed.iter().copied())
         {
@@ -103,7 +103,7 @@ impl Checks {
     }
 
     /// Combines the checks of all shards. Returns `None` if any shard has none.
-    pub(super) fn merged<'a>(mut shards: impl Iterator<Item = Option<&'a Self>>) -> Option<Self> {
+    pub(crate) fn merged<'a>(mut shards: impl Iterator<Item = Option<&'a Self>>) -> Option<Self> {
         let mut whole = shards.next()??.clone();
         for shard in shards {
             whole.files.extend(shard?.files.iter().cloned());
@@ -119,7 +119,7 @@ impl Checks {
 }
 
 /// The name of the property, and that of the rule if it has another one.
-pub(super) fn violated_names(found: &FoundViolation) -> impl Iterator<Item = &'static str> + use<> {
+pub(crate) fn violated_names(found: &FoundViolation) -> impl Iterator<Item = &'static str> + use<> {
     let rule = found.evidence.rule.filter(|rule| !rule.is_whole_property());
     [found.property.name()].into_iter().chain(rule.map(|rule| rule.name))
 }
@@ -165,7 +165,7 @@ fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_engine::base::server_design::ServerDesign;
+    use seaworthy_engine::base::declarations::server_design::ServerDesign;
     use seaworthy_engine::base::workloads::Workload;
 
     #[test]

@@ -1,7 +1,7 @@
 //! Tells which version of Seaworthy made the runs that a summary counts.
 
 use super::earlier_runs::EarlierRuns;
-use super::{ScenarioFigures, Summary};
+use crate::sweep::{ScenarioFigures, Summary};
 use std::collections::BTreeMap;
 
 /// Up to 0.1.7, `--branch` counted runs whose argument was that of their parent, followed by this.

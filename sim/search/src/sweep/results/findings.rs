@@ -1,10 +1,10 @@
 //! What the runs of a command have found, for its verdict. This adds to the findings of the runs what only the command can know.
 
 use super::checks::Checks;
-use super::{Batch, KnownFile, Seeds, Source, Summary};
 use crate::generators::{EACH_EXCHANGE, Generator};
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::counted_faults::injected_faults;
+use crate::sweep::{Batch, KnownFile, Seeds, Source, Summary};
+use seaworthy_engine::base::fault::counted_faults::injected_faults;
 use seaworthy_engine::engine::report::{Extent, Findings, Gap, RunReport};
 
 /// If so many random runs in a row end at a known cause, that is no longer chance.
@@ -86,7 +86,7 @@ impl Summary {
         0 < self.tally.known() || self.checks.as_ref().is_some_and(|it| !it.expected_violations.is_empty())
     }
 
-    pub(super) fn ends_at_known_causes(&self) -> Option<Gap> {
+    pub(crate) fn ends_at_known_causes(&self) -> Option<Gap> {
         let Extent::Search { runs } = self.extent() else { return None };
         let is_certain = KNOWN_RUNS_MIN <= runs || injected_faults(&self.tally.faults) == 0;
         (self.tally.known() == self.tally.runs && is_certain).then(|| {

@@ -1,9 +1,9 @@
 //! The parts of a handwritten scenario that never happened in any of its runs, so that its passes don't show what it claims.
 
-use super::Source;
 use crate::generators::Generator;
-use seaworthy_engine::base::safe_text::path_argument;
-use seaworthy_engine::base::serialized_name::serialized_name;
+use crate::sweep::Source;
+use seaworthy_engine::base::text::safe_text::path_argument;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_engine::engine::report::Gap;
 use seaworthy_engine::interface::replica::MessageKind;
 use seaworthy_engine::scenarios::model::{Action, Purpose};
@@ -13,7 +13,7 @@ const SEE_WARNING: &str = "The warning about that place says why.";
 
 /// A scenario that a user wrote, as opposed to a bundled or generated one.
 #[derive(Clone, Debug)]
-pub(super) struct Handwritten {
+pub(crate) struct Handwritten {
     name: String,
     scenario: Box<Scenario>,
     /// Whether each fault is meant to happen. A property test draws its timeline at random, and a fix may take the target away from
@@ -23,14 +23,14 @@ pub(super) struct Handwritten {
 
 /// What the runs of one scenario have in common.
 #[derive(Clone, Copy)]
-pub(super) struct Runs {
-    pub(super) count: u64,
-    pub(super) have_fault: bool,
-    pub(super) are_all_known: bool,
+pub(crate) struct Runs {
+    pub(crate) count: u64,
+    pub(crate) have_fault: bool,
+    pub(crate) are_all_known: bool,
 }
 
 impl Handwritten {
-    pub(super) fn of(source: &Source) -> Option<Self> {
+    pub(crate) fn of(source: &Source) -> Option<Self> {
         let Source::Fixed { argument, file, scenario, .. } = source else { return None };
         (!source.is_bundled() && !Generator::has_made(scenario)).then(|| Self {
             name: path_argument(argument).to_string(),
@@ -40,7 +40,7 @@ impl Handwritten {
     }
 
     /// `unused` is what none of the `runs` has used.
-    pub(super) fn unexercised(&self, unused: &Unused, runs: Runs) -> Vec<Gap> {
+    pub(crate) fn unexercised(&self, unused: &Unused, runs: Runs) -> Vec<Gap> {
         let mut gaps = Vec::from_iter(unused.parts.iter().filter_map(|part| self.of_wait(*part)));
         gaps.extend(unused.parts.iter().filter_map(|part| self.of_unknown_kind(*part, unused)));
         if self.is_deliberate {

@@ -31,7 +31,7 @@ pub struct ObservedRecord {
 }
 
 /// The sum of all shards, or `None` if one of them has observed nothing.
-pub(super) fn merged(
+pub(crate) fn merged(
     mut shards: impl Iterator<Item = Option<Arc<dyn Observed>>>,
 ) -> Option<Arc<dyn Observed>> {
     let first = shards.next()??;

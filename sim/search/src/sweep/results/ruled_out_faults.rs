@@ -1,6 +1,6 @@
 //! The main faults that a server rules out. A compose conversion rules out many of them, so its user may never have chosen that.
 
-use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::fault::FaultKind;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

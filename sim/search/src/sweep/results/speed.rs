@@ -17,7 +17,7 @@ pub struct Speed {
 impl Speed {
     /// The speed of a sweep that made these `steps` and covered this `virtual_time` in the real time `wall`.
     #[allow(clippy::float_arithmetic, reason = "the rates are only printed; no run sees them")]
-    pub(super) fn of(wall: Duration, steps: u64, virtual_time: Duration) -> Self {
+    pub(crate) fn of(wall: Duration, steps: u64, virtual_time: Duration) -> Self {
         let wall = wall.as_secs_f64();
         let rate = |amount: f64| if wall > 0.0 { amount / wall } else { 0.0 };
         Self {

@@ -3,16 +3,16 @@
 
 use super::checks::Checks;
 use super::earlier_runs::EarlierRuns;
-use super::{Batch, KnownCause, PlannedBatch, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
 use crate::protocol_coverage::Coverage;
 use crate::scenarios::SystemDescription;
+use crate::sweep::{Batch, KnownCause, PlannedBatch, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
 use seaworthy_engine::engine::report::{Fingerprint, Reached};
 use seaworthy_engine::scenarios::Unused;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Everything that counting a run changes in a summary, apart from the [failures](super::StoredFailure) and their evidence.
+/// Everything that counting a run changes in a summary, apart from the [failures](crate::sweep::StoredFailure) and their evidence.
 #[derive(Serialize, Deserialize)]
 pub struct StoredSummary {
     tally: ExactTally,

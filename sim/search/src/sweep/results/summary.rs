@@ -4,12 +4,12 @@ use super::checks::Checks;
 use super::earlier_runs::EarlierRuns;
 use super::handwritten::{Handwritten, Runs};
 use super::observed::Observed;
-use super::{Batch, Failure, KnownCause, Outcome, Shard, Speed, replay_command, runs};
 use crate::output::explanation::Brief;
 use crate::protocol_coverage::Coverage;
 use crate::simulator::cpu_part::CpuSeconds;
-use seaworthy_engine::base::counted_faults::injected_faults;
-use seaworthy_engine::base::shared_sort::tree_of;
+use crate::sweep::{Batch, Failure, KnownCause, Outcome, Shard, Speed, replay_command, runs};
+use seaworthy_engine::base::collections::shared_sort::tree_of;
+use seaworthy_engine::base::fault::counted_faults::injected_faults;
 use seaworthy_engine::engine::report::{
     Cutoff, Fingerprint, Gap, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION, Verdict,
 };
@@ -65,7 +65,7 @@ pub struct Summary {
     pub reached_max_failures: bool,
     /// Whether the sweep stopped early because all its runs were undecided for the same reason.
     #[serde(default)]
-    pub(super) stopped_undecided: bool,
+    pub(crate) stopped_undecided: bool,
     /// The system's files whose change has stopped the sweep. All counted runs ended before it.
     #[serde(default)]
     pub changed_files: BTreeSet<String>,
@@ -73,13 +73,13 @@ pub struct Summary {
     pub known_causes: BTreeMap<String, KnownCause>,
     /// The steps of the runs that missed an expectation, by their fingerprints.
     #[serde(skip)]
-    pub(super) steps_of_missed_expectations: BTreeMap<u64, u64>,
+    pub(crate) steps_of_missed_expectations: BTreeMap<u64, u64>,
     /// The explanation of the smallest run of each cause, by its argument and seed.
     #[serde(skip)]
-    pub(super) explanations: BTreeMap<(String, u64), String>,
+    pub(crate) explanations: BTreeMap<(String, u64), String>,
     /// By the id of the suspect.
     #[serde(skip)]
-    pub(super) briefs_of_suspects: BTreeMap<String, Brief>,
+    pub(crate) briefs_of_suspects: BTreeMap<String, Brief>,
     /// The CPU time depends on the machine. Scripts rely on `speed` being the only such part of the JSON.
     #[serde(skip)]
     pub cpu_seconds: CpuSeconds,
@@ -99,7 +99,7 @@ pub struct Summary {
 }
 
 /// How many undecided runs are listed.
-pub(super) const UNDECIDED_KEPT: usize = 10;
+pub(crate) const UNDECIDED_KEPT: usize = 10;
 
 /// A run that exceeded a limit, so that its verdict is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -146,10 +146,10 @@ pub struct Tally {
     /// Elections won.
     pub elections: u64,
     /// How often each kind of fault happened.
-    #[serde(deserialize_with = "seaworthy_engine::base::fault_counts::counts_by_name")]
+    #[serde(deserialize_with = "seaworthy_engine::base::fault::fault_counts::counts_by_name")]
     pub faults: BTreeMap<&'static str, u64>,
     /// Each kind of fault that was enabled but never happened, and the number of runs in which it was enabled.
-    #[serde(deserialize_with = "seaworthy_engine::base::fault_counts::counts_by_name")]
+    #[serde(deserialize_with = "seaworthy_engine::base::fault::fault_counts::counts_by_name")]
     pub never_fired: BTreeMap<&'static str, u64>,
 }
 
@@ -165,26 +165,26 @@ pub struct ScenarioFigures {
     pub tally: Tally,
     /// Of each run, in the order of the seeds; `None` for a run without a verdict.
     #[serde(skip)]
-    pub(super) fingerprints: Vec<Option<Fingerprint>>,
+    pub(crate) fingerprints: Vec<Option<Fingerprint>>,
     /// For each failed run, in the same order, the number of runs of all scenarios that were counted before it.
     #[serde(skip)]
     pub failed_runs: Vec<u64>,
     /// What no run has used of the scenario; `None` before the first run.
     #[serde(skip)]
-    pub(super) unused: Option<Unused>,
+    pub(crate) unused: Option<Unused>,
     /// `None` for a scenario that Seaworthy provides, and in the result of a shard.
     #[serde(skip)]
-    pub(super) handwritten: Option<Handwritten>,
+    pub(crate) handwritten: Option<Handwritten>,
     /// The parts of a scenario that you wrote which never happened, each with the keys `what` and `remedy`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) unexercised: Vec<Gap>,
+    pub(crate) unexercised: Vec<Gap>,
     /// The part of the runs that other versions made before the sweep was resumed.
     #[serde(skip)]
-    pub(super) earlier: Vec<EarlierRuns>,
+    pub(crate) earlier: Vec<EarlierRuns>,
 }
 
 impl ScenarioFigures {
-    pub(super) fn without_runs(scenario: &str, argument: &str) -> Self {
+    pub(crate) fn without_runs(scenario: &str, argument: &str) -> Self {
         Self {
             scenario: scenario.to_owned(),
             argument: argument.to_owned(),
@@ -199,7 +199,7 @@ impl ScenarioFigures {
     }
 
     /// Call this whenever `unused` or the tally has changed.
-    pub(super) fn note_unexercised(&mut self) {
+    pub(crate) fn note_unexercised(&mut self) {
         if let (Some(scenario), Some(unused)) = (&self.handwritten, &self.unused) {
             let runs = Runs {
                 count: self.tally.runs,
@@ -293,7 +293,7 @@ impl Summary {
     }
 
     /// Counts a failed run of the batch at `position` as another kind of failure. Its other counts stay.
-    pub(super) fn change_verdict(&mut self, position: usize, old: &Outcome, new: &Outcome) {
+    pub(crate) fn change_verdict(&mut self, position: usize, old: &Outcome, new: &Outcome) {
         let [old, new] = [old, new].map(Tally::of);
         for tally in [&mut self.tally, &mut self.scenarios[position].tally] {
             tally.violations = tally.violations + new.violations - old.violations;
@@ -364,7 +364,7 @@ impl Tally {
         }
     }
 
-    pub(super) fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         self.runs += other.runs;
         self.ok += other.ok;
         self.violations += other.violations;
@@ -401,7 +401,7 @@ impl UndecidedRun {
     }
 
     /// For the readers of files that count an unsupported run under `steps`, and store its reason elsewhere.
-    pub(super) fn set_unsupported(&mut self, reason: &str) {
+    pub(crate) fn set_unsupported(&mut self, reason: &str) {
         self.cutoff = Cutoff::Unsupported;
         self.unsupported = Some(reason.to_owned());
     }

@@ -1,9 +1,9 @@
 //! A [`Summary`] as JSON. It is not derived, because some of its keys are computed.
 
 use super::observed::ObservedRecord;
-use super::{Failure, KnownCause, ScenarioFigures, Shard, Speed, Summary, Tally, UndecidedRun};
 use crate::protocol_coverage::Coverage;
-use seaworthy_engine::base::counted_faults::injected_faults;
+use crate::sweep::{Failure, KnownCause, ScenarioFigures, Shard, Speed, Summary, Tally, UndecidedRun};
+use seaworthy_engine::base::fault::counted_faults::injected_faults;
 use seaworthy_engine::engine::report::{Conclusion, Fingerprint, Gap, Reached};
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};

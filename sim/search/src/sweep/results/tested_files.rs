@@ -1,10 +1,10 @@
 //! The programs that a sweep has tested, and how they differ from those of another sweep.
 
-use super::Summary;
 use super::checks::TestedFile;
 use crate::files::tested::{Differences, FileState, TestedFiles, TestedProgram};
 use crate::scenarios::{SystemDescription, UsedImage};
-use seaworthy_engine::base::short_text::first_items;
+use crate::sweep::Summary;
+use seaworthy_engine::base::text::short_text::first_items;
 use seaworthy_printed::printable;
 use std::collections::BTreeSet;
 use std::path::Path;

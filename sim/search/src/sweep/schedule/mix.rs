@@ -1,10 +1,10 @@
 //! The kinds of scenarios that a search runs, and the share of each.
 
-use super::scenario_source::Source;
 use super::turns::Turns;
 use crate::generators::{GENERATORS, Generator, MUTANTS, RUNS_PER_SEED, SERVERS, SWARM};
 use crate::scenarios::SystemDescription;
-use seaworthy_engine::base::quorums::MAX_NODES;
+use crate::sweep::sources::scenario_source::Source;
+use seaworthy_engine::base::cluster::quorums::MAX_NODES;
 use seaworthy_engine::scenarios::Scenario;
 use std::ops::Range;
 
@@ -84,7 +84,7 @@ impl Mix {
 mod tests {
     use super::*;
     use crate::generators::sample_systems::systems;
-    use seaworthy_engine::base::capabilities::Feature;
+    use seaworthy_engine::base::declarations::capabilities::Feature;
 
     #[test]
     fn runs_in_turns_are_the_runs_of_the_parts() {

@@ -1,7 +1,7 @@
 //! Parallel work with one consumer that receives the results in order.
 
-use seaworthy_engine::base::interleaving::{Need, run_tasks};
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
+use seaworthy_engine::base::execution::interleaving::{Need, run_tasks};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,7 +10,7 @@ use std::thread::{Builder, Scope};
 use std::time::Duration;
 
 /// How many results may wait for an earlier one. This limits the memory of a sweep in which one run is slow.
-pub(super) const AHEAD_MAX: u64 = 1024;
+pub(crate) const AHEAD_MAX: u64 = 1024;
 
 /// How far ahead of the consumer a thread may interleave work at the beginning. The distance grows with each consumed
 /// result. So a consumer that stops at a slow run has wasted at most about twice as much work as it has used.
@@ -43,16 +43,16 @@ pub fn run_parallel_ordered<T: Send>(
 
 /// How many threads work, and when. The first one always does.
 #[derive(Clone, Copy)]
-pub(super) struct Threads<'a> {
-    pub(super) jobs: NonZeroUsize,
+pub(crate) struct Threads<'a> {
+    pub(crate) jobs: NonZeroUsize,
     /// For so long, the first thread works alone.
-    pub(super) delay: Duration,
+    pub(crate) delay: Duration,
     /// How many of the threads may begin new work at the moment.
-    pub(super) free_cores: &'a (dyn Fn() -> NonZeroUsize + Sync),
+    pub(crate) free_cores: &'a (dyn Fn() -> NonZeroUsize + Sync),
 }
 
 /// Like [`run_parallel_ordered`], but stops when `may_start` refuses a number.
-pub(super) fn run_parallel_while<T: Send>(
+pub(crate) fn run_parallel_while<T: Send>(
     total: u64,
     threads: Threads<'_>,
     may_start: &(dyn Fn(u64) -> bool + Sync),

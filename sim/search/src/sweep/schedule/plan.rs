@@ -1,6 +1,6 @@
 //! What all shards of a sweep have in common. Each result carries it, so that one of another sweep is recognised.
 
-use super::{Seeds, Shard, Source};
+use crate::sweep::{Seeds, Shard, Source};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::Fingerprint;
 use serde::{Deserialize, Serialize};
@@ -36,11 +36,11 @@ pub struct PlannedBatch {
     pub file: Option<String>,
     /// A hash of the scenario; `None` for random ones.
     content: Option<Fingerprint>,
-    pub(super) listed_seeds: Vec<u64>,
-    pub(super) seeds: Range<u64>,
+    pub(crate) listed_seeds: Vec<u64>,
+    pub(crate) seeds: Range<u64>,
     /// If the shards take turns across the batches, the turn of the first of `seeds`. Otherwise each seed is its own turn.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) first_turn: Option<u64>,
+    pub(crate) first_turn: Option<u64>,
 }
 
 impl Plan {
@@ -95,13 +95,13 @@ impl PlannedBatch {
         }
     }
 
-    pub(super) fn seeds_of(&self, shard: Shard) -> Seeds {
+    pub(crate) fn seeds_of(&self, shard: Shard) -> Seeds {
         let shard = self.first_turn.map_or(shard, |turn| shard.by_seed(turn, self.seeds.start));
         Seeds::of_shard(&self.seeds, shard).after(&self.listed_seeds, Some(shard))
     }
 
     /// A key that sorts seeds as a sweep without shards runs them.
-    pub(super) fn order(&self, seed: u64) -> (usize, u64) {
+    pub(crate) fn order(&self, seed: u64) -> (usize, u64) {
         (self.listed_seeds.iter().position(|listed| *listed == seed).unwrap_or(usize::MAX), seed)
     }
 }

@@ -1,9 +1,9 @@
 //! Which runs a sweep of the command line makes, and which shard makes each.
 
 use super::turns::{FIRST_FAULTS_AT_ONCE, Turns};
-use super::{Batch, PlannedBatch, Seeds, Shard, Source};
 use crate::generators::FIRST_FAULTS;
-use seaworthy_engine::base::shared_sort::{SharedSort, tree_of};
+use crate::sweep::{Batch, PlannedBatch, Seeds, Shard, Source};
+use seaworthy_engine::base::collections::shared_sort::{SharedSort, tree_of};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -68,7 +68,7 @@ impl PlannedRuns {
 
 impl PlannedBatch {
     /// The seeds of one shard, or all.
-    pub(super) fn seeds_in(&self, shard: Option<Shard>) -> Seeds {
+    pub(crate) fn seeds_in(&self, shard: Option<Shard>) -> Seeds {
         shard.map_or_else(|| self.all_seeds(), |shard| self.seeds_of(shard))
     }
 

@@ -12,8 +12,8 @@ use std::str::FromStr;
 /// the sweep's range, and a scenario's shards differ in size by at most one seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
-    pub(super) number: NonZeroU64,
-    pub(super) of: NonZeroU64,
+    pub(crate) number: NonZeroU64,
+    pub(crate) of: NonZeroU64,
 }
 
 impl Shard {
@@ -23,7 +23,7 @@ impl Shard {
     }
 
     /// The shard whose seeds this one runs, if `seed` has this turn and each further seed has the next.
-    pub(super) fn by_seed(self, turn: u64, seed: u64) -> Self {
+    pub(crate) fn by_seed(self, turn: u64, seed: u64) -> Self {
         let [own, turn, seed, of] = [self.number.get() - 1, turn, seed, self.of.get()].map(i128::from);
         Self { number: NonZeroU64::MIN.saturating_add((own + seed - turn).rem_euclid(of) as u64), ..self }
     }
@@ -130,13 +130,13 @@ impl Seeds {
     }
 
     /// Keeps the first `count` seeds.
-    pub(super) fn truncated(mut self, count: u64) -> Self {
+    pub(crate) fn truncated(mut self, count: u64) -> Self {
         self.listed.truncate(usize::try_from(count).unwrap_or(usize::MAX));
         Self { count: self.count.min(count - self.listed.len() as u64), ..self }
     }
 
     /// Leaves out the `used` seeds. If the two ranges overlap, this one begins after the other.
-    pub(super) fn beyond(mut self, used: &Self) -> Self {
+    pub(crate) fn beyond(mut self, used: &Self) -> Self {
         self.listed.retain(|seed| !used.contains(*seed));
         if let Some((last, last_used)) = self.last_of_range().zip(used.last_of_range())
             && self.first <= last_used
@@ -153,7 +153,7 @@ impl Seeds {
         self.first.checked_add(self.count.checked_sub(1)?.checked_mul(self.step.get())?)
     }
 
-    pub(super) fn contains(&self, seed: u64) -> bool {
+    pub(crate) fn contains(&self, seed: u64) -> bool {
         self.listed.contains(&seed) || self.range_contains(seed)
     }
 

@@ -2,9 +2,9 @@
 //! first, because they find most bugs, and all of them together cost as much as a few long ones. A round of a system file takes
 //! minutes, so each of its generators is spread over the whole round.
 
-use super::Source;
 use crate::generators::{FIRST_FAULTS, RUNS_PER_SEED};
-use seaworthy_engine::base::shared_sort::SharedSort;
+use crate::sweep::Source;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -17,7 +17,7 @@ const FIRST_LONG_RUN: u64 = 4;
 const LONG_RUNS_APART: u64 = 2;
 
 /// The round of an application begins with so many runs of its first faults, and the others follow so far apart.
-pub(super) const FIRST_FAULTS_AT_ONCE: u64 = 8;
+pub(crate) const FIRST_FAULTS_AT_ONCE: u64 = 8;
 const FIRST_FAULTS_APART: u64 = 2;
 
 /// Random scenarios find more than fixed ones, so a round has a seed of their mix for so many of those.
@@ -25,15 +25,15 @@ const FIXED_PER_SEED: usize = 4;
 
 /// Rounds of runs. A round has one run of each fixed scenario, and the share of each generator.
 #[derive(Clone, Debug)]
-pub(super) struct Turns {
+pub(crate) struct Turns {
     /// For each source, its runs per round.
-    pub(super) shares: Vec<u64>,
+    pub(crate) shares: Vec<u64>,
     /// For each run of a round, the position of its source, and its number among the runs of that.
     round: Vec<(usize, u64)>,
 }
 
 /// Rounds that become shorter as their sources end.
-pub(super) struct FiniteTurns {
+pub(crate) struct FiniteTurns {
     turns: Turns,
     stages: Vec<Stage>,
 }
@@ -46,7 +46,7 @@ struct Stage {
 }
 
 impl Turns {
-    pub(super) fn of<'a>(sources: impl ExactSizeIterator<Item = &'a Source>) -> Self {
+    pub(crate) fn of<'a>(sources: impl ExactSizeIterator<Item = &'a Source>) -> Self {
         let (mut fixed, mut short, mut long, mut spread) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         let mut first_long_runs = (FIRST_LONG_RUN..).step_by(LONG_RUNS_APART as usize);
         let shares = vec![0; sources.len()];
@@ -88,16 +88,16 @@ impl Turns {
     }
 
     /// Rounds of one run, for a single source.
-    pub(super) fn single() -> Self {
+    pub(crate) fn single() -> Self {
         Self { shares: vec![1], round: vec![(0, 0)] }
     }
 
-    pub(super) fn runs_per_round(&self) -> u64 {
+    pub(crate) fn runs_per_round(&self) -> u64 {
         self.round.len() as u64
     }
 
     /// For the run `index`, counted from the round `first`: the position of its source, and its number among the runs of that.
-    pub(super) fn locate(&self, first: u64, index: u64) -> (usize, u64) {
+    pub(crate) fn locate(&self, first: u64, index: u64) -> (usize, u64) {
         self.in_round(
             first + index / self.runs_per_round(),
             self.round[(index % self.runs_per_round()) as usize],
@@ -109,7 +109,7 @@ impl Turns {
     }
 
     /// The order from the first round on, if each source ends after its number of runs in `lengths`.
-    pub(super) fn within(self, lengths: &[u64]) -> FiniteTurns {
+    pub(crate) fn within(self, lengths: &[u64]) -> FiniteTurns {
         // A source has some of its runs in its last round, and none after that.
         let last_rounds =
             lengths.iter().zip(&self.shares).filter_map(|(length, share)| length.checked_div(*share));
@@ -135,7 +135,7 @@ fn in_turns(sources: &[(usize, Range<u64>)]) -> Vec<usize> {
 
 impl FiniteTurns {
     /// How many of the first `runs` runs each source has. `lengths` are those that [`Turns::within`] has got.
-    pub(super) fn counts(&self, runs: u64, lengths: &[u64]) -> Vec<u64> {
+    pub(crate) fn counts(&self, runs: u64, lengths: &[u64]) -> Vec<u64> {
         let stage = self.stage_of(runs);
         let (offset, length) = (runs - stage.first_index, stage.round.len() as u64);
         let Some(rounds) = offset.checked_div(length) else { return lengths.to_vec() };
@@ -153,7 +153,7 @@ impl FiniteTurns {
     }
 
     /// As [`Turns::locate`]. `index` must be below the number of all runs.
-    pub(super) fn locate(&self, index: u64) -> (usize, u64) {
+    pub(crate) fn locate(&self, index: u64) -> (usize, u64) {
         let stage = self.stage_of(index);
         let (offset, length) = (index - stage.first_index, stage.round.len() as u64);
         self.turns.in_round(stage.first_round + offset / length, stage.round[(offset % length) as usize])

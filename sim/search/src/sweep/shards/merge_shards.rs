@@ -1,11 +1,12 @@
 //! Joins the results of all shards to the summary of the whole sweep.
 
-use super::checks::Checks;
-use super::summary::UNDECIDED_KEPT;
-use super::tested_files::{image_differences, program_differences};
-use super::{Failure, Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary, observed};
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::sorted_map::SortedMap;
+use crate::sweep::results::checks::Checks;
+use crate::sweep::results::observed;
+use crate::sweep::results::summary::UNDECIDED_KEPT;
+use crate::sweep::results::tested_files::{image_differences, program_differences};
+use crate::sweep::{Failure, Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary};
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use std::time::Duration;
 use std::{iter, slice};
 

@@ -1,10 +1,10 @@
-//! The result of one shard as JSON: its summary, and what [`merge`](super::merge) needs besides.
+//! The result of one shard as JSON: its summary, and what [`merge`](crate::sweep::merge) needs besides.
 
-use super::causes::CauseGroup;
-use super::checks::Checks;
-use super::earlier_runs::EarlierRuns;
-use super::summary::UNDECIDED_KEPT;
-use super::{Plan, Shard, Summary, Tally};
+use crate::sweep::results::checks::Checks;
+use crate::sweep::results::earlier_runs::EarlierRuns;
+use crate::sweep::results::summary::UNDECIDED_KEPT;
+use crate::sweep::triage::causes::CauseGroup;
+use crate::sweep::{Plan, Shard, Summary, Tally};
 use seaworthy_engine::base::property::Evidence;
 use seaworthy_engine::engine::report::{Cutoff, Fingerprint, check_schema_version};
 use serde::{Deserialize, Serialize};
@@ -72,7 +72,7 @@ impl ShardResult {
         }
     }
 
-    /// Parses a shard's result from JSON. Its key `features` is left to the caller, who knows what was [observed](super::Observed).
+    /// Parses a shard's result from JSON. Its key `features` is left to the caller, who knows what was [observed](crate::sweep::Observed).
     ///
     /// # Errors
     /// Fails if the JSON isn't a shard's result, or is inconsistent. The message refers to the file as "it", so name

@@ -8,7 +8,7 @@ use seaworthy_engine::scenarios::model::{Action, FileFault, TimelineEvent};
 use seaworthy_engine::scenarios::scalar::Target;
 
 /// After the name of a scenario file, and before a number, this selects the scenario with a crash at that point.
-pub(super) const CRASH_POINT: &str = "#crash=";
+pub(crate) const CRASH_POINT: &str = "#crash=";
 
 impl Source {
     /// Makes each node lose power at its `nth` file operation, or kills it there if the server rules out power losses.

@@ -1,7 +1,7 @@
 //! The scenario files in a folder, and the entries that are left out.
 
 use crate::output::artifact::{RESULT, SCENARIO};
-use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::base::text::safe_text::portable_path;
 use seaworthy_printed::printable;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -9,22 +9,22 @@ use walkdir::{DirEntry, WalkDir};
 
 /// The entries of a folder and of those below it, in the order of their paths.
 #[derive(Default)]
-pub(super) struct ScenarioFolder {
-    pub(super) files: Vec<PathBuf>,
-    pub(super) skipped: Vec<SkippedPath>,
+pub(crate) struct ScenarioFolder {
+    pub(crate) files: Vec<PathBuf>,
+    pub(crate) skipped: Vec<SkippedPath>,
 }
 
 /// A file or a folder that is not run.
 pub struct SkippedPath {
-    pub(super) path: PathBuf,
-    pub(super) reason: String,
+    pub(crate) path: PathBuf,
+    pub(crate) reason: String,
     /// Whether the user might expect this path to be run.
     pub may_be_scenario: bool,
 }
 
 impl ScenarioFolder {
     /// Empty if `path` is no folder.
-    pub(super) fn read(path: &Path) -> Self {
+    pub(crate) fn read(path: &Path) -> Self {
         let mut folder = Self::default();
         if !path.is_dir() {
             return folder;

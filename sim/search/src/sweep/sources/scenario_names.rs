@@ -4,17 +4,17 @@ use super::scenario_folder::ScenarioFolder;
 use crate::generators::{GENERATORS, Generator};
 use crate::output::artifact::{RESULT, program_of, system_of};
 use crate::scenarios::{Bundled, Diagnostics, SystemDescription, bundled};
-use seaworthy_engine::base::program::program;
-use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::text::program::program;
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::scenarios::Scenario;
 use std::path::Path;
 
 /// Whether a system supports a bundled scenario, and must pass it.
-pub(super) fn holds_for(entry: &Bundled, system: &SystemDescription) -> bool {
+pub(crate) fn holds_for(entry: &Bundled, system: &SystemDescription) -> bool {
     parse_if_it_holds(entry, system).is_some()
 }
 
-pub(super) fn parse_if_it_holds(
+pub(crate) fn parse_if_it_holds(
     entry: &Bundled,
     system: &SystemDescription,
 ) -> Option<(Scenario, Diagnostics)> {
@@ -22,7 +22,7 @@ pub(super) fn parse_if_it_holds(
 }
 
 /// The names of the random and the bundled scenarios that are wanted.
-pub(super) fn names_where(
+pub(crate) fn names_where(
     is_wanted_random: impl Fn(&Generator) -> bool,
     is_wanted_bundled: impl Fn(&Bundled) -> bool,
 ) -> impl Iterator<Item = &'static str> {
@@ -40,7 +40,7 @@ pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'stat
 }
 
 /// The built-in names in the topic that `argument` names, or `None` if it isn't a topic.
-pub(super) fn names_in_topic(argument: &str, system: &SystemDescription) -> Option<Vec<&'static str>> {
+pub(crate) fn names_in_topic(argument: &str, system: &SystemDescription) -> Option<Vec<&'static str>> {
     let wanted = Some(argument).filter(|topic| !topic.is_empty())?;
     names_where(|_| true, |_| true).find(|name| topic_of(name) == wanted)?;
     let names = names_where(
@@ -51,7 +51,7 @@ pub(super) fn names_in_topic(argument: &str, system: &SystemDescription) -> Opti
 }
 
 /// The right argument, if `argument` is a folder of files or of bundled scenarios; `None` if it is no folder.
-pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<String> {
+pub(crate) fn folder(argument: &str, system: &SystemDescription) -> Option<String> {
     let path = Path::new(argument);
     if path.join(RESULT).is_file() {
         let argument = argument.trim_end_matches('/');
@@ -83,30 +83,32 @@ pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<Strin
 
 /// The name that a path such as `./scenarios/clocks/` resembles. Only the name itself selects something bundled: otherwise a
 /// test of a user's missing file would pass.
-pub(super) fn name_in_path(path: &str) -> &str {
+pub(crate) fn name_in_path(path: &str) -> &str {
     bare(path.trim_end_matches('/'))
 }
 
 /// `elections/first-election` for `scenarios/elections/first-election.json`.
-pub(super) fn bare(path: &str) -> &str {
+pub(crate) fn bare(path: &str) -> &str {
     let path = path.strip_prefix("./").unwrap_or(path);
     let path = path.strip_prefix("scenarios/").unwrap_or(path);
     path.strip_suffix(".json").unwrap_or(path)
 }
 
 /// `elections` for `elections/first-election`; empty for `swarm`.
-pub(super) fn topic_of(name: &str) -> &str {
+pub(crate) fn topic_of(name: &str) -> &str {
     name.rsplit_once('/').map_or("", |(topic, _)| topic)
 }
 
-pub(super) fn stem(name: &str) -> &str {
+pub(crate) fn stem(name: &str) -> &str {
     name.rsplit('/').next().unwrap_or(name)
 }
 
 /// The name whose last part is most similar to that of `wanted`, if one is similar.
-pub(super) fn nearest<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
+pub(crate) fn nearest<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
     let names: Vec<&str> = names.collect();
-    let near =
-        seaworthy_engine::base::nearest_name::nearest(stem(wanted), names.iter().map(|name| stem(name)))?;
+    let near = seaworthy_engine::base::text::nearest_name::nearest(
+        stem(wanted),
+        names.iter().map(|name| stem(name)),
+    )?;
     names.into_iter().find(|name| stem(name) == near).map(str::to_owned)
 }

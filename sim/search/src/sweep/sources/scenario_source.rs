@@ -12,7 +12,7 @@ use std::borrow::Cow;
 pub const SWARM: &str = generators::SWARM.name;
 
 /// After the name of a scenario with injected bugs, this selects the same scenario without them.
-pub(super) const WITHOUT_BUGS: &str = "#without-bugs";
+pub(crate) const WITHOUT_BUGS: &str = "#without-bugs";
 
 /// After the name of any scenario, and before that of a bug, this selects the scenario with the bug injected.
 pub(crate) const INJECT: &str = "#inject=";

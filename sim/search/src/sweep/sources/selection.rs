@@ -16,36 +16,36 @@ pub struct RandomSelection {
 }
 
 impl RandomSelection {
-    pub(super) fn scenario(&self, seed: u64) -> Scenario {
+    pub(crate) fn scenario(&self, seed: u64) -> Scenario {
         let mut scenario = self.generator.scenario(seed, &self.system);
         self.injected.iter().for_each(|bug| inject(&mut scenario, bug));
         scenario
     }
 
     /// How many runs the selection gets for each seed of the mix, or 1 if it isn't part of any mix.
-    pub(super) fn share(&self) -> u64 {
+    pub(crate) fn share(&self) -> u64 {
         if self.generator.name == MUTANTS.name {
             return mutants::RUNS_PER_SEED;
         }
         self.generator.share(&self.system).max(1)
     }
 
-    pub(super) fn comes_first(&self) -> bool {
+    pub(crate) fn comes_first(&self) -> bool {
         self.generator.comes_first()
     }
 
     /// Whether the system is a server that a survey can observe.
-    pub(super) fn is_surveyed(&self) -> bool {
+    pub(crate) fn is_surveyed(&self) -> bool {
         self.system.is_file()
     }
 
     /// The name of the window in the scenario of `seed`, if it has one.
-    pub(super) fn window_of(&self, seed: u64) -> Option<&'static str> {
+    pub(crate) fn window_of(&self, seed: u64) -> Option<&'static str> {
         self.generator.window_of(seed, &self.system)
     }
 }
 
-pub(super) fn inject(scenario: &mut Scenario, bug: &str) {
+pub(crate) fn inject(scenario: &mut Scenario, bug: &str) {
     if !scenario.injected.iter().any(|name| name == bug) {
         scenario.injected.push(bug.to_owned());
     }

@@ -1,8 +1,8 @@
 //! Counts the bundled scenarios that are meant for a kind of system, but not for this one.
 
-use super::Batch;
 use super::scenario_names::{bare, holds_for};
 use crate::scenarios::{SystemDescription, bundled, parse};
+use crate::sweep::Batch;
 use std::collections::BTreeMap;
 
 /// The numbers of skipped scenarios, by the part of the declaration that they contradict. Only those of the topics among

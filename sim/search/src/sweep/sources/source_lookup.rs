@@ -8,7 +8,7 @@ use super::scenario_names::{
 use super::scenario_source::{INJECT, Source, WITHOUT_BUGS};
 use crate::generators::{GENERATORS, Generator, SINGLE_WINDOWS, UPGRADES};
 use crate::scenarios::{Bundled, Diagnostics, SystemDescription, bundled};
-use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::base::text::safe_text::portable_path;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Expectation;
 use std::path::Path;

@@ -1,9 +1,9 @@
 //! Groups the failures of a sweep by their cause, so that a bug which many runs hit is reported once.
 
-use super::{Failure, FailureCause, Summary};
+use crate::sweep::{Failure, FailureCause, Summary};
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::engine::report::kind_of_panic;
 use seaworthy_history::workloads::Rule;
 use seaworthy_printed::printable;
@@ -98,7 +98,7 @@ impl CauseGroup {
 
 impl Failure {
     /// What tells its run from the others of a sweep.
-    pub(super) fn run_key(&self) -> (String, u64) {
+    pub(crate) fn run_key(&self) -> (String, u64) {
         (self.argument.clone(), self.seed)
     }
 
@@ -154,7 +154,7 @@ impl Failure {
 }
 
 /// Appends a failure's [lasting errors](seaworthy_engine::base::property::Evidence::lasting_cause) to a line that describes it.
-pub(super) fn with_lasting_error(line: String, error: Option<&str>) -> String {
+pub(crate) fn with_lasting_error(line: String, error: Option<&str>) -> String {
     match error {
         Some(error) => format!("{line}; lasting error: {}", printable(error, LASTING_ERROR_MAX)),
         None => line,
@@ -272,10 +272,9 @@ fn relate(groups: &mut [CauseGroup]) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Batch, Source};
     use super::*;
-    use crate::sweep::Outcome;
-    use seaworthy_engine::base::catch_panic::Panic;
+    use crate::sweep::{Batch, Outcome, Source};
+    use seaworthy_engine::base::execution::catch_panic::Panic;
     use seaworthy_engine::engine::report::{Missed, RunReport, Verdict};
     use seaworthy_engine::scenarios::Scenario;
     use seaworthy_engine::testing::sample;

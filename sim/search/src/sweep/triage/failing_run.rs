@@ -1,20 +1,22 @@
 //! What is done with a run that fails, on the command line and in a test: it is repeated with recording, saved and
 //! explained, and the commands to examine it are listed.
 
-use super::repetition::{difference_of_traces, explain_difference, is_linked_state_machine};
-use super::{
-    Failure, Outcome, Source, changed_files_text, compare_with_controls, difference, replay_command,
-    verify_command,
-};
 use crate::generators::has_fault_in_first_start;
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{ArtifactError, is_repetition, next_commands, write_or_renew};
 use crate::output::explanation::{Brief, Explanation, explanation_text};
 use crate::scenarios::journal;
 use crate::simulator::{RunRequest, Simulator};
-use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
-use seaworthy_engine::base::program::{program, test_command};
-use seaworthy_engine::base::safe_text::path_argument;
+use crate::sweep::determinism::repetition::{
+    difference_of_traces, explain_difference, is_linked_state_machine,
+};
+use crate::sweep::{
+    Failure, Outcome, Source, changed_files_text, compare_with_controls, difference, replay_command,
+    verify_command,
+};
+use seaworthy_engine::base::execution::catch_panic::{Panic, catch_panic};
+use seaworthy_engine::base::text::program::{program, test_command};
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::{RunReport, headline, run_identity};
 use seaworthy_engine::engine::trace::{Recording, RecordingLimit};
 use seaworthy_engine::engine::world::ProcessUse;
@@ -143,8 +145,8 @@ impl<'a> ExaminedRun<'a> {
         let Outcome::Finished(report) = &self.outcome else { return false };
         self.awaits_controls
             && self.recording.is_some()
-            && super::has_slow_runs(self.simulator)
-            && super::has_slow_controls(self.simulator, &self.source.scenario(self.seed), report)
+            && crate::sweep::has_slow_runs(self.simulator)
+            && crate::sweep::has_slow_controls(self.simulator, &self.source.scenario(self.seed), report)
     }
 
     /// Adds the controls, and returns the sentences that the explanation has gained. A control that was cut short proves

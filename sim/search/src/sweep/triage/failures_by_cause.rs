@@ -1,7 +1,9 @@
 //! Collects the failures of a sweep while it runs, and chooses the run that explains each cause.
 
-use super::{Batch, CauseGroup, ExaminedRun, Failure, FailureCause, Outcome, Source, Summary, source_in};
 use crate::output::artifact::has_trace;
+use crate::sweep::{
+    Batch, CauseGroup, ExaminedRun, Failure, FailureCause, Outcome, Source, Summary, source_in,
+};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::Evidence;
 use serde::{Deserialize, Serialize};

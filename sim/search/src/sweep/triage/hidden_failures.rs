@@ -3,12 +3,12 @@
 //! In Antithesis's hosted service, a false assertion does not end the run, so a suite may contain one that always fails. Here it does
 //! end the run. A sweep therefore repeats such a run without that assertion, and lists what fails next.
 
-use super::{Failure, Outcome, Source};
 use crate::simulator::Simulator;
-use seaworthy_engine::base::catch_panic::catch_panic;
-use seaworthy_engine::base::program::program;
+use crate::sweep::{Failure, Outcome, Source};
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::safe_text::{path_argument, shell_quoted};
+use seaworthy_engine::base::text::program::program;
+use seaworthy_engine::base::text::safe_text::{path_argument, shell_quoted};
 use seaworthy_engine::engine::report::{HiddenFailure, Reached};
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! Saves the shortest run of each form of a known cause, so that a user can check whether it really is the listed bug.
 
-use super::known_cause::KnownRun;
-use super::{ExaminedRun, Summary};
+use crate::sweep::failures::known_cause::KnownRun;
+use crate::sweep::{ExaminedRun, Summary};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 

@@ -1,12 +1,12 @@
 //! Counts the runs that have failed for a known cause. Such a run is neither ok nor one of the failures of a [`Summary`], so that the
 //! summary stays small however frequent the cause is.
 
-use super::cause_id::{EXACT, is_wordless};
 use super::causes::with_lasting_error;
-use super::checks::violated_names;
-use super::known_cause::{Form, KnownCause, KnownRun};
-use super::{Failure, KnownFile, Outcome, Source, Summary, Tally};
-use seaworthy_engine::base::short_text::listed;
+use crate::sweep::failures::cause_id::{EXACT, is_wordless};
+use crate::sweep::failures::known_cause::{Form, KnownCause, KnownRun};
+use crate::sweep::results::checks::violated_names;
+use crate::sweep::{Failure, KnownFile, Outcome, Source, Summary, Tally};
+use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_engine::engine::report::{Gap, HiddenFailure, RunReport};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +22,7 @@ fn with_withdrawn_failure(report: &RunReport) -> Cow<'_, RunReport> {
 }
 
 /// The id under which a user can list the failure that has left this run undecided.
-pub(super) fn id_of_withdrawn_failure(report: &RunReport) -> Option<String> {
+pub(crate) fn id_of_withdrawn_failure(report: &RunReport) -> Option<String> {
     let outcome = Outcome::Finished(*report.reached.withdrawn_failure.clone()?);
     Failure::of(&report.scenario, "", report.seed, &outcome)?.cause_id()
 }
@@ -92,7 +92,7 @@ impl Failure {
 }
 
 /// The finest of the `listed` ids that covers a failure with this current `id` and these `older` ones.
-pub(super) fn listed_id<T>(listed: &BTreeMap<String, T>, id: &str, older: &[String]) -> Option<String> {
+pub(crate) fn listed_id<T>(listed: &BTreeMap<String, T>, id: &str, older: &[String]) -> Option<String> {
     let mut spellings = [format!("{EXACT}{id}"), id.to_owned()].into_iter().chain(older.iter().cloned());
     spellings.find(|id| listed.contains_key(id) && !is_wordless(id))
 }
@@ -167,7 +167,7 @@ impl Summary {
     }
 
     /// A listed id that covers several of today's ids may be hiding a bug that the user has never seen.
-    pub(super) fn doubts_of_coarse_ids(&self) -> impl Iterator<Item = Gap> {
+    pub(crate) fn doubts_of_coarse_ids(&self) -> impl Iterator<Item = Gap> {
         let of_failures = self
             .known_causes
             .iter()

@@ -1,16 +1,16 @@
 //! Finds out whether a failure of a run with two versions also shows with one of them alone.
 
 use crate::simulator::{RunRequest, Simulator};
-use seaworthy_engine::base::catch_panic::catch_panic;
-use seaworthy_engine::base::declaration::Declaration;
-use seaworthy_engine::base::version::Version;
+use seaworthy_engine::base::cluster::version::Version;
+use seaworthy_engine::base::declarations::declaration::Declaration;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::scenarios::Scenario;
 
 /// Runs a failing scenario with each version alone, and adds the results to its recording. Does nothing unless the old version has
 /// run.
-pub(super) fn compare_with_one_version(
+pub(crate) fn compare_with_one_version(
     simulator: &Simulator,
     scenario: &Scenario,
     report: &RunReport,

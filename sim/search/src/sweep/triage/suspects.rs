@@ -5,16 +5,16 @@
 
 use super::controls::compare_with_controls;
 use super::known_runs::listed_id;
-use super::{Source, Summary};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{self, SUSPECTS};
 use crate::output::explanation::{Brief, Explanation};
 use crate::scenarios::journal;
 use crate::simulator::{RunRequest, Simulator};
-use seaworthy_engine::base::catch_panic::catch_panic;
+use crate::sweep::{Source, Summary};
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::safe_text::{path_argument, portable_path};
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::safe_text::{path_argument, portable_path};
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::{RunReport, Suspect};
 use seaworthy_engine::engine::trace::Recording;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,7 +36,7 @@ impl Summary {
     }
 
     /// Whether the user asked to fail for suspects, and there is a new one.
-    pub(super) fn fails_for_suspects(&self) -> bool {
+    pub(crate) fn fails_for_suspects(&self) -> bool {
         self.fail_on_suspects && self.new_suspects().next().is_some()
     }
 
@@ -133,12 +133,12 @@ impl SuspectSources {
     }
 
     /// The sources of the suspects in a resumed `summary`; `None` if one of this version belongs to none of the batches.
-    pub fn restored(summary: &Summary, batches: &[super::Batch]) -> Option<Self> {
+    pub fn restored(summary: &Summary, batches: &[crate::sweep::Batch]) -> Option<Self> {
         let mut sources = Self::default();
         let examples =
             summary.suspects().iter().filter_map(|suspect| suspect.argument.as_ref().zip(suspect.seed));
         for (argument, seed) in examples {
-            if let Some(source) = super::source_in(batches, argument) {
+            if let Some(source) = crate::sweep::source_in(batches, argument) {
                 sources.sources.insert(argument.clone(), source.clone());
             } else if summary.earlier_version_of(argument, seed).is_none() {
                 return None;

@@ -1,9 +1,9 @@
 //! Why the runs of a sweep are undecided, and when further ones would be a waste.
 
 use super::known_runs::id_of_withdrawn_failure;
-use super::summary::UNDECIDED_KEPT;
-use super::{Summary, UndecidedRun};
-use seaworthy_engine::base::short_text::first_items;
+use crate::sweep::results::summary::UNDECIDED_KEPT;
+use crate::sweep::{Summary, UndecidedRun};
+use seaworthy_engine::base::text::short_text::first_items;
 use seaworthy_engine::engine::report::{Gap, RunReport};
 use seaworthy_printed::log_template::template;
 use seaworthy_printed::printable;
@@ -19,7 +19,7 @@ pub fn changed_files_text<'a>(files: impl IntoIterator<Item = &'a String>) -> St
 
 impl Summary {
     /// Why a run is undecided, unless it has only reached a limit.
-    pub(super) fn unsupported_text(report: &RunReport) -> Option<String> {
+    pub(crate) fn unsupported_text(report: &RunReport) -> Option<String> {
         let reason = report.reached.unsupported.as_ref()?;
         Some(match id_of_withdrawn_failure(report) {
             Some(id) => format!("{reason}\nCause:   {id} (to accept this failure, list the id in --known)"),
@@ -39,7 +39,7 @@ impl Summary {
         self.stopped_undecided
     }
 
-    pub(super) fn doubt_of_changed_files(&self) -> Option<Gap> {
+    pub(crate) fn doubt_of_changed_files(&self) -> Option<Gap> {
         (!self.changed_files.is_empty()).then(|| {
             let files = changed_files_text(&self.changed_files);
             Gap::new(format!("{files} during the sweep"), "Undo that and pass --resume, or start again.")

@@ -2,13 +2,13 @@
 //! catch those bugs, and the system's own bug would go unnoticed.
 
 use crate::simulator::{RunRequest, Simulator};
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::message_wording::alternatives;
 
 /// Repeats a failing run without its injected bugs, and returns a sentence if it still fails.
-pub(super) fn failure_without_bugs(
+pub(crate) fn failure_without_bugs(
     simulator: &Simulator,
     scenario: &Scenario,
     failed: &RunReport,

@@ -2,9 +2,9 @@
 
 use super::live_test::LiveTest;
 use crate::frontend::cargo_test::failure_message::{absolute, command_line};
-use seaworthy_engine::base::catch_panic::Panic;
-use seaworthy_engine::base::program::{test_command, test_name};
-use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::execution::catch_panic::Panic;
+use seaworthy_engine::base::text::program::{test_command, test_name};
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::trace::RecordingLimit;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_search::files::OutputKind;

@@ -4,7 +4,7 @@
 //! run instead, which is the same, or else the test fails.
 
 use super::timeline::{Calls, Timeline};
-use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
+use seaworthy_engine::base::execution::catch_panic::{Panic, catch_panic};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::driver::{Driver, LiveRun};
 use seaworthy_engine::engine::report::RunReport;

@@ -1,7 +1,7 @@
 //! Lists what could happen next in a test by hand.
 
 use super::timeline::Timeline;
-use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_engine::scenarios::model::{Action, Messages};
 use std::fmt;

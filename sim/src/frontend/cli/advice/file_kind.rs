@@ -1,6 +1,6 @@
 //! Recognizes the kinds of files that the commands take.
 
-use seaworthy_engine::base::safe_text::shell_quoted;
+use seaworthy_engine::base::text::safe_text::shell_quoted;
 use seaworthy_history::formats::decode_text;
 use seaworthy_search::output::artifact::RESULT;
 use seaworthy_search::scenarios::SystemDescription;

@@ -2,8 +2,8 @@
 
 use super::file_kind::FileKind;
 use crate::frontend::cli::arguments::DEFAULT_FILE;
-use seaworthy_engine::base::nearest_name::nearest;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::text::nearest_name::nearest;
 use seaworthy_search::scenarios::SystemDescription;
 use std::path::{Path, PathBuf};
 

@@ -8,7 +8,7 @@ use crate::frontend::cli::arguments::DEFAULT_FILE;
 use crate::frontend::cli::arguments::definition::{definition, systems};
 use crate::frontend::cli::commands::list;
 use clap::ArgMatches;
-use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_search::output::artifact::program_of;
 use seaworthy_search::sweep::{Source, SourceError};
 use std::fmt;

@@ -2,7 +2,7 @@
 
 use crate::frontend::cli::arguments::definition::{definition, parse};
 use clap::ArgMatches;
-use seaworthy_engine::base::safe_text::shell_quoted;
+use seaworthy_engine::base::text::safe_text::shell_quoted;
 use seaworthy_search::scenarios::SystemDescription;
 use std::ffi::OsString;
 use std::fmt;

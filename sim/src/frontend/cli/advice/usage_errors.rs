@@ -6,7 +6,7 @@ use super::typed_command::TypedCommand;
 use crate::frontend::cli::arguments::definition::definition;
 use crate::frontend::cli::arguments::examples::examples;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use seaworthy_engine::base::nearest_name::are_opposites;
+use seaworthy_engine::base::text::nearest_name::are_opposites;
 
 /// Options of other tools for which we have keys in a file.
 const KEYS: [(&[&str], &str); 2] = [

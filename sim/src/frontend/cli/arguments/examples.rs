@@ -1,6 +1,6 @@
 //! The examples of the help. They have the name of the program, and scenarios and bugs of its system.
 
-use seaworthy_engine::base::safe_text::shell_quoted;
+use seaworthy_engine::base::text::safe_text::shell_quoted;
 use seaworthy_search::scenarios::SystemDescription;
 
 /// The lines for a command; those for the whole program if `command` is empty.

@@ -6,7 +6,7 @@ use super::{Command, DEFAULT_FILE};
 use crate::frontend::cli::Error;
 use crate::frontend::cli::terminal::{interrupt, output};
 use clap::{Args, Subcommand};
-use seaworthy_engine::base::safe_text::shell_quoted;
+use seaworthy_engine::base::text::safe_text::shell_quoted;
 use seaworthy_engine::base::time::Span;
 use seaworthy_systems::process::pack::Unpacked;
 pub(crate) use seaworthy_systems::process::pack::is_pack;

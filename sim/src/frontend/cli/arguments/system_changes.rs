@@ -3,9 +3,9 @@
 use super::headings::{CHECKS, SELECTION};
 use crate::frontend::cli::{Error, find_bug};
 use clap::Args;
-use seaworthy_engine::base::nearest_name::nearest;
 use seaworthy_engine::base::property::{Property, PropertyRule};
-use seaworthy_engine::base::safe_text::shell_quoted;
+use seaworthy_engine::base::text::nearest_name::nearest;
+use seaworthy_engine::base::text::safe_text::shell_quoted;
 use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_search::simulator::Simulator;
 use seaworthy_search::sweep::Source;

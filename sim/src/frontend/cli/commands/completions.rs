@@ -4,7 +4,7 @@ use super::{explain, list};
 use crate::frontend::cli::arguments::definition::definition;
 use crate::frontend::cli::{Error, Exit, Output};
 use clap_complete::Shell;
-use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_search::sweep::built_in_names;
 use std::collections::BTreeSet;

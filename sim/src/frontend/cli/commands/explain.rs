@@ -7,10 +7,10 @@ use super::{list, topics};
 use crate::frontend::cli::{Error, Exit, Output};
 use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::nearest_name::nearest;
-use seaworthy_engine::base::program::program;
 use seaworthy_engine::base::property::{PropertyRule, TABLE};
-use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::text::nearest_name::nearest;
+use seaworthy_engine::base::text::program::program;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_terms::SUITE;
 

@@ -2,12 +2,12 @@
 //!
 //! The test that generates `docs/faults.md` includes this file, so it uses nothing of this crate.
 
-use seaworthy_engine::base::capabilities::Capabilities;
-use seaworthy_engine::base::declaration::Declaration;
-use seaworthy_engine::base::design::Design;
+use seaworthy_engine::base::declarations::capabilities::Capabilities;
+use seaworthy_engine::base::declarations::declaration::Declaration;
+use seaworthy_engine::base::declarations::design::Design;
+use seaworthy_engine::base::declarations::server_design::ServerDesign;
+use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
-use seaworthy_engine::base::host_fault::HostFault;
-use seaworthy_engine::base::server_design::ServerDesign;
 use std::collections::BTreeMap;
 
 /// The revisions of the server protocol.

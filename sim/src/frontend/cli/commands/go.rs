@@ -2,7 +2,7 @@
 
 use super::sdk_files::{self, GO, GO_TOOL};
 use crate::frontend::cli::{Error, Exit};
-use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::text::program::program;
 use std::ffi::OsString;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};

@@ -7,13 +7,13 @@ use crate::frontend::cli::formats::text::Layout;
 use crate::frontend::cli::terminal::output::{GOOD, is_quiet, note};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped};
 use seaworthy_engine::base::excuse::Excuse;
-use seaworthy_engine::base::nearest_name::nearest;
 use seaworthy_engine::base::property::rule::{
     ELECTED_ONCE, OF_APPLICATIONS, OF_FINAL_NODE_CHECK, OF_LIVELOCKS, OF_PROCESSES, OF_SUSPECTS,
     TWO_LEADERS_OF_TERM,
 };
 use seaworthy_engine::base::property::{Property, PropertyRule, TABLE};
-use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::text::nearest_name::nearest;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_engine::engine::report::SCHEMA_VERSION;
 use seaworthy_engine::interface::custom_property::When;
 use seaworthy_history::workloads::Workload;

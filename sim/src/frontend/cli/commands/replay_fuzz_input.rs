@@ -9,7 +9,7 @@ use crate::frontend::cli::formats::json_output::RunObject;
 use crate::frontend::cli::inputs::fuzz_input::{Input, open};
 use crate::frontend::cli::terminal::output::{BAD, GOOD};
 use crate::frontend::cli::{Error, Exit, Output};
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::engine::report::Verdict;
 use seaworthy_search::output::explanation::explanation_text;
 use seaworthy_search::simulator::{RunRequest, Simulator};

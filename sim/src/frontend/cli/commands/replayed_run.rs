@@ -6,7 +6,7 @@ use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::{failure, human_output, json_output, suspects_output};
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
-use seaworthy_engine::base::catch_panic::{Panic, catch_panic};
+use seaworthy_engine::base::execution::catch_panic::{Panic, catch_panic};
 use seaworthy_engine::engine::report::{RunReport, Verdict};
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::engine::world::Options;

@@ -11,7 +11,7 @@ use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
-use seaworthy_engine::base::interruption::{has_ended_a_run, sparing_runs};
+use seaworthy_engine::base::execution::interruption::{has_ended_a_run, sparing_runs};
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::trace::{Recording, RecordingLimit, TraceLine};
 use seaworthy_engine::scenarios::Scenario;

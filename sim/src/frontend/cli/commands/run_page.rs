@@ -3,7 +3,7 @@
 use crate::frontend::cli::Error;
 use crate::frontend::cli::output_file::{OutputFile, OutputKind, is_stream};
 use crate::frontend::cli::terminal::output::note;
-use seaworthy_engine::base::safe_text::{path_argument, shell_quoted};
+use seaworthy_engine::base::text::safe_text::{path_argument, shell_quoted};
 use seaworthy_engine::engine::report::{Fingerprint, RunReport};
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::scenarios::Scenario;

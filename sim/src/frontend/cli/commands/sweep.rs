@@ -22,7 +22,7 @@ use observation::Observation;
 use progress::{Budget, ProgressFile, ProgressKeeper, Setup};
 pub(super) use progress::{PROGRESS_FOLDER, TestedSystem};
 use running_sweep::RunningSweep;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::VERSION;
 use seaworthy_search::generators::EACH_EXCHANGE;
 use seaworthy_search::simulator::Simulator;

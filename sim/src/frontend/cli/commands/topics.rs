@@ -1,7 +1,7 @@
 //! The topics that `explain` finds inside the guides. They include the names of the last release's pages.
 
 use super::guides::Guide;
-use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::text::program::program;
 
 /// Each topic with its guide, and with the heading of its section unless it takes up the whole guide.
 const TOPICS: &[(&str, &str, Option<&str>)] = &[

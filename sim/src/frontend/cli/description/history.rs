@@ -2,7 +2,7 @@
 
 use super::VerdictLine;
 use super::wording::counted;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::Conclusion;
 use seaworthy_history::safe_text::shell_quoted;
 use seaworthy_history::workloads::Rule;

@@ -18,7 +18,7 @@ pub(crate) use verdict::{Tone, VerdictLine};
 pub(crate) use wording::{LINE_MAX, counted, rate, short_duration, short_number};
 
 use crate::frontend::cli::terminal::output::is_raft;
-use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::engine::report::Gap;
 use seaworthy_search::sweep::Summary;
 

@@ -3,7 +3,7 @@
 use super::verdict::Tone;
 use super::wording::counted;
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::{HiddenFailure, Suspect};
 use seaworthy_search::output::artifact::commands_for;
 use seaworthy_search::sweep::{

@@ -2,7 +2,7 @@
 
 use super::verdict::Tone;
 use super::wording::short_number;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 
 pub(crate) struct Table {
     /// The heading of each column, and what its cells contain.

@@ -1,7 +1,7 @@
 //! The line with the verdict.
 
 use super::wording::{LINE_MAX, counted};
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::{Conclusion, RunReport, headline};
 use seaworthy_printed::printable;
 use seaworthy_search::sweep::Summary;

@@ -1,6 +1,6 @@
 //! What the sentences of all formats share.
 
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::base::time::Span;
 use std::time::Duration;
 

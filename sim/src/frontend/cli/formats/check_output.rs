@@ -3,7 +3,7 @@
 use super::human_output::{coloured, counted};
 use crate::frontend::cli::description::{CheckedHistory, HistoryVerdict};
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::{Conclusion, SCHEMA_VERSION};
 use seaworthy_history::workloads::Rule;
 use seaworthy_history_files::formats::Place;

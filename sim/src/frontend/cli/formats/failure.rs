@@ -5,7 +5,7 @@ use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{
     BAD, Output, UNSURE, is_quiet, note, print_diagnostics, stderr_line,
 };
-use seaworthy_engine::base::catch_panic::Panic;
+use seaworthy_engine::base::execution::catch_panic::Panic;
 use seaworthy_engine::engine::report::{RunReport, Verdict};
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::scenarios::Scenario;

@@ -47,7 +47,7 @@ fn property(text: &str) -> String {
 mod tests {
     use super::*;
     use crate::frontend::cli::terminal::output::tests::printed;
-    use seaworthy_engine::base::catch_panic::Panic;
+    use seaworthy_engine::base::execution::catch_panic::Panic;
     use seaworthy_search::scenarios::parse;
     use seaworthy_search::sweep::{Batch, Outcome, Seeds, Source};
 

@@ -2,9 +2,9 @@
 
 use super::shrink_output::ShownSize;
 use crate::frontend::cli::Output;
-use seaworthy_engine::base::counted_faults::injected_faults;
-use seaworthy_engine::base::missing_checks::MissingChecks;
-use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::base::declarations::missing_checks::MissingChecks;
+use seaworthy_engine::base::fault::counted_faults::injected_faults;
+use seaworthy_engine::base::text::safe_text::portable_path;
 use seaworthy_engine::engine::report::{
     Conclusion, FoundViolation, Gap, Reached, RunRecord, RunReport, SCHEMA_VERSION, Verdict,
 };

@@ -7,7 +7,7 @@
 
 use crate::frontend::cli::Output;
 use crate::frontend::cli::description::Description;
-use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_engine::engine::report::{Gap, NotJudged};
 use seaworthy_history::safe_text::with_escapes;
 use seaworthy_search::sweep::{Failure, FailureCause, Lists, ScenarioFigures, Summary, UndecidedRun};
@@ -271,7 +271,7 @@ mod tests {
     use super::*;
     use crate::frontend::cli::formats::human_output;
     use crate::frontend::cli::terminal::output::tests::printed;
-    use seaworthy_engine::base::catch_panic::Panic;
+    use seaworthy_engine::base::execution::catch_panic::Panic;
     use seaworthy_search::scenarios::parse;
     use seaworthy_search::sweep::{Batch, Outcome, Source};
 

@@ -2,8 +2,8 @@
 
 use super::human_output::counted;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
-use seaworthy_engine::base::program::program;
-use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::text::program::program;
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::{RunReport, Verdict};
 use seaworthy_engine::scenarios::model::Expectation;
 use seaworthy_search::sweep::{Batch, Source, Summary};

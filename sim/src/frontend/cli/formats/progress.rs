@@ -3,7 +3,7 @@
 use crate::frontend::cli::description::rate;
 use crate::frontend::cli::terminal::output::{end_dots, is_quiet, note, note_dot};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use std::fmt::Write;
 use std::io::{IsTerminal, stderr};
 use std::time::{Duration, Instant};

@@ -2,7 +2,7 @@
 
 use super::human_output::counted;
 use crate::frontend::cli::terminal::output::{GOOD, is_raft};
-use seaworthy_engine::base::short_text::{grouped, listed};
+use seaworthy_engine::base::text::short_text::{grouped, listed};
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::scenarios::model::{Action, Scenario};

@@ -4,7 +4,7 @@ use super::text::style_of;
 use crate::frontend::cli::description::sections::problems::{MEANING_OF_SUSPECTS, SUSPECTS};
 use crate::frontend::cli::description::{Description, counted};
 use crate::frontend::cli::terminal::output::{Output, UNSURE, is_quiet};
-use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_search::output::explanation::Explanation;
 use seaworthy_search::sweep::{Summary, SuspectText};

@@ -3,8 +3,8 @@
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::FailureArguments;
 use crate::frontend::cli::terminal::output::note;
-use seaworthy_engine::base::safe_text::portable_path;
-use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::text::safe_text::portable_path;
 use seaworthy_engine::engine::report::Fingerprint;
 use seaworthy_search::output::artifact::{RESULT, SUSPECTS, system_of};
 use seaworthy_search::scenarios::SystemDescription;

@@ -5,7 +5,7 @@ use crate::frontend::cli::formats::shrink_output::ShownSize;
 use crate::frontend::cli::inputs::NamedRun;
 use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::terminal::output::note;
-use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::engine::report::{Fingerprint, RunReport};
 use seaworthy_search::output::artifact::{RESULT, find_artifact};
 use seaworthy_search::shrink::{CANDIDATES, ShrunkScenario};

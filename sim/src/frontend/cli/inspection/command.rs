@@ -7,7 +7,7 @@ use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Exit};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_engine::base::text::safe_text::safe_text;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_process::debugger::set_least_timeout;

@@ -5,7 +5,7 @@ use super::targets::Target;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::cli::{Error, Exit};
-use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_servers::inspection::Cluster;

@@ -18,7 +18,7 @@ use super::{Error, Exit};
 use outline::Outline;
 use repetition::{Tool, repeat};
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::node_role::NodeRoles;
+use seaworthy_engine::base::cluster::node_role::NodeRoles;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_process::debugger::set_least_timeout;

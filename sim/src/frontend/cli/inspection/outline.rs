@@ -4,7 +4,7 @@ use super::Run;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::inspection::Moment;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::node_role::name_of_node;
+use seaworthy_engine::base::cluster::node_role::name_of_node;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_servers::inspection::{Cluster, Inspector, inspect};

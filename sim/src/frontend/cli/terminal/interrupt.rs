@@ -7,7 +7,7 @@
 #![allow(clippy::disallowed_methods, reason = "only real time can tell that a run hangs")]
 
 use super::output::note;
-use seaworthy_engine::base::interruption;
+use seaworthy_engine::base::execution::interruption;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 use std::sync::atomic::{AtomicBool, Ordering};

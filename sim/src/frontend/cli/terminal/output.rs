@@ -4,7 +4,7 @@ use super::screen_size::rows_of;
 use super::style::rendered;
 pub(crate) use super::style::{BAD, FAINT, GOOD, Style, UNSURE};
 use anstream::AutoStream;
-use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_engine::base::text::safe_text::safe_text;
 use seaworthy_search::scenarios::Diagnostics;
 use serde::Serialize;
 use std::fmt;

@@ -1,7 +1,7 @@
 //! Colours. In a line, a style is a placeholder until the line is printed, so that all escape sequences in it count as text.
 
 use anstyle::AnsiColor;
-use seaworthy_engine::base::safe_text::safe_text;
+use seaworthy_engine::base::text::safe_text::safe_text;
 use std::fmt;
 
 /// `{style}` begins it, and `{style:#}` ends it.

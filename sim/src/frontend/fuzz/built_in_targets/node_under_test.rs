@@ -9,7 +9,7 @@ use seaworthy_core::kv::Store;
 use seaworthy_core::message::{AppendOutcome, Body, Message};
 use seaworthy_core::raft::{Effects, Input, Raft};
 use seaworthy_core::types::{Instant, LogIndex, NodeId, Term, Token, WriteSeq};
-use seaworthy_engine::base::sorted_map::SortedSet;
+use seaworthy_engine::base::collections::sorted_map::SortedSet;
 use std::collections::VecDeque;
 
 /// A server with its durable state and its pending writes. Tests of the fuzz targets inject bugs into it.

@@ -1,7 +1,7 @@
 //! Lets the fuzzer go on after inputs that fail for a known cause, and tells the user how many there were.
 
-use seaworthy_engine::base::safe_text::safe_text;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::safe_text::safe_text;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_search::sweep::KnownFile;
 use std::cell::RefCell;

@@ -1,6 +1,6 @@
 //! Warns when the fuzzer drops many runs because they reach a limit before their verdict.
 
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::Cutoff;
 
 /// A few mutants always exceed a limit, so it takes more than one run in this many to cause a warning.

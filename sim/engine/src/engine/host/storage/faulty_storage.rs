@@ -3,8 +3,8 @@
 use super::crash_point::Points;
 use super::damage::Damage;
 use super::file_system::{CrashLosses, Draw, FileSystem};
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::fault::FaultKind;
-use crate::base::sorted_map::SortedMap;
 use crate::interface::replica::{Replica, StorageFormat};
 use crate::scenarios::model::CrashPoint;
 use seaworthy_core::journal::{DiskOperation, File, RecoveryError};

@@ -5,7 +5,7 @@
 //! old bytes of sectors that were overwritten since the last sync. So a sync copies nothing.
 
 use super::damage::{Damage, DamageKind};
-use crate::base::sorted_map::{SortedMap, SortedSet};
+use crate::base::collections::sorted_map::{SortedMap, SortedSet};
 use crate::interface::replica::SparseFile;
 use seaworthy_core::journal::{DiskOperation, File, PaddedBytes};
 use std::fmt::Write;

@@ -1,10 +1,10 @@
 //! Of all that was not judged, the few gaps that make an "ok" worth little. Every run has many other excuses, which need no action.
 
 use super::{NotJudged, by_excuse};
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::excuse::Excuse;
 use crate::base::property::{Property, PropertyRule, TABLE};
-use crate::base::short_text::{first_items, grouped};
-use crate::base::sorted_map::SortedMap;
+use crate::base::text::short_text::{first_items, grouped};
 use crate::engine::report::Extent;
 use seaworthy_printed::printable;
 

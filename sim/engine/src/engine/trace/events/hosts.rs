@@ -1,8 +1,8 @@
 //! What happens to the host and the process of a server.
 
 use super::SyncTarget;
+use crate::base::cluster::version::Version;
 use crate::base::time::Span;
-use crate::base::version::Version;
 use crate::scenarios::model::ExchangeFault;
 use seaworthy_terms::{HostId, MemberStep};
 use std::fmt;
@@ -48,7 +48,7 @@ pub enum HostFaultEvent {
         duration: Span,
     },
     OperatorCommand(String),
-    /// See [`HostFault::LateTimers`](crate::base::host_fault::HostFault::LateTimers).
+    /// See [`HostFault::LateTimers`](crate::base::fault::host_fault::HostFault::LateTimers).
     LateTimers,
     SyncFails(SyncTarget),
     SyncHangs(SyncTarget),

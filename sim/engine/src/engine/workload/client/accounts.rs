@@ -1,8 +1,8 @@
 //! What the clients of a server know about their operations, for the judge and the report.
 
+use crate::base::control_runs::served_requests::{FinalAnswers, Tries};
 use crate::base::history::OperationId;
 use crate::base::property::{About, Sentence};
-use crate::base::service::{FinalAnswers, Tries};
 use crate::base::time::Time;
 use crate::engine::workload::{Clients, Delays};
 use seaworthy_core::Application;

@@ -1,7 +1,7 @@
 //! The time that clients lose at nodes which stay down. It proves no standstill, so the cluster gets it back.
 
 use super::Client;
-use crate::base::node_sets::only;
+use crate::base::cluster::node_sets::only;
 use crate::base::time::{Span, Time};
 use crate::engine::workload::{ClientEffect, Clients, MIN_PAUSE, Shared};
 use seaworthy_core::Application;

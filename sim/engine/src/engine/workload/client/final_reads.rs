@@ -2,9 +2,9 @@
 //! node check follows.
 
 use super::{Client, Task};
-use crate::base::node_sets::NodeSet;
+use crate::base::cluster::node_sets::NodeSet;
+use crate::base::control_runs::served_requests::Service;
 use crate::base::property::Violation;
-use crate::base::service::Service;
 use crate::base::time::Time;
 use crate::base::workloads::Kind;
 use crate::engine::workload::command_source::NextFinalRead;

@@ -4,9 +4,9 @@
 //! those that are still in the event queue.
 
 use super::{Nodes, World};
+use crate::base::collections::shared_sort::SharedSort;
+use crate::base::collections::sorted_map::SortedMap;
 use crate::base::fault::FaultKind;
-use crate::base::shared_sort::SharedSort;
-use crate::base::sorted_map::SortedMap;
 use crate::checking::Moment;
 use crate::engine::agenda::Due;
 use crate::engine::event::Event;

@@ -18,11 +18,11 @@ pub(super) use schedule::Faults;
 
 use super::waits::{self, Scheduled};
 use super::{Admission, Nodes, Phase, Stop, World};
-use crate::base::capabilities::Activation;
+use crate::base::cluster::quorums::Quorum;
+use crate::base::declarations::capabilities::Activation;
 use crate::base::fault::FaultKind;
 use crate::base::history::ClientId;
 use crate::base::observation::LogFacts;
-use crate::base::quorums::Quorum;
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
 use crate::engine::event::Event;

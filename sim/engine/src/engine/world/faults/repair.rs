@@ -1,6 +1,6 @@
 //! Ends all faults, and begins the liveness phase.
 
-use crate::base::node_sets::NodeSet;
+use crate::base::cluster::node_sets::NodeSet;
 use crate::checking::{Observation, list_nodes};
 use crate::engine::host::base_sync;
 use crate::engine::trace::Record;

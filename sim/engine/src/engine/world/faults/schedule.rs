@@ -2,7 +2,7 @@
 
 use super::held_messages::HeldMessages;
 use super::{Nodes, World};
-use crate::base::declaration::Declaration;
+use crate::base::declarations::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;

@@ -1,7 +1,7 @@
 //! Restarts nodes as the other version of their system.
 
 use super::{Nodes, Stop, World};
-use crate::base::version::Version;
+use crate::base::cluster::version::Version;
 use crate::engine::host::position;
 use crate::engine::network::Owner;
 use crate::interface::replica::Replica;

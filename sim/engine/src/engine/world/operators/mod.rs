@@ -4,10 +4,10 @@ pub(super) mod after_faults;
 pub(super) mod unwritten_changes;
 
 use super::{Nodes, Phase, Stop, World};
-use crate::base::capabilities::Feature;
+use crate::base::cluster::quorums::Quorum;
+use crate::base::declarations::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::observation::knows_of_removal;
-use crate::base::quorums::Quorum;
 use crate::engine::event::Event;
 use crate::engine::host::{Host, position};
 use crate::engine::judging::patience;

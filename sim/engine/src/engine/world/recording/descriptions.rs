@@ -1,9 +1,9 @@
 //! Asks a system for its writes and states in its own words, while a run is recorded. Nothing here influences the run.
 
 use super::{Nodes, Observers, World};
-use crate::base::catch_panic::catch_panic;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::debug_up_to;
+use crate::base::collections::shared_sort::SharedSort;
+use crate::base::execution::catch_panic::catch_panic;
+use crate::base::text::short_text::debug_up_to;
 use crate::engine::host::{Host, position};
 use crate::engine::trace::bracketed_text::{RequestId, requests};
 use crate::engine::trace::system_text::{Place, VALUE_WIDTH, Values, guarded};

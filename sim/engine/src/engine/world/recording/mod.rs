@@ -4,10 +4,10 @@ pub(super) mod descriptions;
 mod limit;
 
 use super::{Nodes, Options, Stop, World};
+use crate::base::cluster::node_sets::only;
+use crate::base::cluster::version::Version;
 use crate::base::history::{CommandText, HistoryEvent, RecordedEvent};
-use crate::base::node_sets::only;
 use crate::base::time::Time;
-use crate::base::version::Version;
 use crate::checking::Observation;
 use crate::engine::judging::Judge;
 use crate::engine::network::Owner;

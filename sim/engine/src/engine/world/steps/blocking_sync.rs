@@ -1,4 +1,4 @@
-//! A node that waits for its disk: see [`Design::blocking_sync`](crate::base::design::Design::blocking_sync).
+//! A node that waits for its disk: see [`Design::blocking_sync`](crate::base::declarations::design::Design::blocking_sync).
 //!
 //! Checkers see a step when it begins, and its sync follows. That is exact as long as the node decides nothing by the writes
 //! of that step. A node that needs no other does, so its sync takes no time, and no crash interrupts it.

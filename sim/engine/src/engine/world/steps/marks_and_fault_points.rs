@@ -1,8 +1,8 @@
 //! Gives the fault points their rules, and reports their firings and the marks.
 
 use super::{Nodes, World};
+use crate::base::collections::shared_sort::tree_of;
 use crate::base::randomness::Stream;
-use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::engine::report::Reached;
 use crate::interface::custom_property::ActiveFault;

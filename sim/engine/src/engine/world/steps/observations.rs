@@ -2,7 +2,7 @@
 
 use super::{Nodes, Stop, World};
 use crate::base::observation::View;
-use crate::base::short_text::short_debug;
+use crate::base::text::short_text::short_debug;
 use crate::checking::Observation;
 use crate::engine::trace::{Detail, Record};
 use crate::interface::replica::{Replica, WriteFacts};

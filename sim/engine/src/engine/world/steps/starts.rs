@@ -1,10 +1,10 @@
 //! Starts nodes: at the beginning of a run, and after they have stopped.
 
 use super::{Nodes, Stop, World};
+use crate::base::cluster::version::Version;
 use crate::base::fault::FaultKind;
 use crate::base::observation::{SnapshotFact, View};
 use crate::base::randomness::Stream;
-use crate::base::version::Version;
 use crate::checking::Observation;
 use crate::engine::event::Event;
 use crate::engine::host::storage::StartFailure;

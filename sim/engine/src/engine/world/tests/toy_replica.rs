@@ -1,6 +1,6 @@
 //! The simplest replica that uses all parts of the world: node 1 is always leader, and all others copy its log.
 
-use crate::base::capabilities::Capabilities;
+use crate::base::declarations::capabilities::Capabilities;
 use crate::base::observation::{EntryFact, HardStateFact, LogFacts, Promise, SnapshotFact, View};
 use crate::interface::replica::{
     Boot, Effects, InitialState, Input, InputOf, MessageFacts, MessageKind, Replica, WriteFacts,

@@ -9,8 +9,8 @@ pub mod membership_and_transfers;
 pub mod snapshots;
 pub mod storage;
 
-use crate::base::nearest_name;
 use crate::base::property::Property;
+use crate::base::text::nearest_name;
 use crate::interface::replica::deviations;
 pub use crate::interface::replica::{DirectedScenario, InjectedBug};
 use seaworthy_core::injected_bug::{Bug, InjectedBugs};

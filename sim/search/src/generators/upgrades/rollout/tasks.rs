@@ -3,7 +3,7 @@
 use super::Rollout;
 use crate::generators::language::draw::Odds::{self, OneIn};
 use crate::generators::language::draw::Weighted;
-use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::scenarios::model::Action;
 use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;

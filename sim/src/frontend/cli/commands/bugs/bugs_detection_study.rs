@@ -7,7 +7,7 @@ use crate::frontend::cli::formats::json_output;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::{Exit, Output, threads};
 use cpu_time::ThreadTime;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_search::injected_bug_search::BugSearch;
 use seaworthy_search::injected_bug_search::detection_study::{
     BugStudy, ControlRuns, Study, VisibilityResult, search_by_visibility,

@@ -6,7 +6,7 @@ use crate::frontend::cli::formats::json_output::{self, BugHarm, HarmAttempt};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::{Exit, Output, threads};
 use cpu_time::ProcessTime;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::FoundViolation;
 use seaworthy_search::guided::harm::HarmSearch;

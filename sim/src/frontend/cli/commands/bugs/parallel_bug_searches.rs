@@ -2,8 +2,8 @@
 
 use crate::frontend::cli::formats::progress::{LOG_INTERVAL, Progress};
 use crate::frontend::cli::terminal::output::note;
-use seaworthy_engine::base::interleaving;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::execution::interleaving;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::base::time::Span;
 use seaworthy_search::injected_bug_search::BugSearch;
 use seaworthy_search::sweep::run_parallel_ordered;

@@ -8,7 +8,7 @@ use crate::frontend::cli::arguments::new::{Kind, Language, NewArguments};
 use crate::frontend::cli::terminal::output;
 use crate::frontend::cli::{Error, Exit, Output};
 use place::Place;
-use seaworthy_engine::base::safe_text::{Shell, path_argument};
+use seaworthy_engine::base::text::safe_text::{Shell, path_argument};
 use seaworthy_search::files::create_folder;
 use std::fs;
 

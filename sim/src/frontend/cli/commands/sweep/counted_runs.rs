@@ -5,7 +5,7 @@ use crate::frontend::cli::arguments::SweepArguments;
 use seaworthy_engine::engine::report::{Fingerprint, RunReport, Verdict};
 use seaworthy_search::protocol_coverage::Coverage;
 use seaworthy_search::simulator::Simulator;
-use seaworthy_search::sweep::skipped_scenarios::skipped_scenarios;
+use seaworthy_search::sweep::sources::skipped_scenarios::skipped_scenarios;
 use seaworthy_search::sweep::{
     Batch, FailuresByCause, KnownFile, PlannedBatch, Shard, Source, StoredFailure, StoredSummary, Summary,
     SuspectSources, runs,

@@ -3,7 +3,7 @@
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::LOG_INTERVAL;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use std::time::Duration;
 
 const SECONDS_PER_DAY: u64 = 24 * 60 * 60;

@@ -1,7 +1,7 @@
 //! Keeps one endless run from holding a sweep long after its time limit.
 
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
-use seaworthy_engine::base::interruption::end_started_runs;
+use seaworthy_engine::base::execution::interruption::end_started_runs;
 use seaworthy_engine::base::time::Span;
 use seaworthy_search::simulator::Simulator;
 use seaworthy_search::sweep::is_linked_state_machine;

@@ -13,7 +13,7 @@ use crate::frontend::cli::terminal::interrupt::{self, is_interrupted};
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};
 use crate::frontend::counted_failure;
-use seaworthy_engine::base::interruption::{end_started_runs, has_ended_a_run};
+use seaworthy_engine::base::execution::interruption::{end_started_runs, has_ended_a_run};
 use seaworthy_engine::engine::report::{Reached, RunReport, Suspect};
 use seaworthy_engine::engine::world::ProcessUse;
 use seaworthy_engine::scenarios::Scenario;

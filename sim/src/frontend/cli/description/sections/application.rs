@@ -1,9 +1,9 @@
 //! The sections that only an application has: its test commands, the faults of each service, and excused exits.
 
 use crate::frontend::cli::description::{Block, Cell, Column, Item, Medium, Section, Table, Tone, counted};
-use seaworthy_engine::base::service::Tries;
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::control_runs::served_requests::Tries;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::{Reached, TestCounts};
 use seaworthy_printed::printable;
 use seaworthy_search::sweep::{CheckResult, Summary};

@@ -2,10 +2,10 @@
 
 use super::application::test_counts;
 use crate::frontend::cli::description::{Block, Cell, Column, Description, Section, Table, Tone, counted};
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::property::TABLE;
-use seaworthy_engine::base::serialized_name::serialized_name;
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_search::output::explanation::statement_for;
 use seaworthy_search::sweep::{CauseGroup, CheckResult, Summary, Tally};
 

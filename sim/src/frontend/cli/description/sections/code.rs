@@ -1,7 +1,7 @@
 //! The code that the programs of a system file have reached.
 
 use crate::frontend::cli::description::{Block, Cell, Column, Section, Table, counted};
-use seaworthy_engine::base::short_text::{first_items, grouped, listed};
+use seaworthy_engine::base::text::short_text::{first_items, grouped, listed};
 use seaworthy_printed::printable;
 use seaworthy_search::sweep::Summary;
 use seaworthy_systems::process::features::{

@@ -2,7 +2,7 @@
 #![allow(clippy::float_arithmetic, reason = "no run sees these times")]
 
 use crate::frontend::cli::description::{Block, Section, rate, short_duration, short_number};
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_search::simulator::cpu_part::{CpuPart, CpuSeconds};
 use seaworthy_search::sweep::Summary;
 

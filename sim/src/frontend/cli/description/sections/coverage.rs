@@ -3,7 +3,7 @@
 use super::faults;
 use crate::frontend::cli::description::{Block, Cell, Description, Medium, Notation, Section, Table};
 use seaworthy_core::role::Role;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_search::protocol_coverage::{Coverage, ROLES, SIZE_CLASSES};
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! The faults that were injected, and those that never happened.
 
 use crate::frontend::cli::description::{Block, Description, Notation, Section};
-use seaworthy_engine::base::counted_faults::CountedAs;
 use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::fault::counted_faults::CountedAs;
 use seaworthy_search::sweep::fault_name_for;
 use std::collections::BTreeMap;
 

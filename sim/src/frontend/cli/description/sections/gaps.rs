@@ -1,7 +1,7 @@
 //! What an "ok" does not cover, and how to cover it.
 
 use crate::frontend::cli::description::{Block, Item, Section};
-use seaworthy_engine::base::missing_checks::MissingChecks;
+use seaworthy_engine::base::declarations::missing_checks::MissingChecks;
 use seaworthy_engine::engine::report::{Findings, Gap, RunReport, Verdict};
 use seaworthy_search::sweep::{Lists, Summary};
 

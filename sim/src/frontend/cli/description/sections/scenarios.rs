@@ -3,8 +3,8 @@
 use crate::frontend::cli::description::{
     Block, Cell, Column, Description, Section, Table, Tone, counted, short_duration,
 };
-use seaworthy_engine::base::counted_faults::injected_faults;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::fault::counted_faults::injected_faults;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_search::sweep::{ScenarioFigures, Summary, Tally};
 
 /// A heading, the kind of its column, and the cell below it.

@@ -1,8 +1,8 @@
 //! How often each move was made in each situation.
 
 use crate::frontend::cli::description::{Block, Cell, Section, Table, Tone};
-use seaworthy_engine::base::serialized_name::serialized_name;
-use seaworthy_engine::base::service::Tries;
+use seaworthy_engine::base::control_runs::served_requests::Tries;
+use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_search::sweep::Summary;
 
 const LEGEND: &str = "A move counts only if its node was really in the situation. A 0 means that the sweep tried but never \

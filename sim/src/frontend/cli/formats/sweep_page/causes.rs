@@ -6,7 +6,7 @@ use super::markup::{
 };
 use crate::frontend::cli::description::{Problem, command_by_seed};
 use crate::frontend::cli::formats::human_output::counted;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_search::sweep::Failure;
 use std::ffi::OsStr;
 

@@ -1,7 +1,7 @@
 //! The frame of a page, the escaping of texts, and lists of a limited size.
 
 use crate::frontend::cli::description::Tone;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_printed::printable_character;
 use std::fmt::{self, Write};
 

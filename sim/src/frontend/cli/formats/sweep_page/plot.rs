@@ -3,8 +3,8 @@
 use super::SweepPage;
 use super::markup::{NAME_MAX, Text};
 use crate::frontend::cli::description::{Description, counted};
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::collections::shared_sort::SharedSort;
+use seaworthy_engine::base::text::short_text::grouped;
 
 /// Heights are pixels, but horizontal positions are parts of this width, so that the plot fits any window without scaling its text.
 const WIDTH: u64 = 1_000;

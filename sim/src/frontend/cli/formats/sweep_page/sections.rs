@@ -4,7 +4,7 @@ use super::markup::{LINE_MAX, NAME_MAX, Prose, REPORT_MAX, Text, class_of, comma
 use crate::frontend::cli::description::{
     Block, Cell, Column, Content, Item, Medium, Notation, Problem, Section, Table,
 };
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 
 /// What all lists and tables of a page may take together.
 const BYTES_MAX: usize = 2_000_000;

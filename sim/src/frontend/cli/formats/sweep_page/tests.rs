@@ -1,7 +1,7 @@
 use super::markup::Prose;
 use super::*;
-use seaworthy_engine::base::catch_panic::Panic;
 use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::execution::catch_panic::Panic;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::engine::report::{NotJudged, RunReport, Verdict};
 use seaworthy_engine::scenarios::Scenario;

@@ -10,7 +10,7 @@ use crate::frontend::cli::description::{
     Block, Content, Item, LINE_MAX, Medium, Notation, Problem, Section, Table, Tone,
 };
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, Style, UNSURE};
-use seaworthy_engine::base::short_text::grouped;
+use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_printed::printable;
 use seaworthy_search::output::wrapping::wrapped;
 use std::io;

@@ -20,7 +20,7 @@ use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use file::{LockError, SavedSweep};
-use seaworthy_engine::base::safe_text::portable_path;
+use seaworthy_engine::base::text::safe_text::portable_path;
 
 /// Returns the progress that `--resume` should continue, if any. Says so if the sweep starts from the beginning although the user may
 /// expect otherwise.

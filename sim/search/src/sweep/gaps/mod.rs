@@ -1,0 +1,6 @@
+//! Works out what a sweep has reached, and what it must list under "Not tested".
+
+mod reached;
+pub(super) mod not_tested;
+mod spared_nodes;
+mod situation_pairs;
