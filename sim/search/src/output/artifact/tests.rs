@@ -4,6 +4,7 @@ use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::Bytes;
 use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use seaworthy_engine::base::text::safe_text::shell_quoted;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::{Missed, Verdict};
 use seaworthy_engine::engine::trace::TraceLine;
