@@ -1,19 +1,25 @@
-//! The end of a run that brings out what single nodes have lost, and the others would hide.
+//! Ends a run with reads that expose data that single nodes have lost, and that the other nodes would hide.
 
 use super::parts::ServerRun;
 use super::parts::load::Load;
-use super::parts::outages::{ENDINGS, ISOLATION, KILL, POWER_LOSS};
+use super::parts::outages::{ENDINGS, ISOLATION, KILL, Outage, POWER_LOSS};
 use seaworthy_engine::scenarios::model::Action;
 use seaworthy_engine::scenarios::scalar::Target;
 
-/// One bare quorum after the other starts from its disks, and is asked. The first one lacks the node that has led at first. A cluster
-/// without quorums starts once as a whole.
-pub(super) fn audit_quorums(run: &mut ServerRun<'_>, most: usize) {
-    let ending = run.any_allowed(&[&POWER_LOSS, &POWER_LOSS, &KILL]).or_else(|| run.any_allowed(&ENDINGS));
+/// How the nodes go down for an audit. A power loss is twice as likely as a kill.
+pub(super) const AUDIT_ENDINGS: [&Outage; 3] = [&POWER_LOSS, &POWER_LOSS, &KILL];
+/// The extra restart is this many times rarer if the server starts slowly.
+const SLOW_START_FACTOR: u64 = 4;
+
+/// Restarts one minimal quorum at a time from its disks, at most `max_quorums` times, and reads the data back from it.
+/// The first quorum excludes the original leader. A cluster that can't lose a node restarts once as a whole.
+pub(super) fn audit_quorums(run: &mut ServerRun<'_>, max_quorums: usize) {
+    let ending = run.any_allowed(&AUDIT_ENDINGS).or_else(|| run.any_allowed(&ENDINGS));
     let mut nodes = run.shuffled(run.nodes_but(&[run.leader]));
     nodes.insert(0, run.leader);
     let minority = if run.tolerates_node_loss() { (nodes.len() - 1) / 2 } else { 0 };
-    for turn in 0..if minority == 0 { 1 } else { most.min(nodes.len().div_ceil(minority)) } {
+    let quorums = if minority == 0 { 1 } else { max_quorums.min(nodes.len().div_ceil(minority)) };
+    for turn in 0..quorums {
         let (absent, quorum) = nodes.split_at(minority);
         let restarts = turn == 0 || !run.survey.calibration.starts_slowly();
         run.during(ending.unwrap_or(&ISOLATION), absent, |run| {
@@ -28,10 +34,11 @@ pub(super) fn audit_quorums(run: &mut ServerRun<'_>, most: usize) {
     }
 }
 
-/// What a recovery has left behind often shows only after further writes, at the next one. One run in `runs` has that, and fewer if the
-/// server starts slowly.
-pub(super) fn write_and_restart_sometimes(run: &mut ServerRun<'_>, runs: u64) {
-    if !run.draw.one_in(runs * if run.survey.calibration.starts_slowly() { 4 } else { 1 }) {
+/// In one run out of `odds`, writes more data and audits again. Damage from one recovery often shows only at the next
+/// recovery, after further writes.
+pub(super) fn write_and_restart_sometimes(run: &mut ServerRun<'_>, odds: u64) {
+    let factor = if run.survey.calibration.starts_slowly() { SLOW_START_FACTOR } else { 1 };
+    if !run.draw.one_in(odds * factor) {
         return;
     }
     run.act(Action::Restart(vec![Target::All]));

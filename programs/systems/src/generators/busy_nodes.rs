@@ -1,7 +1,8 @@
-//! Faults of a long run at moments at which a server has much in progress. They need no survey.
+//! Injects faults into a long run while the server has a lot of work in progress. These faults need no survey.
 //!
-//! Most bugs need a fault between two steps that are a millisecond apart. So clients send a burst, and threads, disks or links are
-//! slow, or the operator gives a command. Then the nodes go out, return, and are asked.
+//! Most bugs need a fault between two steps that are a millisecond apart. To widen such gaps, clients send a burst
+//! while threads, disks or links are slow, or while the operator gives a command. Then the nodes go down, return, and
+//! receive reads.
 
 use super::parts::ServerRun;
 use super::parts::load::Load;
@@ -9,13 +10,33 @@ use super::parts::outages::*;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::scalar::Target;
 
+// An event with odds of N happens one time in N.
+
+/// An outage that leaves the process alive usually hits the leader.
+const LEADER_WEIGHT: u32 = 4;
+/// The odds that a kill or power loss is long, and that any other outage is short.
+const UNUSUAL_LENGTH_ODDS: u64 = 6;
+/// The odds that a node is killed or loses power again while it starts.
+const SECOND_OUTAGE_ODDS: u64 = 5;
+/// The odds of stalled threads before a kill or power loss, and before any other outage. A slow disk is a little rarer.
+const STALL_ODDS_BEFORE_ENDING: u64 = 2;
+const STALL_ODDS_OTHERWISE: u64 = 5;
+/// The odds of slow links before a kill or power loss, and of normal links before any other outage.
+const UNUSUAL_LINKS_ODDS: u64 = 4;
+/// The odds that the operator gives a command during the burst.
+const COMMAND_ODDS: u64 = 3;
+
 pub(super) fn outage_of_busy_nodes(run: &mut ServerRun<'_>, outage: &'static Outage) {
     let ends = outage.process == Process::Ends;
-    let one = run.any_node();
-    let choices = [Target::All, Target::Leader, one];
-    let node = if ends { run.draw.any_of(&choices) } else { run.draw.of(&[(Target::Leader, 4), (one, 1)]) };
+    let random_node = run.any_node();
+    let node = if ends {
+        run.draw.any_of(&[Target::All, Target::Leader, random_node])
+    } else {
+        run.draw.of(&[(Target::Leader, LEADER_WEIGHT), (random_node, 1)])
+    };
     burst_with_delays(run, node, ends);
-    let is_long = run.draw.one_in(6) == ends;
+    let is_unusual = run.draw.one_in(UNUSUAL_LENGTH_ODDS);
+    let is_long = if ends { is_unusual } else { !is_unusual };
     let length = match is_long {
         true => run.time_to_elect() + run.any_span(Span::ZERO, run.election_timeouts(1)),
         false => run.fraction_of_election(),
@@ -26,34 +47,39 @@ pub(super) fn outage_of_busy_nodes(run: &mut ServerRun<'_>, outage: &'static Out
         run.load(Load::writes(if is_long { 3 } else { 0 }).at(&[Target::Leader]));
         run.wait(last_part);
     });
-    (0..2).for_each(|_| run.read_on_return(&[]));
-    if ends && run.draw.one_in(5) {
-        // The start is under way, or just over.
+    run.read_on_return(&[]);
+    run.read_on_return(&[]);
+    if ends && run.draw.one_in(SECOND_OUTAGE_ODDS) {
+        // The second outage comes during the restart, or just after it.
         let start = run.fraction_of_election();
         run.wait_between(Span::ZERO, start);
         run.during(outage, &[node], |run| run.wait(start));
     }
 }
 
-/// Before a kill or a power loss, it prefers stalls and slow disks. Otherwise it prefers slow links.
+/// Sends a burst of requests while something is slow. If the coming outage `ends` the process, stalls and slow disks
+/// are likelier. Otherwise slow links are.
 fn burst_with_delays(run: &mut ServerRun<'_>, node: Target, ends: bool) {
-    let odds = if ends { 2 } else { 5 };
-    let (has_stalls, mut length) = (run.draw.one_in(odds), run.fraction_of_election());
-    // A role may stand for other nodes at the end of the burst.
+    let odds = if ends { STALL_ODDS_BEFORE_ENDING } else { STALL_ODDS_OTHERWISE };
+    let has_stalls = run.draw.one_in(odds);
+    let mut length = run.fraction_of_election();
+    // A target such as "the leader" may mean another node by the end of the burst, so all nodes are slowed instead.
     let nodes = [number_of(node).map_or(Target::All, Target::Node)];
     if has_stalls {
         // A stalled thread does most harm if the periodic tasks of its process run before the fault.
         length = length.max(run.scenario.cluster.election_timeout_min / 3);
         run.begin_for(&STALLS, &nodes, length);
     }
-    // The repair of a disk completes its sync, so it comes after the fault.
+    // Repairing a slow disk completes its pending sync, so the repair must come after the fault.
     if run.draw.one_in(odds + 1) {
         run.begin_for(&SLOW_DISK, &nodes, length + Span::millis(1));
     }
-    if run.draw.one_in(4) == ends {
+    let is_unusual = run.draw.one_in(UNUSUAL_LINKS_ODDS);
+    let has_slow_links = if ends { is_unusual } else { !is_unusual };
+    if has_slow_links {
         run.begin_for(&SLOW_LINKS, &nodes, length);
     }
-    if run.draw.one_in(3) {
+    if run.draw.one_in(COMMAND_ODDS) {
         let time = run.schedule.now + run.any_span(Span::ZERO, length);
         run.starting_at(time, |run| {
             run.give_any_command(&[if node == Target::All { Target::Any } else { node }])

@@ -1,4 +1,4 @@
-//! The clients that work during a whole run, what they ask, and what is checked when the faults have ended.
+//! Chooses the clients that work throughout a run, the operations that they issue, and the checks after the faults.
 
 use super::parts::ServerRun;
 use seaworthy_engine::base::capabilities::Feature;
@@ -8,44 +8,65 @@ use seaworthy_engine::scenarios::model::{Distribution, Operations, Workload};
 use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_search::generators::language::draw::whole_micros;
 
-/// Large values begin at this size, or else at the largest that the server allows.
-const LARGE: u64 = 500;
+// An event with odds of N happens one time in N. Weights are pairs of a value and its relative frequency.
 
-/// The libraries of clients back off for many seconds, whatever the timeouts of the server.
+/// The attempt timeout of busy clients, in quarters of an election timeout. The shortest gives up during an election,
+/// and the longest waits for its end.
+const ATTEMPT_TIMEOUT_WEIGHTS: [(u64, u32); 3] = [(1, 2), (2, 3), (6, 1)];
+/// The share of the busy clients' requests that go to a wrong node, in parts per million.
+const MISDIRECTED_PPM_CHOICES: [u32; 2] = [50_000, 300_000];
+/// A log workload is chosen more often than others, because it varies most: each subscriber has a node, a start and a
+/// speed.
+const LOG_WEIGHT: u32 = 3;
+/// The odds that a run mixes all workloads.
+const ALL_WORKLOADS_ODDS: u64 = 6;
+/// The odds that a run uses large values, and that those are the largest that the server allows.
+const LARGE_VALUES_ODDS: u64 = 5;
+const LARGEST_VALUES_ODDS: u64 = 2;
+/// The share of operations that use a fresh key, in parts per million.
+const FRESH_KEYS_PPM_WEIGHTS: [(u32, u32); 3] = [(0, 3), (400_000, 2), (900_000, 1)];
+
+/// The smallest large value, in bytes, unless the server's limit is lower.
+const LARGE: u64 = 500;
+/// The least time that a server gets to recover. Client libraries back off for many seconds, whatever the server's
+/// timeouts are.
 const RECOVERY_MIN: Span = Span::seconds(60);
+
+/// Makes the faults wait for the server's first answer, and sets the time that it gets to recover from them.
 
 pub(super) fn await_start_and_recovery(run: &mut ServerRun<'_>) {
     run.scenario.liveness.within = Some(run.election_timeouts(20).max(RECOVERY_MIN));
     run.scenario.faults_after_first_answer = run.system.declaration.has_clients;
 }
 
-/// In one run of so many, only a quorum is left after the faults. Any node may serve a client, so one that is stuck shows only if the
-/// quorum needs it.
-pub(super) fn leave_only_a_quorum(run: &mut ServerRun<'_>, runs: u64) {
+/// In one run out of `odds`, leaves only a quorum up after the faults. Any node may serve a client, so a stuck node is
+/// noticed only if the quorum needs it.
+pub(super) fn leave_only_a_quorum(run: &mut ServerRun<'_>, odds: u64) {
     run.scenario.liveness.surviving_quorum =
-        run.draw.one_in(runs) && run.scenario.liveness.check && run.system.has(Feature::MinorityDown);
+        run.draw.one_in(odds) && run.scenario.liveness.check && run.system.has(Feature::MinorityDown);
 }
 
-/// Clients that would issue some hundred operations if there were no fault.
+/// Adds clients that would issue a few hundred operations in a run without faults.
 pub(super) fn add_busy_clients(run: &mut ServerRun<'_>) {
-    let (clients, operations) = (run.draw.between(2, 4), run.draw.between(200, 450));
-    let (operations, timeout) = (run.affordable(operations), run.election_timeouts(1));
+    let clients = run.draw.between(2, 4);
+    let operations = run.draw.between(200, 450);
+    let operations = run.affordable(operations);
+    let timeout = run.election_timeouts(1);
     let pause = (run.scenario.duration - timeout) * (2 * clients) / operations;
     run.scenario.workload = Some(Workload {
         clients: clients as u32,
         think_time: Distribution::Uniform { min: Span::ZERO, max: whole_micros(pause) },
-        // The shortest gives up during an election, and the longest waits for its end.
-        attempt_timeout: whole_micros(timeout / 4 * run.draw.of(&[(1, 2), (2, 3), (6, 1)])),
+        attempt_timeout: whole_micros(timeout / 4 * run.draw.of(&ATTEMPT_TIMEOUT_WEIGHTS)),
         operation_timeout: timeout * 3,
         keys: run.draw.any_of(&[1, 2, 4, 8]),
-        misdirected: Ppm::new(run.draw.any_of(&[50_000, 300_000])),
+        misdirected: Ppm::new(run.draw.any_of(&MISDIRECTED_PPM_CHOICES)),
         sticky_readers: run.draw.any_of(&[0, 1]),
         sticky_writers: run.draw.any_of(&[0, 0, 1]),
         ..Workload::default()
     });
 }
 
-/// A few clients with long pauses, beside which the load of a short run stands out.
+/// Adds a few clients with long pauses, so that most of a short run's requests come from its own load.
 pub(super) fn add_background_clients(run: &mut ServerRun<'_>) {
     run.scenario.operations.skips_backlog = !run.system.declaration.workloads().is_empty();
     let timeout = run.election_timeouts(1);
@@ -53,7 +74,7 @@ pub(super) fn add_background_clients(run: &mut ServerRun<'_>) {
     run.scenario.workload = Some(Workload {
         clients,
         think_time: Distribution::Uniform { min: Span::ZERO, max: whole_micros(pause) },
-        // With the longest, an update waits for the end of an election.
+        // The seeds cycle through three timeouts. With the longest, an update waits for the end of an election.
         attempt_timeout: whole_micros(timeout / [2, 4, 1][run.seed as usize % 3]),
         operation_timeout: timeout * 2,
         misdirected: Ppm::new(300_000),
@@ -62,40 +83,48 @@ pub(super) fn add_background_clients(run: &mut ServerRun<'_>) {
     });
 }
 
-/// Whether a client holds something between its operations. Only background clients then go on from there.
+/// Whether clients hold something, such as a lock, between operations. Only background clients continue such a session.
 pub(super) fn has_holding_clients(run: &ServerRun<'_>) -> bool {
     run.system.declaration.workloads().iter().any(|workload| workload.kind().row().has_sessions)
 }
 
-/// Mostly one workload, whose operations then meet each other often. Sometimes all, since they share the server's storage.
+/// Chooses the workloads, keys and value sizes. Most runs have one workload, so that its operations often conflict.
+/// Some have all, because workloads share the server's storage.
 pub(super) fn choose_operations(run: &mut ServerRun<'_>) {
-    let (system, draw) = (&run.system.declaration, &mut run.draw);
-    let (Some(server), false) = (&system.server, system.workloads().is_empty()) else { return };
-    // A log has the most to choose: the node, the start and the speed of each subscriber.
-    let weight = |kind| if kind == Kind::Log { 3 } else { 1 };
+    let system = &run.system.declaration;
+    let draw = &mut run.draw;
+    let Some(server) = &system.server else { return };
+    if system.workloads().is_empty() {
+        return;
+    }
+    let weight = |kind| if kind == Kind::Log { LOG_WEIGHT } else { 1 };
     let kinds =
         Vec::from_iter(server.workloads.iter().map(|workload| (workload.kind(), weight(workload.kind()))));
-    let workloads = if draw.one_in(6) { Vec::new() } else { vec![draw.of(&kinds)] };
-    let has_large_values = draw.one_in(5) && run.scenario.cluster.nodes <= 3;
-    let size = if draw.one_in(2) { server.max_value_size } else { LARGE * draw.any_magnitude(5) };
-    // Only a queue that does not redeliver has the excuse of a take without an answer. Even a sweep of two seeds has both kinds of runs.
+    // An empty list means all workloads.
+    let workloads = if draw.one_in(ALL_WORKLOADS_ODDS) { Vec::new() } else { vec![draw.of(&kinds)] };
+    let has_large_values = draw.one_in(LARGE_VALUES_ODDS) && run.scenario.cluster.nodes <= 3;
+    let size =
+        if draw.one_in(LARGEST_VALUES_ODDS) { server.max_value_size } else { LARGE * draw.any_magnitude(5) };
+    // A queue that does not redeliver may lose a message in an unanswered take, so every second seed only puts
+    // messages.
     let may_swallow = server.workloads.iter().any(|workload| workload.may_swallow_messages());
     run.scenario.operations = Operations {
         only_puts: may_swallow && run.seed % 2 == 1,
         workloads,
         letter_keys: true,
-        // Only a long run has its end in advance. Its bursts are meant to queue up.
+        // Only a long run knows its end in advance, and its bursts are meant to queue up.
         skips_backlog: run.schedule.end.is_none(),
         keys: draw.any_of(&[1, 2, 3, 3, 6]),
-        fresh_keys: Ppm::new(draw.of(&[(0, 3), (400_000, 2), (900_000, 1)])),
+        fresh_keys: Ppm::new(draw.of(&FRESH_KEYS_PPM_WEIGHTS)),
         value_size: if has_large_values { size.min(server.max_value_size) } else { 0 },
     };
 }
 
-/// Switches on the final reads, the limit of nodes that are down and the shortcuts of hosts. Call it when it is known whether the run
-/// checks recovery.
+/// Enables the final reads, the limit on nodes that are down, and the hosts' shortcuts. Call it after deciding whether
+/// the run checks recovery.
 pub(super) fn choose_final_checks(run: &mut ServerRun<'_>) {
-    let (system, scenario) = (&run.system.declaration, &mut run.scenario);
+    let system = &run.system.declaration;
+    let scenario = &mut run.scenario;
     let reads_back = system.allows_final_reads(scenario.liveness.check);
     scenario.read_back = reads_back.then_some(true);
     scenario.last_updates = (reads_back && scenario.liveness.check).then_some(true);

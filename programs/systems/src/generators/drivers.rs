@@ -1,5 +1,5 @@
-//! Adds test commands to a run whose faults are chosen. Each start costs a process, so most of them are close to a fault or a repair,
-//! unless the run is idle.
+//! Adds test commands to a run whose faults are already chosen. Each start of a driver costs a process, so most starts
+//! are placed close to a fault or a repair.
 
 use super::parts::ServerRun;
 use super::parts::survey_results::{Pace, ReadySuite};
@@ -11,27 +11,43 @@ use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_terms::TestKind;
 
-/// The most faults and repairs of a run that get a burst.
+// An event with odds of N happens one time in N.
+
+/// The odds that a run with a `finally_` command has no `anytime_` checks.
+const NO_CHECKS_ODDS: u64 = 2;
+/// The odds that a check runs beside a driver.
+const CHECK_ODDS: u64 = 2;
+/// The odds that a run uses all drivers, and otherwise that it uses any given one.
+const ALL_DRIVERS_ODDS: u64 = 2;
+const EACH_DRIVER_ODDS: u64 = 2;
+/// The odds that a moment is drawn from a driver's whole run, instead of from the times of its packets.
+const ANY_MOMENT_ODDS: u64 = 4;
+/// The start that follows a fault comes within an election timeout divided by one of these.
+const FOLLOW_UP_DIVISORS: [u64; 3] = [4, 20, 200];
+
+/// The most faults and repairs of a run that get a burst of starts.
 const MOMENTS_MAX: usize = 12;
 
-/// The most starts that are spread over the run. Only they meet the faults of a nemesis, which therefore gets bursts.
+/// The most starts that are spread over the run. Only these can coincide with the faults of a nemesis, so in a run
+/// with a nemesis each is a burst.
 const STEADY_STARTS_MAX: u64 = 12;
 
-/// No driver is added while so many are expected to run or wait.
+/// No driver is added while this many are expected to run or wait.
 const BUSY_MAX: usize = 5;
 
-/// One run in so many gives slow drivers this time to end.
+/// One run in this many gives slow drivers this time to end.
 const SLOW_DRIVER_ODDS: u64 = 8;
 const SLOW_DRIVER_TIMEOUT: Span = Span::seconds(300);
 
-/// One run in so many has no last command, so that its drivers must end once more after the faults.
+/// One run in this many has no last command, so that its drivers must end once more after the faults.
 const NO_LAST_COMMAND_ODDS: u64 = 5;
 
 type Driver = (TestCommand, Pace);
 
+/// Schedules the drivers, the checks that run beside them, and the last command.
 pub(super) fn add_test_commands(run: &mut ServerRun<'_>) {
     let Some(ready) = run.survey.start.suite.clone() else { return };
-    // A test may need each service.
+    // A test may need every service.
     run.scenario.liveness.surviving_quorum = false;
     let (suite, others): (Vec<_>, Vec<_>) = ready
         .drivers
@@ -45,21 +61,24 @@ pub(super) fn add_test_commands(run: &mut ServerRun<'_>) {
     starts.extend(suite.into_iter().flat_map(|suite| times_of_suite(run, suite)));
     starts.sort_shared_by_key(|(at, _)| *at);
     let mut checks = ready.suite.select(&ready.template, |kind| kind == TestKind::Anytime);
-    // One that never ends would keep the `finally_` from beginning.
-    if last.is_some_and(|it| it.kind == TestKind::Finally) && run.draw.one_in(2) {
+    // A check that never ends would keep the `finally_` command from starting.
+    if last.is_some_and(|it| it.kind == TestKind::Finally) && run.draw.one_in(NO_CHECKS_ODDS) {
         checks.clear();
     }
-    let (mut ends, mut next_check) = (Vec::new(), Span::ZERO);
+    let mut ends = Vec::new();
+    let mut next_check = Span::ZERO;
     for (at, (command, pace)) in starts {
         ends.retain(|end| at < *end);
         let is_singleton = command.kind == TestKind::SingletonDriver;
-        if command.kind == TestKind::Suite || ends.len() < if is_singleton { 1 } else { BUSY_MAX } {
+        let busy_max = if is_singleton { 1 } else { BUSY_MAX };
+        if command.kind == TestKind::Suite || ends.len() < busy_max {
             let length = pace.length.unwrap_or(run.election_timeouts(WATCHED_TIMEOUTS));
             ends.push(if is_singleton { run.scenario.duration } else { at + length });
             start_test(run, command, at);
         }
-        if !checks.is_empty() && command.kind.is_driver() && next_check <= at && run.draw.one_in(2) {
-            let (check, delay) = (run.draw.any_of(&checks), busy_moment(run, pace, None));
+        if !checks.is_empty() && command.kind.is_driver() && next_check <= at && run.draw.one_in(CHECK_ODDS) {
+            let check = run.draw.any_of(&checks);
+            let delay = busy_moment(run, pace, None);
             start_test(run, check, at + delay);
             next_check = Span(at.0 + run.election_timeouts(1).0 / 4);
         }
@@ -69,21 +88,25 @@ pub(super) fn add_test_commands(run: &mut ServerRun<'_>) {
     }
 }
 
-/// One singleton, or else some of the other drivers: one that is left out cannot undo the work of the rest.
+/// Chooses one singleton driver, or a subset of the other drivers. A driver that is left out can't undo the work of the
+/// rest.
 fn choose_drivers<'r>(run: &mut ServerRun<'_>, mut all: Vec<&'r Driver>) -> Vec<&'r Driver> {
-    let ((one, _), takes_all) = (run.draw.any_of(&all), run.draw.one_in(2));
-    all.retain(|(it, _)| {
-        let may_join = ![it.kind, one.kind].contains(&TestKind::SingletonDriver);
-        it.name == one.name || may_join && (takes_all || run.draw.one_in(2))
+    let (chosen, _) = run.draw.any_of(&all);
+    let takes_all = run.draw.one_in(ALL_DRIVERS_ODDS);
+    all.retain(|(driver, _)| {
+        let may_join = ![driver.kind, chosen.kind].contains(&TestKind::SingletonDriver);
+        driver.name == chosen.name || may_join && (takes_all || run.draw.one_in(EACH_DRIVER_ODDS))
     });
     all
 }
 
+/// Places a burst of starts before each fault or repair, one start just after it, and a few more across the run.
 fn times_of_starts<'r>(run: &mut ServerRun<'_>, drivers: &[&'r Driver]) -> Vec<(Span, &'r Driver)> {
-    let (begin, mut starts) = (end_of_setup(run), Vec::new());
+    let begin = end_of_setup(run);
+    let mut starts = Vec::new();
     let moments = moments_of_faults(run);
     if run.is_idle {
-        // The system has worked before its faults, and must work after them.
+        // An idle run only shows that the system works before its faults and after them.
         let last_repair = moments.last().map_or(begin, |(at, _)| *at);
         return [begin, last_repair].map(|at| (at, run.draw.any_of(drivers))).into();
     }
@@ -92,7 +115,7 @@ fn times_of_starts<'r>(run: &mut ServerRun<'_>, drivers: &[&'r Driver]) -> Vec<(
         let before = (at - busy_moment(run, &driver.1, node)).max(begin);
         starts.push((before, driver));
         starts.extend((1..BURST).map(|_| (before, run.draw.any_of(drivers))));
-        let soon = run.election_timeouts(1).0 / run.draw.any_of(&[4, 20, 200]);
+        let soon = run.election_timeouts(1).0 / run.draw.any_of(&FOLLOW_UP_DIVISORS);
         starts.push((whole_micros(Span(at.0 + run.draw.below(soon))), run.draw.any_of(drivers)));
     }
     // A singleton has one start, which must not be spent long before the first fault.
@@ -109,9 +132,10 @@ fn times_of_starts<'r>(run: &mut ServerRun<'_>, drivers: &[&'r Driver]) -> Vec<(
     starts
 }
 
-/// An ordinary suite is costly, so it meets only the first fault and one other moment.
+/// An ordinary suite is costly, so it runs only during the first fault and at one other moment.
 fn times_of_suite<'r>(run: &mut ServerRun<'_>, suite: &'r Driver) -> Vec<(Span, &'r Driver)> {
-    let (begin, mut moments) = (end_of_setup(run), moments_of_faults(run));
+    let begin = end_of_setup(run);
+    let mut moments = moments_of_faults(run);
     if run.is_idle {
         return Vec::new();
     } else if moments.is_empty() {
@@ -123,7 +147,7 @@ fn times_of_suite<'r>(run: &mut ServerRun<'_>, suite: &'r Driver) -> Vec<(Span, 
     [(first, suite)].into_iter().chain(is_apart.then_some((second, suite))).collect()
 }
 
-/// The times of faults and repairs, each with a node that it names.
+/// The times of faults and repairs, each with the first node that it names by number.
 fn moments_of_faults(run: &mut ServerRun<'_>) -> Vec<(Span, Option<u64>)> {
     let mut moments = Vec::from_iter(run.schedule.faults_and_repairs().map(|event| {
         let mut first = None;
@@ -143,7 +167,8 @@ fn moments_of_faults(run: &mut ServerRun<'_>) -> Vec<(Span, Option<u64>)> {
     moments
 }
 
-/// A time after the start of a driver at which the service of this node, or any, probably works for it.
+/// Draws a delay after a driver's start at which `node`'s service is probably working for that driver. With `None`, any
+/// service counts.
 fn busy_moment(run: &mut ServerRun<'_>, pace: &Pace, node: Option<u64>) -> Span {
     let roles = run.system.declaration.roles.with_numbers(run.scenario.cluster.nodes);
     let service = roles
@@ -155,13 +180,14 @@ fn busy_moment(run: &mut ServerRun<'_>, pace: &Pace, node: Option<u64>) -> Span 
         .iter()
         .filter(|(_, ends)| service.is_empty() || ends.iter().any(|end| service.contains(end)));
     let times = Vec::from_iter(own.map(|(at, _)| *at));
-    whole_micros(match times.is_empty() || run.draw.one_in(4) {
+    whole_micros(match times.is_empty() || run.draw.one_in(ANY_MOMENT_ODDS) {
         true => Span(run.draw.between(0, pace.length.unwrap_or(run.election_timeouts(WATCHED_TIMEOUTS)).0)),
         false => run.draw.any_of(&times),
     })
 }
 
-/// An `eventually_` kills the drivers, so slow ones also need runs without it.
+/// Chooses the `eventually_` or `finally_` command. An `eventually_` kills the drivers, so slow drivers also need runs
+/// without one.
 fn choose_last_command<'r>(
     run: &mut ServerRun<'_>,
     ready: &'r ReadySuite,

@@ -1,4 +1,4 @@
-//! The runs of `sweep --exchanges`: each has one interruption of one exchange, and no other fault.
+//! Writes the runs of `sweep --exchanges`. Each run interrupts one exchange in one way, and has no other fault.
 
 use super::parts::ServerRun;
 use super::short_runs::{short_run, start_of_short_runs};
@@ -9,7 +9,7 @@ use crate::scenarios::suite::SuiteScenarios;
 use seaworthy_search::generators::language::script::Script;
 use seaworthy_search::scenarios::SystemDescription;
 
-/// The seeds go through the interruptions in turn.
+/// Writes one run. Consecutive seeds cycle through the interruptions.
 pub(crate) fn write(script: &mut Script<'_>) {
     let starts = starts(script.system);
     let all = Vec::from_iter(
@@ -22,12 +22,13 @@ pub(crate) fn write(script: &mut Script<'_>) {
     });
 }
 
-/// The number of runs that try all interruptions, and a line for each exchange.
+/// Returns how many runs it takes to try all interruptions, and a line that describes each exchange.
 pub fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
     use super::parts::outages::number_of;
     use seaworthy_engine::base::short_text::printable;
     const REQUEST_MAX: usize = 100;
-    let (mut runs, mut lines) = (0, Vec::new());
+    let mut runs = 0;
+    let mut lines = Vec::new();
     for start in starts(system) {
         let all = interruptions(&start);
         runs += all.len() as u64;
@@ -53,7 +54,7 @@ pub fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
     (runs, lines)
 }
 
-/// One for each way in which the tests can begin.
+/// Returns one start for each way in which the tests can begin.
 fn starts(system: &SystemDescription) -> Vec<ServerRun<'_>> {
     let count = system.suite().map_or(0, |suite| openings(&suite).len()).max(1);
     (0..count as u64).map(|seed| start_of_short_runs(system, seed)).collect()

@@ -1,5 +1,6 @@
-//! The obvious faults, with which the sweep of an application begins: each write is interrupted once in each way, the power fails
-//! just after accepted work, and the first start is killed after its writes. The [`everyday`] faults of a deployment follow.
+//! Writes the first runs in the sweep of an application, which try the obvious faults. Each write is interrupted once
+//! in each way, the power fails just after work was accepted, and the first start is killed after each of its writes.
+//! The [`everyday`] faults of a deployment follow.
 
 mod everyday;
 
@@ -22,29 +23,29 @@ use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_search::generators::language::script::Script;
 use seaworthy_terms::TestKind;
 
-/// The writes share at most so many runs, and a run gets at least so many of their faults.
+/// The faults of writes are divided into runs of about `FAULTS_PER_RUN`, but into at most `RUNS_OF_WRITES` runs.
 const RUNS_OF_WRITES: usize = 5;
 const FAULTS_PER_RUN: usize = 8;
 
-/// A turn tries so many moments of one kind for each node, and later turns try the next ones.
+/// How many moments of one kind a turn tries for each node. Later turns try the next ones.
 const MOMENTS_PER_TURN: usize = 12;
 
-/// A first start is killed at most so often in one run.
+/// The most kills of a first start in one run.
 const STATEMENTS_PER_RUN: usize = 12;
 
-/// The most runs of first starts, before the writes get their next turn.
+/// The most runs that interrupt a first start in one turn.
 const RUNS_OF_FIRST_STARTS: usize = 3;
 
 /// A suite starts once for each fault, unless the starts of one run would send more packets than this.
 const SUITE_PACKETS_MAX: usize = 8_000;
 
-/// The election timeouts for which services recover from a fault.
+/// How many election timeouts the services get to recover from each fault.
 const REST_TIMEOUTS: u64 = 2;
 
 /// The most runs with streaks of failures in one turn.
 const RUNS_OF_STREAKS: usize = 3;
 
-/// The starts of drivers in one run, each with the position of its driver.
+/// The starts of drivers in one run. Each has its driver's index and the faults that are aimed at it.
 type Starts = Vec<(usize, Vec<AimedFault>)>;
 
 /// What a run is about.
@@ -57,7 +58,8 @@ enum Topic {
     Streaks,
 }
 
-/// The seeds go through a list of runs. Each pass through it is a turn, which tries what the turns before had no room for.
+/// Writes one run. Consecutive seeds cycle through a list of runs. Each pass through that list is a turn, which tries
+/// the faults that earlier turns had no room for.
 pub(crate) fn write(script: &mut Script<'_>) {
     let round = script.seed / script.runs_per_round;
     let first = start_of_short_runs(script.system, round * STARTS_PER_ROUND);
@@ -66,11 +68,11 @@ pub(crate) fn write(script: &mut Script<'_>) {
     let Some(ready) = start.survey.start.suite.as_ref().filter(|ready| !ready.drivers.is_empty()) else {
         return write_any_window(script);
     };
-    let of_start = faults_of_first_start(&start, ready);
+    let start_faults = faults_of_first_start(&start, ready);
     let write_runs = faults_of_writes(&start, ready, 0).len().div_ceil(FAULTS_PER_RUN);
     let order = order_of_runs([
         (Topic::Writes, write_runs.clamp(1, RUNS_OF_WRITES)),
-        (Topic::FirstStart, of_start.len().min(RUNS_OF_FIRST_STARTS)),
+        (Topic::FirstStart, start_faults.len().min(RUNS_OF_FIRST_STARTS)),
         (Topic::Hangs, everyday::hangs(&start, ready, 0).len().min(1)),
         (Topic::Stops, everyday::stops(&start, ready, 0).len().min(1)),
         (Topic::Streaks, everyday::streaks(&start, ready, 0).len().min(RUNS_OF_STREAKS)),
@@ -85,7 +87,7 @@ pub(crate) fn write(script: &mut Script<'_>) {
                 return interrupt_first_start(
                     run,
                     &start,
-                    of_start[(place % of_start.len() as u64) as usize].clone(),
+                    start_faults[(place % start_faults.len() as u64) as usize].clone(),
                 );
             }
             Topic::Hangs => everyday::hangs,
@@ -101,7 +103,7 @@ pub(crate) fn write(script: &mut Script<'_>) {
 
 /// Takes the number of runs of each topic. Returns each run's topic, its number among the runs of that topic, and their count.
 ///
-/// Interrupted writes find the most, so the everyday faults begin after two runs of those.
+/// Interrupted writes find the most bugs, so two such runs come before the everyday faults.
 fn order_of_runs(counts: [(Topic, usize); 5]) -> Vec<(Topic, usize, usize)> {
     let runs =
         counts.into_iter().flat_map(|(topic, runs)| (0..runs).map(move |number| (topic, number, runs)));
@@ -134,29 +136,32 @@ fn interrupt_writes(run: &mut ServerRun<'_>, start: &ServerRun<'_>, turn: u64, n
     start_drivers(run, start, starts);
 }
 
-/// Each fault with the position of its driver. Ends come last, because a later repetition of a job could hide a lost one.
+/// Lists the faults that interrupt writes, each with its driver's index. Kills and power losses come last, because a
+/// later repetition of a job could hide a lost one.
 fn faults_of_writes(start: &ServerRun<'_>, ready: &ReadySuite, turn: u64) -> Vec<(usize, AimedFault)> {
-    let mut of_exchanges = interruptions(start);
-    of_exchanges
+    let mut exchange_faults = interruptions(start);
+    exchange_faults
         .retain(|(point, fault)| is_obvious(point, *fault) && !start.has_test_commands_at(point.callers[0]));
-    of_exchanges.sort_shared_by_key(|(_, fault)| {
+    exchange_faults.sort_shared_by_key(|(_, fault)| {
         (*fault == ExchangeFault::KillCaller, *fault != ExchangeFault::LoseReply)
     });
-    let of_exchanges = of_exchanges
+    let exchange_faults = exchange_faults
         .into_iter()
         .map(|(point, fault)| (point.driver, AimedFault::Exchange(point, fault, BEYOND_LEASES)));
     let ending = if turn.is_multiple_of(2) { FileFault::Kill } else { FileFault::Crash };
-    let of_moments = moments_of_turn(&ready.moments, turn / 2)
+    let moment_faults = moments_of_turn(&ready.moments, turn / 2)
         .filter_map(|moment| Some((moment.driver, end_at(start, moment, ending)?)));
-    of_exchanges.chain(of_moments).collect()
+    exchange_faults.chain(moment_faults).collect()
 }
 
-/// A late reply takes long, so it is only for a worker whose job another node can take over meanwhile.
+/// Whether a fault belongs in the first runs. A late reply takes long to simulate, so it is tried only on a worker
+/// whose job another node can take over meanwhile.
 fn is_obvious(point: &ExchangePoint, fault: ExchangeFault) -> bool {
     let has_rival = point.is_background_work && 1 < point.callers.len();
     point.urgency != Urgency::Other && (fault != ExchangeFault::DelayReply || has_rival)
 }
 
+/// Takes this turn's share from each group of similar moments.
 fn moments_of_turn(moments: &[Moment], turn: u64) -> impl Iterator<Item = &Moment> {
     let is_alike = |one: &Moment, other: &Moment| {
         one.driver == other.driver
@@ -169,7 +174,7 @@ fn moments_of_turn(moments: &[Moment], turn: u64) -> impl Iterator<Item = &Momen
     })
 }
 
-/// `None` if the service may be neither killed nor lose power there.
+/// The fault that ends a service at `moment`, or `None` if the service may neither be killed nor lose power there.
 fn end_at(start: &ServerRun<'_>, moment: &Moment, preferred: FileFault) -> Option<AimedFault> {
     let is_allowed = |fault: &FileFault| {
         let kind = match (moment.file_operation, fault) {
@@ -190,7 +195,8 @@ fn affordable_starts(pace: &Pace) -> usize {
     (SUITE_PACKETS_MAX / pace.packets.len().max(1)).max(2)
 }
 
-/// Every end of a service gets its own start, because a node can wait for only one file operation at a time.
+/// The most starts of a suite for faults like this one. Each kill or power loss needs its own start, because a node can
+/// wait for only one file operation at a time.
 fn most_suite_starts(pace: &Pace, fault: &AimedFault) -> usize {
     match fault {
         AimedFault::Exchange(..) => affordable_starts(pace),
@@ -198,7 +204,8 @@ fn most_suite_starts(pace: &Pace, fault: &AimedFault) -> usize {
     }
 }
 
-/// The faults of each run. One run serves several statements, because a service that is killed at one starts again and reaches the next.
+/// Lists the faults of each run that interrupts a first start. One run covers several statements, because a service
+/// that is killed at one statement restarts and reaches the next.
 fn faults_of_first_start(start: &ServerRun<'_>, ready: &ReadySuite) -> Vec<Vec<AimedFault>> {
     let is_allowed = |node, kind| start.system.supports(kind) && !start.is_exempt(node, kind);
     let may_interrupt =
@@ -217,7 +224,7 @@ fn faults_of_first_start(start: &ServerRun<'_>, ready: &ReadySuite) -> Vec<Vec<A
     Vec::from_iter(kills).chunks(STATEMENTS_PER_RUN).map(<[_]>::to_vec).chain(at_files).collect()
 }
 
-/// The tests begin once the faults are over, and show whether the application has come up whole.
+/// Injects `faults` into the first start. The tests begin afterwards, and show whether the application came up intact.
 fn interrupt_first_start(run: &mut ServerRun<'_>, start: &ServerRun<'_>, faults: Vec<AimedFault>) {
     let ready = start.survey.start.suite.as_ref().expect("the faults come from its survey");
     run.scenario = start_until(start, ready.end);

@@ -1,4 +1,4 @@
-//! The faults that belong to the hosts for a whole run: host faults, drifting clocks, a failed read, and fault points.
+//! Chooses the faults that last for a whole run: host faults, drifting clocks, a failed read, and fault points.
 
 use super::parts::ServerRun;
 use super::parts::outages::FAILED_READ;
@@ -10,30 +10,53 @@ use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_search::generators::language::draw::Draw;
 use seaworthy_terms::{SHORT_STALL, STALL};
 
+// An event with odds of N happens one time in N.
+
+/// The odds that a run has an ordinary host fault.
+const HOST_FAULT_ODDS: u64 = 2;
+/// The odds that system calls are interrupted. After `EINTR`, an event loop runs its timers first, which would hide
+/// what `late_timers` finds.
+const INTERRUPTED_CALLS_ODDS: u64 = 2;
+/// The odds that a run lacks any other fault of the machine. They are usually on, because all runs of a shared start
+/// have the same ones, and a short sweep has few starts.
+const NO_MACHINE_FAULT_ODDS: u64 = 4;
+const CLOCK_DRIFT_ODDS: u64 = 4;
+/// One seed in this many has a failed read. Clusters have fewer, because a node that gives up misses the faults that
+/// follow.
+const FAILED_READ_PERIOD_ALONE: u64 = 5;
+const FAILED_READ_PERIOD_IN_CLUSTER: u64 = 11;
+/// The odds that only one node has the failed read. Usually all do, because healthy nodes would hide what one loses.
+const SINGLE_FAILED_READ_ODDS: u64 = 2;
+/// The probability of a stall, in parts per million. A runtime asks in every step, so at the usual rates of fault
+/// points a server would hardly answer.
+const STALL_PPM_CHOICES: [u32; 4] = [200, 1_000, 3_000, 10_000];
+
 /// The most by which NTP corrects the rate of a clock in Linux.
 const DRIFT_PPM: u64 = 500;
 
 pub(super) fn choose_host_faults(run: &mut ServerRun<'_>) {
-    // The faults of machines have draws of their own, so that ruling one out leaves the rest of each scenario as it is.
-    let mut of_machine = Draw::seeded(!run.seed);
-    // Each is off in some runs, so that the first mistake of a server does not hide the others.
+    // Faults of the machine use their own random stream, so that ruling one out leaves the rest of each scenario
+    // unchanged.
+    let mut machine_draw = Draw::seeded(!run.seed);
+    // Each fault is off in some runs, so that a server's first bug does not hide the others.
     for fault in HostFault::ALL.iter().filter(|fault| run.system.supports(fault.kind())) {
         let is_on = if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() {
             true
         } else if *fault == HostFault::InterruptedCalls {
-            // After `EINTR`, an event loop runs its timers first, which would hide what `late_timers` finds.
-            of_machine.one_in(2)
+            machine_draw.one_in(INTERRUPTED_CALLS_ODDS)
         } else if fault.needs_machine() {
-            // All runs of a shared start have the same ones, and a short sweep has few starts.
-            !of_machine.one_in(4)
+            !machine_draw.one_in(NO_MACHINE_FAULT_ODDS)
         } else {
-            run.draw.one_in(2)
+            run.draw.one_in(HOST_FAULT_ODDS)
         };
         if is_on {
             run.scenario.host_faults.push(*fault);
         }
     }
-    if run.system.supports(FaultKind::ClockDrift) && 1 < run.scenario.cluster.nodes && run.draw.one_in(4) {
+    if run.system.supports(FaultKind::ClockDrift)
+        && 1 < run.scenario.cluster.nodes
+        && run.draw.one_in(CLOCK_DRIFT_ODDS)
+    {
         for node in 1..=run.scenario.cluster.nodes {
             let drift_ppm = run.draw.between(0, 2 * DRIFT_PPM).cast_signed() - DRIFT_PPM.cast_signed();
             run.scenario.clocks.push(Clock { node, offset: Span::ZERO, drift_ppm });
@@ -41,27 +64,29 @@ pub(super) fn choose_host_faults(run: &mut ServerRun<'_>) {
     }
 }
 
-/// Nothing shows when a server reads its files, so in some runs a failed read waits for as long as the faults last. These runs go by
-/// turns, so that a short sweep has some. A cluster has fewer, because a node that gives up misses the faults that follow.
+/// In some runs, arms a failed read for as long as the faults last, because the survey can't see when a server reads
+/// its files. These runs come at regular seeds, so that a short sweep has some.
 pub(super) fn choose_failed_read(run: &mut ServerRun<'_>) {
-    let runs = if run.has_peers() { 11 } else { 5 };
-    if run.seed % runs == 2 && run.allows(&FAILED_READ) {
+    let period = if run.has_peers() { FAILED_READ_PERIOD_IN_CLUSTER } else { FAILED_READ_PERIOD_ALONE };
+    if run.seed % period == 2 && run.allows(&FAILED_READ) {
         let possible = run.nodes_for(&FAILED_READ);
-        // The other nodes would hide what one of them loses.
-        let nodes = if run.draw.one_in(2) { vec![run.draw.any_of(&possible)] } else { possible };
+        let nodes = if run.draw.one_in(SINGLE_FAILED_READ_ODDS) {
+            vec![run.draw.any_of(&possible)]
+        } else {
+            possible
+        };
         run.begin(&FAILED_READ, &nodes);
     }
 }
 
-/// Each point is on in half of the runs. A runtime asks for a stall in every step, so at the usual rates a server would hardly
-/// answer. Short stalls cost too much for a whole run.
+/// Enables each fault point in half of the runs. Short stalls are left out, because they cost too much for a whole run.
 pub(super) fn choose_fault_points(run: &mut ServerRun<'_>) {
     for name in
         run.system.fault_points.iter().filter(|name| run.system.draws_fault_points && **name != SHORT_STALL)
     {
         let Some(mut rule) = FaultPointRule::random(name, run.draw.below(u64::MAX)) else { continue };
         if *name == STALL {
-            rule.probability = Some(Ppm::new(run.draw.any_of(&[200, 1_000, 3_000, 10_000])));
+            rule.probability = Some(Ppm::new(run.draw.any_of(&STALL_PPM_CHOICES)));
         }
         run.scenario.fault_points.push(rule);
     }

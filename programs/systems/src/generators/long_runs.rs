@@ -1,4 +1,4 @@
-//! The long runs of a server: busy clients, a window or a walk that repeats, and faults at random times.
+//! Writes the long runs of a server: busy clients, a window or a walk that repeats, and faults at random times.
 
 use super::busy_nodes::outage_of_busy_nodes;
 use super::clients::{
@@ -23,24 +23,46 @@ use seaworthy_search::generators::language::script::Script;
 use seaworthy_search::generators::upgrades::HUNG_SYNC_TIME;
 use seaworthy_search::scenarios::SystemDescription;
 
-/// One run in so many starts from nothing.
-const OWN_START_ODDS: u64 = 16;
+// An event with odds of N happens one time in N. Weights are pairs of a value and its relative frequency.
 
-/// The shared starts of so many seeds in a row have 2, 6, 10 and up to 62 runs. So a short sweep has several starts too.
+/// The odds that a run starts the server itself instead of resuming a shared start.
+const OWN_START_ODDS: u64 = 16;
+/// How many writes an absent node misses.
+const BACKLOG_WEIGHTS: [(u64, u32); 4] = [(0, 4), (200, 2), (600, 1), (1_500, 1)];
+/// The odds that a run of `returns` repeats the relay window.
+const RELAY_ODDS: u64 = 2;
+/// The odds that wall clocks are set during a run.
+const WALL_CLOCK_ODDS: u64 = 3;
+/// The odds that a node is paused for a long time.
+const LONG_PAUSE_ODDS: u64 = 12;
+/// The outages of busy nodes. Those that are listed twice are twice as likely.
+const BUSY_OUTAGES: [&Outage; 8] =
+    [&POWER_LOSS, &POWER_LOSS, &KILL, &KILL, &STOP, &PAUSE, &PAUSE, &ISOLATION];
+/// How many nemeses a run has.
+const NEMESIS_COUNT_WEIGHTS: [(u64, u32); 4] = [(0, 4), (1, 4), (2, 2), (3, 1)];
+/// The odds that only a quorum is up after the faults.
+const BARE_QUORUM_ODDS: u64 = 2;
+/// The odds that the operator repeats a command throughout the run.
+const REPEATED_COMMAND_ODDS: u64 = 3;
+const MEMBERSHIP_CHANGE_ODDS: u64 = 4;
+
+/// Within a series of seeds, the shared starts serve 2, 6, 10 and up to 62 runs, so that even a short sweep has several
+/// starts.
 const SEEDS_PER_SERIES: u64 = 512;
 const STARTS_PER_SERIES: u64 = 16;
 
 /// How long the faults of a nemesis last.
 #[derive(Clone, Copy)]
 enum Timing {
-    /// Often only for a moment.
+    /// The fault often lasts only for a moment.
     Short,
-    /// Mostly until the other nodes have noticed them.
+    /// The fault usually lasts until the other nodes have noticed it.
     Long,
     Instant,
 }
 
-/// The classes of faults at random times, each with its weight. A run has one fault each of a few, because faults mask each other.
+/// The classes of faults at random times, each with its weight. A run takes one fault from each of a few classes,
+/// because faults mask each other.
 const NEMESES: [(&[Fault], Timing, u32); 14] = [
     (&[Crash, CrashLeader, CrashMajority, CrashAll], Short, 3),
     (&[Kill, KillLeader, KillAll], Short, 3),
@@ -64,7 +86,7 @@ pub(crate) fn write_servers(script: &mut Script<'_>) {
 
 pub(crate) fn write_file_faults(script: &mut Script<'_>) {
     write(script, |run| {
-        // It is drawn first, so that the ordinary faults below are not those of `servers` at this seed.
+        // This draw comes first, so that the ordinary faults below differ from those of `servers` with the same seed.
         let timeouts = START + run.draw.between(12, 16);
         let allowed = disks::file_faults(run);
         if allowed.is_empty() {
@@ -80,13 +102,13 @@ pub(crate) fn write_file_faults(script: &mut Script<'_>) {
 
 pub(crate) fn write_returns(script: &mut Script<'_>) {
     write(script, |run| {
-        // They are drawn first, so that the ordinary faults below are not those of another generator at this seed.
-        let (timeouts, writes) =
-            (START + run.draw.between(12, 16), run.draw.of(&[(0, 4), (200, 2), (600, 1), (1_500, 1)]));
+        // These draws come first, so that the ordinary faults below differ from another generator's with the same seed.
+        let timeouts = START + run.draw.between(12, 16);
+        let writes = run.draw.of(&BACKLOG_WEIGHTS);
         let Some(absence) = run.any_allowed(&ABSENCES) else { return mixed_faults(run) };
         run.end_at(run.election_timeouts(timeouts));
         serve_until_the_end(run);
-        if 2 < run.replicas().len() && run.draw.one_in(2) {
+        if 2 < run.replicas().len() && run.draw.one_in(RELAY_ODDS) {
             return run.repeat(returns::relay);
         }
         // A long backlog takes most of the time of a run, so there is only one.
@@ -141,27 +163,32 @@ pub(crate) fn serve_until_the_end(run: &mut ServerRun<'_>) {
     if run.system.declaration.server.is_some() {
         choose_host_faults(run);
         let end = run.scenario.duration;
-        for _ in 0..if run.draw.one_in(3) { run.draw.between(1, 4) } else { 0 } {
-            let (time, node) = (run.any_span(run.election_timeouts(START).min(end), end), run.any_node());
+        let clock_changes = if run.draw.one_in(WALL_CLOCK_ODDS) { run.draw.between(1, 4) } else { 0 };
+        for _ in 0..clock_changes {
+            let time = run.any_span(run.election_timeouts(START).min(end), end);
+            let node = run.any_node();
             run.starting_at(time, |run| run.set_wall_clock(node));
         }
         stalls_without_clients(run);
     }
 }
 
-/// Mostly something repeats, beside up to three nemeses.
+/// Usually repeats one pattern of faults throughout the run, and adds up to three nemeses.
 fn mixed_faults(run: &mut ServerRun<'_>) {
-    let (timeouts, start) = (START + run.draw.between(9, 15), run.election_timeouts(START));
-    let pause = run.draw.one_in(12).then(|| run.any_span(run.long_time(), run.long_time() * 2));
+    let timeouts = START + run.draw.between(9, 15);
+    let start = run.election_timeouts(START);
+    let pause = run.draw.one_in(LONG_PAUSE_ODDS).then(|| run.any_span(run.long_time(), run.long_time() * 2));
     run.end_at(run.election_timeouts(timeouts) + pause.unwrap_or_default());
     serve_until_the_end(run);
     if let Some(pause) = pause {
-        let (time, node) = (run.any_span(start, start * 2), run.draw.any_of(&[Target::Leader, Target::Any]));
+        let time = run.any_span(start, start * 2);
+        let node = run.draw.any_of(&[Target::Leader, Target::Any]);
         run.starting_at(time, |run| run.begin_for(&PAUSE, &[node], pause));
     }
-    let outage =
-        run.any_allowed(&[&POWER_LOSS, &POWER_LOSS, &KILL, &KILL, &STOP, &PAUSE, &PAUSE, &ISOLATION]);
-    let mut nemeses = run.draw.of(&[(0, 4), (1, 4), (2, 2), (3, 1)]);
+    let outage = run.any_allowed(&BUSY_OUTAGES);
+    let mut nemeses = run.draw.of(&NEMESIS_COUNT_WEIGHTS);
+    // Out of 12 runs, 3 have only nemeses, 2 damage a disk, 1 loses unsynced data, 4 hit busy nodes, and 2 repeat a
+    // walk. A pattern that the system rules out passes its share on to the last two.
     match (run.draw.below(12), outage) {
         (0..3, _) => nemeses = nemeses.max(1),
         (3..5, _) if disks::may_damage_a_disk(run) => run.repeat(disks::damaged_disk),
@@ -173,17 +200,17 @@ fn mixed_faults(run: &mut ServerRun<'_>) {
     }
     add_nemeses(run, nemeses);
     choose_final_checks(run);
-    leave_only_a_quorum(run, 2);
+    leave_only_a_quorum(run, BARE_QUORUM_ODDS);
     run.starting_at(start, |run| contention::add_bursts(run, run.scenario.duration - start));
-    if let Some(command) = run.any_command().filter(|_| run.draw.one_in(3)) {
+    if let Some(command) = run.any_command().filter(|_| run.draw.one_in(REPEATED_COMMAND_ODDS)) {
         run.starting_at(run.election_timeouts(1), |run| repeat_command(run, command));
     }
-    if run.can_change_members() && run.draw.one_in(4) {
+    if run.can_change_members() && run.draw.one_in(MEMBERSHIP_CHANGE_ODDS) {
         run.starting_at(start, ServerRun::change_members);
     }
 }
 
-/// A command that runs beside clients shows its races only if it runs often.
+/// Repeats an operator's command until the faults end. Its races with clients show only if it runs often.
 fn repeat_command(run: &mut ServerRun<'_>, command: usize) {
     let longest = run.election_timeouts(1) / run.draw.any_of(&[1, 2, 4]);
     while run.schedule.now < run.scenario.duration {
@@ -201,7 +228,7 @@ fn add_nemeses(run: &mut ServerRun<'_>, count: u64) {
     for _ in 0..classes.len().min(count as usize) {
         let weights = Vec::from_iter(classes.iter().map(|(.., weight)| *weight).enumerate());
         let (faults, timing, _) = classes.remove(run.draw.of(&weights));
-        // The more classes a run has, the rarer is each, so that the server answers for most of the time.
+        // The more classes a run has, the rarer each one is, so that the server can answer for most of the time.
         let rarely = Distribution::Uniform { min: timeout, max: timeout * (3 + count) };
         let (every, duration) = match timing {
             Short => (rarely, up_to(timeout / 10 * run.draw.any_of(&[1, 10, 20]))),

@@ -1,9 +1,9 @@
-//! The generators for a real server, each of whose runs is expensive.
+//! Generates scenarios for real servers, whose runs are expensive.
 //!
-//! A server obeys no setting of a Raft, and nothing tells when it will elect which leader. So no generator fixes an order of messages.
-//! A [`survey`] measures the pace of the server, and all runs are written from the same [`parts`]: outages, load and gaps. The [`walk`]
-//! is a random series of them, and each of the [`windows`] is a fixed one. The runs of [`situations`] wait for a state
-//! of the cluster, and then make a move.
+//! The simulator can't configure a server like its own Raft, or predict which leader it will elect and when. So no
+//! generator fixes an order of messages. Instead, a [`survey`] measures the server's speed, and all runs are built from
+//! the same [`parts`]: outages, load and gaps. A [`walk`] is a random series of parts, and each of the [`windows`] is a
+//! fixed series. The runs of [`situations`] wait for the cluster to reach some state, and then inject a fault.
 
 pub(super) mod parts;
 pub(super) mod cluster;

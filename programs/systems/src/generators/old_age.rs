@@ -1,7 +1,8 @@
-//! The walks whose processes grow old before the first fault, so that their checkpoints, rotations and expiries have happened.
+//! Writes the walks whose processes idle before the first fault, until their checkpoints, log rotations and expiries
+//! have happened.
 //!
-//! Idle time costs CPU, so the old walks of a round follow each other and share one start. The first restart makes a process young again,
-//! so most of them spend it on something that would show a loss.
+//! Idle time costs CPU, so the old walks of a round have consecutive seeds and share one start. A restart makes a
+//! process young again, so most of these walks use their first restart to look for lost data.
 
 use super::audit::audit_quorums;
 use super::parts::ServerRun;
@@ -17,20 +18,24 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, FileFault};
 use seaworthy_search::generators::language::schedule::millis;
 
-/// The old walks of a round, if growing old is cheap, and otherwise.
+/// How many walks of a round are old, depending on whether idle time is cheap to simulate.
 const CHEAP_RUNS: u64 = 8;
 const COSTLY_RUNS: u64 = 3;
+/// During a chore, a power loss is this many times as likely as a kill or a failed sync.
+const POWER_LOSS_WEIGHT: u32 = 4;
 
-/// What follows an old start.
+/// What a run does once its processes are old.
 pub(super) enum OldWalk {
-    /// Updates, and then a restart of all nodes.
+    /// Updates the data, and then restarts all nodes.
     Restart,
-    /// Like `Restart`, but the updates or a fault meet work that a timer sets off. The number is the turn among such runs.
+    /// Like `Restart`, but the updates or a fault coincide with a chore, which is work that a timer triggers. The
+    /// number counts such runs.
     MeetChore(Chore, u64),
     Ordinary,
 }
 
-/// Makes `start` old, if the walk with this `number` among those of the start is an old one.
+/// Adds idle time to `start` if the walk with this `number` in its round is one of the old ones, and returns what that
+/// walk does.
 pub(super) fn grow_old(start: &mut ServerRun<'_>, round: u64, number: u64) -> Option<OldWalk> {
     let system = start.system;
     let surveyor = system.surveyor.as_ref().filter(|_| number < CHEAP_RUNS && can_share_start(start))?;
@@ -65,27 +70,27 @@ pub(super) fn write(run: &mut ServerRun<'_>, old: &OldWalk) {
     }
     if run.system.declaration.has_clients {
         audit_quorums(run, usize::MAX);
-    } else if let Some(ending) = run.any_allowed(&[&POWER_LOSS, &POWER_LOSS, &KILL]) {
+    } else if let Some(ending) = run.any_allowed(&super::audit::AUDIT_ENDINGS) {
         run.during(ending, &run.nodes_for(ending), |_| {});
         run.wait(run.time_to_return());
     }
 }
 
-/// Each workload may keep its data in another way.
+/// Updates data through all workloads, because each may store its data in a different way.
 fn update_everything(run: &mut ServerRun<'_>) {
     run.scenario.operations.workloads.clear();
     run.load(Load::of(&[WriteNewKey, Write, WriteNewKey, Delete], 8).over(run.updates(4)));
     run.wait(run.updates(4));
 }
 
-/// The chore begins one election timeout from now.
+/// Runs updates, and usually a fault at a file operation, during a chore that begins one election timeout from now.
 fn meet_chore(run: &mut ServerRun<'_>, chore: &Chore, turn: u64) {
     let begin = run.schedule.now + run.election_timeouts(1);
     update_everything(run);
     run.schedule.now = begin - run.updates(2);
     let length = chore.length + run.updates(6);
     let mut faults = vec![
-        ((FileFault::Crash, &POWER_LOSS, chore.operations), 4),
+        ((FileFault::Crash, &POWER_LOSS, chore.operations), POWER_LOSS_WEIGHT),
         ((FileFault::Kill, &KILL, chore.operations), 1),
         ((FileFault::FailSync, &POWER_LOSS, chore.syncs), 1),
     ];

@@ -1,4 +1,5 @@
-//! Stalls for a program that tests itself. It may be over within a few steps, so it needs far more of them per step than a server.
+//! Stalls the threads of a program that tests itself. Such a program may finish within a few steps, so it needs far
+//! more stalls per step than a server.
 
 use super::parts::ServerRun;
 use seaworthy_engine::base::time::Span;
@@ -6,6 +7,18 @@ use seaworthy_engine::scenarios::model::FaultPointRule;
 use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_terms::{SHORT_STALL, STALL};
 
+// An event with odds of N happens one time in N. Probabilities of stalls are in parts per million.
+
+const NO_STALLS_ODDS: u64 = 4;
+const STALL_PPM_CHOICES: [u32; 3] = [100_000, 300_000, 600_000];
+/// Stalls end before the first fault this many times as often as they last for the whole run.
+const EARLY_END_WEIGHT: u32 = 3;
+/// The odds that a short run has the same stalls as a long one.
+const LIKE_LONG_RUN_ODDS: u64 = 5;
+/// The odds that a short run uses short stalls instead of ordinary ones.
+const SHORT_STALLS_ODDS: u64 = 4;
+const SHORT_STALL_PPM: u32 = 900_000;
+const FREQUENT_STALL_PPM: u32 = 600_000;
 fn stalls_a_self_test(run: &ServerRun<'_>) -> bool {
     let tests_itself = !run.system.declaration.has_clients && !run.system.declaration.converges;
     tests_itself
@@ -14,36 +27,40 @@ fn stalls_a_self_test(run: &ServerRun<'_>) -> bool {
         && run.system.fault_points.contains(&STALL)
 }
 
-/// Mostly they end before the first fault, so that a long program can finish.
+/// Adds stalls to a long run. They usually end before the first fault, so that a long program can finish.
 pub(super) fn stalls_without_clients(run: &mut ServerRun<'_>) {
-    if stalls_a_self_test(run) && !run.draw.one_in(4) {
-        let ppm = run.draw.any_of(&[100_000, 300_000, 600_000]);
-        let before = run.draw.of(&[(run.election_timeouts(1), 3), (run.scenario.duration, 1)]);
+    if stalls_a_self_test(run) && !run.draw.one_in(NO_STALLS_ODDS) {
+        let ppm = run.draw.any_of(&STALL_PPM_CHOICES);
+        let before = run.draw.of(&[(run.election_timeouts(1), EARLY_END_WEIGHT), (run.scenario.duration, 1)]);
         stall_from_the_start(run, STALL, ppm, before);
     }
 }
 
 /// Like `stalls_without_clients`, for a short run. The stalls are usually brief, so that many of them fit.
 pub(super) fn many_stalls_without_clients(run: &mut ServerRun<'_>) {
-    if !stalls_a_self_test(run) || run.draw.one_in(5) {
+    if !stalls_a_self_test(run) || run.draw.one_in(LIKE_LONG_RUN_ODDS) {
         return stalls_without_clients(run);
     }
-    if run.system.fault_points.contains(&SHORT_STALL) && run.draw.one_in(4) {
-        return stall_from_the_start(run, SHORT_STALL, 900_000, run.scenario.duration);
+    if run.system.fault_points.contains(&SHORT_STALL) && run.draw.one_in(SHORT_STALLS_ODDS) {
+        return stall_from_the_start(run, SHORT_STALL, SHORT_STALL_PPM, run.scenario.duration);
     }
     if run.system.declaration.design.timeouts.is_none() {
-        // They mean nothing to such a program, but the length of a stall follows them.
+        // Timeouts mean nothing to such a program, but the length of a stall is derived from them.
         let cluster = &mut run.scenario.cluster;
-        [cluster.heartbeat_interval, cluster.election_timeout_min, cluster.election_timeout_max] =
-            [10, 50, 100].map(Span::millis);
+        cluster.heartbeat_interval = Span::millis(10);
+        cluster.election_timeout_min = Span::millis(50);
+        cluster.election_timeout_max = Span::millis(100);
     }
-    stall_from_the_start(run, STALL, 600_000, run.scenario.duration);
+    stall_from_the_start(run, STALL, FREQUENT_STALL_PPM, run.scenario.duration);
 }
 
 fn stall_from_the_start(run: &mut ServerRun<'_>, name: &str, ppm: u32, before: Span) {
-    // The host of a Linux program answers a firing in its first step with further questions.
-    let [mut first, mut rest] = [name; 2].map(FaultPointRule::named);
+    // The point always fires the first time, because only then does the host of a Linux program go on asking in its
+    // first step.
+    let mut first = FaultPointRule::named(name);
+    let mut rest = FaultPointRule::named(name);
     first.nth = Some(1);
-    (rest.probability, rest.before) = (Some(Ppm::new(ppm)), Some(before));
+    rest.probability = Some(Ppm::new(ppm));
+    rest.before = Some(before);
     run.scenario.fault_points.extend([first, rest]);
 }

@@ -10,7 +10,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// The starts of a round, in the order in which they take rows from the table. A server that starts slowly uses mostly the even ones.
 pub(super) const START_ORDER: [u64; 6] = [0, 2, 4, 1, 3, 5];
 
-/// No rows are added for pairs beyond this number, which takes a sweep thousands of runs to get through.
+/// The table stops growing at this many rows, which already take a sweep thousands of runs.
 const ROWS_MAX: usize = 256;
 
 type Declared = BTreeMap<String, Vec<String>>;
@@ -18,7 +18,7 @@ type Declared = BTreeMap<String, Vec<String>>;
 /// The position of a setting, and the position of one of its values.
 type Choice = (usize, usize);
 
-/// The values for the start with this seed. They take no random numbers from the rest of the scenario.
+/// Returns the value of each setting for the start with this seed. It uses none of the scenario's random numbers.
 pub(super) fn draw_settings(declared: &Declared, seed: u64) -> BTreeMap<String, String> {
     let number = seed % START_ORDER.len() as u64;
     let place = START_ORDER.iter().position(|start| *start == number).expect("each start has a place");
@@ -35,13 +35,14 @@ pub(super) fn draw_settings(declared: &Declared, seed: u64) -> BTreeMap<String, 
     declared.iter().zip(row).filter_map(value).collect()
 }
 
-/// The start for the run at this place of a round, if it is one of the first runs, which each try another row of the table.
+/// The first runs of a round each try a different row of the table. Returns the start for the run at `place`, if it is
+/// one of them.
 pub(super) fn start_for_early_run(declared: &Declared, place: u64) -> Option<u64> {
     let place = place as usize;
     START_ORDER.get(place).copied().filter(|_| place < table(declared).len())
 }
 
-/// At least one row. Each has the position of a value for each setting.
+/// Builds the table of combinations, which has at least one row. A row holds the index of a value for each setting.
 fn table(declared: &Declared) -> Vec<Vec<usize>> {
     let counts = Vec::from_iter(declared.values().map(|values| values.len().max(1)));
     let longest = counts.iter().copied().max().unwrap_or(1);

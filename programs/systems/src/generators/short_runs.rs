@@ -1,6 +1,7 @@
-//! The short runs of a server: a walk, a window or some situations, which goes on from a shared start.
+//! Writes the short runs of a server. Each continues a shared start with a walk, a window or some situations.
 //!
-//! The runs of one seed of the mix are a round. A round has one calibration and a few starts, which these generators share.
+//! The runs that belong to one seed of the generator mix form a round. A round has one calibration and a few starts,
+//! which these generators share.
 
 use super::clients::{
     add_background_clients, await_start_and_recovery, choose_final_checks, choose_operations,
@@ -27,7 +28,19 @@ use seaworthy_search::generators::language::script::Script;
 use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_terms::STALL;
 
-/// A server that starts slowly has only every second one.
+// An event with odds of N happens one time in N.
+
+/// The odds that background clients stop before the faults of a window.
+const QUIET_WINDOW_ODDS: u64 = 2;
+/// The odds that only a quorum is up after the faults.
+const BARE_QUORUM_ODDS: u64 = 4;
+/// If no node has said that it leads, the odds that a random node is treated as the leader instead of the busiest one.
+const DOUBT_ODDS: u64 = 4;
+const DOUBT_ODDS_IF_LEADERLESS: u64 = 8;
+/// The odds that the follower is simply the node that talks most to the leader.
+const BUSIEST_FOLLOWER_ODDS: u64 = 2;
+
+/// How many shared starts a round has. A server that starts slowly uses only every second one.
 pub(super) const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;
 
 /// The starts in each round that use a different cluster size, if the server supports one.
@@ -41,7 +54,8 @@ const OLD_START: u64 = 2;
 enum Starts {
     Young,
     YoungAndOld,
-    /// For episodes, whose three named nodes should make up the whole cluster.
+    /// Only starts with the usual cluster size, because the three named nodes of an episode should make up the whole
+    /// cluster.
     OfUsualSize,
 }
 
@@ -79,7 +93,8 @@ pub(crate) fn write_any_window(script: &mut Script<'_>) {
     write_window(script, None);
 }
 
-/// A start that lacks the `wanted` window, as one of a single node may, gets the window whose turn it is.
+/// Writes a run with the `wanted` window. If the start can't have that window, as with a single node, it gets the
+/// window whose turn it is.
 pub(crate) fn write_window(script: &mut Script<'_>, wanted: Option<&'static Window>) {
     write(script, Starts::Young, |run, _| {
         let (window, turn) = match wanted {
@@ -106,15 +121,18 @@ fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
     let mut order =
         Vec::from_iter(windows.flat_map(|window| (0..weight(window)).map(move |number| (window, number))));
     order.sort_shared_by_key(|(window, number)| (4 * number + 1) * 1_000 / weight(window));
-    let (passes, place) = (run.seed / order.len() as u64, run.seed % order.len() as u64);
+    let passes = run.seed / order.len() as u64;
+    let place = run.seed % order.len() as u64;
     let (window, number) = order[place as usize];
     (window, passes * weight(window) + number)
 }
 
+/// Picks the shared start for this seed, and lets `faults` continue it.
 fn write(script: &mut Script<'_>, starts: Starts, faults: impl FnOnce(&mut ServerRun<'_>, Option<OldWalk>)) {
     let runs_per_round = script.runs_per_round;
     ServerRun::continuing(script, |run| {
-        let (round, place) = (run.seed / runs_per_round, run.seed % runs_per_round);
+        let round = run.seed / runs_per_round;
+        let place = run.seed % runs_per_round;
         let first_start = round * STARTS_PER_ROUND;
         let calibrated = start_of_short_runs(run.system, first_start);
         run.survey.calibration = calibrate(&calibrated);
@@ -123,8 +141,8 @@ fn write(script: &mut Script<'_>, starts: Starts, faults: impl FnOnce(&mut Serve
         let early = server.and_then(|server| start_for_early_run(&server.settings, place));
         let number = early.unwrap_or(place * STARTS_PER_ROUND / runs_per_round / step * step);
         let is_avoided = starts == Starts::OfUsualSize && early.is_none() && UNUSUAL_STARTS.contains(&number);
-        let mut start =
-            start_of_short_runs(run.system, first_start + number - if is_avoided { step } else { 0 });
+        let number_used = if is_avoided { number - step } else { number };
+        let mut start = start_of_short_runs(run.system, first_start + number_used);
         let among_old = place.checked_sub((OLD_START * runs_per_round).div_ceil(STARTS_PER_ROUND));
         let among_old = among_old.filter(|_| starts == Starts::YoungAndOld && number == OLD_START);
         let old = among_old.and_then(|number| grow_old(&mut start, round, number));
@@ -133,13 +151,12 @@ fn write(script: &mut Script<'_>, starts: Starts, faults: impl FnOnce(&mut Serve
                 .max(time_in_transit(&start));
         }
         // One run just after the middle of a round has a fault during its first start.
-        after_start(run, &start, place != runs_per_round * 8 / 15, |run| {
-            short_run(run, |run| faults(run, old))
-        });
+        let is_shared = place != runs_per_round * 8 / 15;
+        after_start(run, &start, is_shared, |run| short_run(run, |run| faults(run, old)));
     });
 }
 
-/// About the part of an update that is spent in links and disks, whose speeds differ from start to start.
+/// Estimates how long an update spends in links and disks, whose speeds differ from start to start.
 fn time_in_transit(start: &ServerRun<'_>) -> Span {
     let most =
         |time: &Distribution| if let Distribution::Uniform { max, .. } = time { *max } else { Span::ZERO };
@@ -147,6 +164,7 @@ fn time_in_transit(start: &ServerRun<'_>) -> Span {
     most(&scenario.network.latency) * if start.has_peers() { 2 } else { 0 } + most(&scenario.disk.sync) * 2
 }
 
+/// Chooses and surveys the cluster of the shared start with this seed.
 pub(super) fn start_of_short_runs(system: &SystemDescription, seed: u64) -> ServerRun<'_> {
     let mut start = ServerRun::new(seed, system);
     let mut sizes = cluster_sizes(&start);
@@ -162,6 +180,7 @@ pub(super) fn start_of_short_runs(system: &SystemDescription, seed: u64) -> Serv
     start
 }
 
+/// Surrounds the `faults` with what every short run has: fault points, host faults, operations and final checks.
 pub(super) fn short_run(run: &mut ServerRun<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
     await_start_and_recovery(run);
     choose_fault_points(run);
@@ -172,7 +191,7 @@ pub(super) fn short_run(run: &mut ServerRun<'_>, faults: impl FnOnce(&mut Server
     run.wait(start);
     faults(run);
     // The writes of background clients take time, and can hide a loss.
-    let has_own_load = run.window.is_none() || run.is_leaderless() || run.draw.one_in(2);
+    let has_own_load = run.window.is_none() || run.is_leaderless() || run.draw.one_in(QUIET_WINDOW_ODDS);
     let age = run.survey.start.age;
     if run.is_idle || Span::ZERO < age || has_own_load && !has_holding_clients(run) {
         run.scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(start - age));
@@ -180,17 +199,18 @@ pub(super) fn short_run(run: &mut ServerRun<'_>, faults: impl FnOnce(&mut Server
     run.end_at(run.last_time() + run.updates(4));
     many_stalls_without_clients(run);
     choose_final_checks(run);
-    leave_only_a_quorum(run, 4);
+    leave_only_a_quorum(run, BARE_QUORUM_ODDS);
 }
 
-/// Also chooses how far to trust the calibration.
+/// Chooses the nodes that the faults treat as the leader and a follower, and decides how far to trust the calibration.
 fn choose_leader_and_follower(run: &mut ServerRun<'_>) {
     let mut ranking = Vec::from_iter(run.survey.start.ranking.iter().copied().map(Target::Node));
     if ranking.is_empty() {
         ranking = run.all_nodes();
     }
     // The busiest node need not be the leader, and the calibration may then have missed the election.
-    let is_doubted = !run.survey.start.has_leader && run.draw.one_in(if run.is_leaderless() { 8 } else { 4 });
+    let doubt_odds = if run.is_leaderless() { DOUBT_ODDS_IF_LEADERLESS } else { DOUBT_ODDS };
+    let is_doubted = !run.survey.start.has_leader && run.draw.one_in(doubt_odds);
     if is_doubted {
         ranking.swap(0, run.draw.below(run.scenario.cluster.nodes) as usize);
     }
@@ -199,5 +219,6 @@ fn choose_leader_and_follower(run: &mut ServerRun<'_>) {
     }
     let followers = &ranking[1.min(ranking.len() - 1)..];
     run.leader = ranking[0];
-    run.follower = if run.draw.one_in(2) { followers[0] } else { run.draw.any_of(followers) };
+    run.follower =
+        if run.draw.one_in(BUSIEST_FOLLOWER_ODDS) { followers[0] } else { run.draw.any_of(followers) };
 }

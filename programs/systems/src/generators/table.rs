@@ -1,4 +1,5 @@
-//! The moves of each generator for servers, and its share of the mix. The search has their names and descriptions.
+//! Lists the generators for servers, with the function that writes each one's runs and its share of the mix. Their
+//! names and descriptions are in the search crate.
 
 use super::{each_exchange, first_faults, long_runs, short_runs, situations, upgrades, windows};
 use seaworthy_search::generators::language::script::Script;
@@ -9,7 +10,8 @@ use seaworthy_search::generators::{
 use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_search::subject::{StateMachines, Subject};
 
-/// A new generator takes its shares from others that apply to the same systems, because scripts rely on the sum for each system.
+/// One generator. A new generator must take its shares from others that apply to the same systems, because scripts rely
+/// on each system's total.
 struct Row {
     generator: &'static Generator,
     /// The runs per seed of the mix, for each [`Shape`].
@@ -17,9 +19,10 @@ struct Row {
     write: fn(&mut Script<'_>),
 }
 
+/// The kind of system, which decides the shares.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Shape {
-    /// A server that is no system file, so that no survey can observe it.
+    /// A server that is not described by a system file, so that no survey can observe it.
     WithGlue,
     /// Any system file that is neither of the following, such as a single node.
     Surveyed,
@@ -38,7 +41,7 @@ static ROWS: [Row; 9] = [
     Row { generator: &WINDOWS, shares: [0, 45, 20, 38], write: short_runs::write_any_window },
     Row { generator: &WALK, shares: [0, 45, 45, 38], write: short_runs::write_walk },
     Row { generator: &SITUATIONS, shares: [0, 0, 25, 0], write: short_runs::write_situations },
-    // It is in no mix, and shares its starts with `windows`.
+    // This generator is in no mix. It has the shares of `windows`, so that it uses the same starts.
     Row { generator: &EACH_EXCHANGE, shares: [0, 45, 20, 38], write: each_exchange::write },
 ];
 

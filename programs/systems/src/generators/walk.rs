@@ -3,8 +3,9 @@
 //! Each run draws a few kinds of moves, because faults mask each other (swarm testing). The gaps between them have every order of
 //! magnitude, from the time of a packet to far more than any timeout.
 //!
-//! A cluster hides most mistakes of one node. So the moves of a round mostly aim at the same node, which then often restarts. In most
-//! runs a minority is out all the time, and a round ends with a new quorum that depends on that node.
+//! A cluster hides most mistakes of a single node. So the moves of a round mostly target the same node, called the
+//! focus, which then often restarts. In most runs a minority is out all the time, and a round ends with a new quorum
+//! that depends on the focus.
 
 mod odds;
 
@@ -73,7 +74,7 @@ static UNSYNCED: [&Outage; 2] = [&HUNG_SYNC, &FAILED_SYNC];
 static MINORITIES: [&Outage; 10] =
     [&PARTITION, &PARTITION, &PARTITION, &PARTITION, &PARTITION, &BRIDGE, &BRIDGE, &KILL, &KILL, &PAUSE];
 
-/// The updates of a run go through one of these in turn.
+/// The patterns of updates. Each run chooses one, and cycles through it.
 const UPDATES: [&[Request]; 5] =
     [&[Write], &[Write], &[Write, WriteNewKey], &[WriteNewKey], &[WriteNewKey, WriteNewKey, Delete]];
 
@@ -83,9 +84,9 @@ const EARLY_UPDATES: usize = 18;
 struct Walk {
     odds: WalkOdds,
     kinds: Vec<(Move, u32)>,
-    /// How the node of a round restarts.
+    /// The outages with which a round can restart its node.
     endings: Vec<&'static Outage>,
-    /// How a minority is out.
+    /// The outage that keeps a minority out, if the walk has one.
     absence: Option<&'static Outage>,
     updates: &'static [Request],
     updates_made: usize,
@@ -100,19 +101,21 @@ struct Walk {
     awaits_long_outage: bool,
 }
 
-/// The moves of a short run.
+/// Writes the moves of a short run.
 pub(super) fn write(run: &mut ServerRun<'_>) {
-    let (has_clients, is_slow) = (run.system.declaration.has_clients, run.survey.calibration.starts_slowly());
+    let has_clients = run.system.declaration.has_clients;
+    let is_slow = run.survey.calibration.starts_slowly();
     let odds = WalkOdds::of(run);
     run.scenario.operations.fresh_keys = Ppm::ZERO;
+    // One run in 6 has a growing state, 3 use a single key, and 2 keep the keys that they drew.
     match run.draw.below(6) {
         0 => run.use_growing_state(),
         1..4 => run.use_one_key(),
         _ => {}
     }
-    // A power loss can tear such a value. The longer one has a page that no later update writes again.
+    // A power loss can tear a long value. The longer size includes a page that no later update writes again.
     if run.scenario.operations.value_size == 0 && run.draw.happens(odds.long_values) {
-        let bytes = run.draw.any_of(&[1_500, 9_000]);
+        let bytes = run.draw.any_of(&odds::LONG_VALUE_BYTES);
         run.use_values_of(bytes);
     }
     let runs_per_idle_one = if has_clients { 16 } else { 2 };
@@ -121,10 +124,11 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
         return long_outage_of_idle_system(run);
     }
     // The cost of a round grows with the cluster, and a round without an election is cheap.
-    let of_cluster = if run.is_leaderless() { 60 } else { 36 } / run.scenario.cluster.nodes.clamp(3, 9);
-    let of_server = if is_slow { 5 } else { of_cluster };
-    let most = if has_clients { of_server } else { 3 };
-    let (start, rounds) = (run.schedule.now, run.draw.between(most / 2, most));
+    let rounds_for_size = if run.is_leaderless() { 60 } else { 36 } / run.scenario.cluster.nodes.clamp(3, 9);
+    let rounds_with_clients = if is_slow { 5 } else { rounds_for_size };
+    let most = if has_clients { rounds_with_clients } else { 3 };
+    let start = run.schedule.now;
+    let rounds = run.draw.between(most / 2, most);
     make_rounds(run, rounds);
     if run.can_change_members() && run.draw.happens(odds.changes_members) {
         run.starting_at(start, ServerRun::change_members);
@@ -133,8 +137,8 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
     }
 }
 
-/// The system has had some work, and then gets none while a node or a service is out, often with one more node. Such runs go through
-/// all of these in turn.
+/// Gives the system some work, and then leaves it idle while a node or a service is out, often together with one more
+/// node. Successive idle runs cycle through the nodes and the kinds of outage.
 fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
     let odds = WalkOdds::of(run);
     run.is_idle = true;
@@ -147,7 +151,8 @@ fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
     let mut nodes = run.all_nodes();
     nodes.retain(|node| !run.has_test_commands_at(*node) || run.services().len() == 1);
     let node = if nodes.is_empty() { run.leader } else { run.draw.in_turn(&nodes) };
-    let (absence, length) = (run.draw.in_turn(&absences), run.long_length());
+    let absence = run.draw.in_turn(&absences);
+    let length = run.long_length();
     let mut out = if run.draw.happens(odds.idle_service_out) { run.service_of(node) } else { vec![node] };
     nodes.retain(|other| !out.contains(other));
     if run.draw.in_turn(&[false, true]) && !nodes.is_empty() {
@@ -185,7 +190,7 @@ fn choose_kinds(run: &mut ServerRun<'_>) -> Vec<(Move, u32)> {
     let count = rest.len().min(run.draw.between(3, 7) as usize);
     let choose = |number| {
         let weights = Vec::from_iter(rest.iter().map(|(_, weight)| *weight).enumerate());
-        // The first kind goes by turns, so that a short sweep has each.
+        // The seed decides the first kind, so that even a short sweep tries every kind.
         rest.remove(if number == 0 { run.seed as usize % rest.len() } else { run.draw.of(&weights) })
     };
     (0..count).map(choose).collect()
@@ -222,22 +227,24 @@ impl Walk {
         }
     }
 
-    /// Up to two moves, often a restart, often another quorum, and then reads.
+    /// Makes up to two moves, often restarts the focus, often changes the quorum, and then reads.
     fn round(&mut self, run: &mut ServerRun<'_>) {
         if run.draw.happens(self.odds.new_focus) {
             self.focus = run.draw.any_of(&self.quorum);
         }
-        for _ in 0..run.draw.of(&[(1, 3), (2, 2)]).min(self.kinds.len()) {
+        let moves = run.draw.of(&odds::MOVES_PER_ROUND).min(self.kinds.len());
+        for _ in 0..moves {
             let kind = run.draw.of(&self.kinds);
             self.make(run, kind);
             if run.draw.happens(self.odds.rejoins_between_moves) {
                 run.wait(run.time_to_rejoin());
             }
-            if run.draw.happens(if kind == Command {
+            let new_focus = if kind == Command {
                 self.odds.new_focus_after_command
             } else {
                 self.odds.new_focus_after_move
-            }) {
+            };
+            if run.draw.happens(new_focus) {
                 self.focus = run.any_node();
             }
         }
@@ -252,7 +259,7 @@ impl Walk {
         if run.draw.happens(self.odds.changes_quorum) {
             self.change_quorum(run);
         }
-        // Otherwise the next round meets the election or the recovery.
+        // Without the wait below, the next round begins during the election or the recovery.
         if run.draw.happens(self.odds.skips_recovery) {
             return run.wait(run.survey.calibration.restart);
         }
@@ -266,8 +273,13 @@ impl Walk {
 
     fn make(&mut self, run: &mut ServerRun<'_>, kind: Move) {
         // Updates are in progress when the move comes, or have just ended.
-        let (count, moment) = (run.draw.of(&[(0, 2), (1, 4), (2, 2)]), run.moment());
-        let nodes = run.draw.of(&[(&[self.focus][..], 2), (&self.quorum, 1), (&[], 2)]).to_vec();
+        let count = run.draw.of(&odds::UPDATES_BEFORE_MOVE);
+        let moment = run.moment();
+        let [at_focus, at_quorum, anywhere] = odds::UPDATE_TARGET_WEIGHTS;
+        let nodes = run
+            .draw
+            .of(&[(&[self.focus][..], at_focus), (&self.quorum, at_quorum), (&[], anywhere)])
+            .to_vec();
         self.update(run, &nodes, count, moment / 4);
         run.wait(moment);
         let has_restarts = !self.endings.is_empty() && run.allows(&POWER_LOSS);
@@ -286,13 +298,16 @@ impl Walk {
             Command => {
                 let running = run.nodes_but(&run.nodes_with(&ENDINGS));
                 let one = [if running.contains(&self.focus) { self.focus } else { Target::Any }];
-                let nodes = run.draw.of(&[(&one[..], 4), (&[Target::Leader], 1), (&running, 2)]);
+                let [at_one, at_leader, at_all] = odds::COMMAND_TARGET_WEIGHTS;
+                let nodes =
+                    run.draw.of(&[(&one[..], at_one), (&[Target::Leader], at_leader), (&running, at_all)]);
                 run.give_any_command(nodes);
             }
             Backlog => {
                 let count = run.draw.any_magnitude(3) * 4;
-                let (count, clients) = (run.affordable(count), run.draw.any_of(&[3, 6]));
-                let length = run.updates(count) / run.draw.any_of(&[1, 16]);
+                let count = run.affordable(count);
+                let clients = run.draw.any_of(&odds::BACKLOG_CLIENTS);
+                let length = run.updates(count) / run.draw.any_of(&odds::BACKLOG_SPEEDS);
                 for (updates, count) in [(self.updates, count / 4), (&[Write], count - count / 4)] {
                     run.load(
                         Load::of(updates, count).at(&[Target::Leader]).by_clients(clients).over(length / 2),
@@ -307,9 +322,10 @@ impl Walk {
         }
     }
 
-    /// The power fails when updates have met the `outage`, and before that ends.
+    /// Makes an update during the `outage`, and cuts the power before the outage ends.
     fn lose_unsynced_updates(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage) {
-        let (node, update) = ([self.node_for(run, &POWER_LOSS)], run.update_time());
+        let node = [self.node_for(run, &POWER_LOSS)];
+        let update = run.update_time();
         run.begin_for(outage, &node, update * 4);
         self.update(run, &self.quorum.clone(), 1, Span::ZERO);
         run.wait(update * 3);
@@ -326,7 +342,7 @@ impl Walk {
         let length = if is_long {
             run.long_length()
         } else if outage.process == Process::MayEnd && has_clients {
-            // The fault needs updates to meet.
+            // The fault has no effect unless some updates happen meanwhile.
             run.update_time() * 4
         } else if run.draw.happens(outlasts_failover) {
             run.failover()
@@ -364,26 +380,30 @@ impl Walk {
         }
         let mut nodes = run.shuffled(run.replicas());
         if absence == &BRIDGE {
-            (self.focus, self.minority) = (nodes[0], Some(run.begin(absence, &nodes[..1])));
+            self.focus = nodes[0];
+            self.minority = Some(run.begin(absence, &nodes[..1]));
             return;
         }
         let stays = run.draw.happens(self.odds.focus_stays_in_quorum).then_some(self.focus);
         nodes.sort_shared_by_key(|node| (was_out.contains(node), Some(*node) == stays));
         nodes.truncate(if run.draw.happens(self.odds.all_together) { 0 } else { (nodes.len() - 1) / 2 });
-        (self.quorum, self.minority) = (run.nodes_but(&nodes), Some(run.begin(absence, &nodes)));
+        self.quorum = run.nodes_but(&nodes);
+        self.minority = Some(run.begin(absence, &nodes));
         // A node that has left takes updates which reach no quorum.
         if !nodes.is_empty() && run.draw.happens(self.odds.updates_outside_quorum) {
             let is_one = run.is_leaderless() || run.survey.calibration.starts_slowly();
-            let count = if is_one { 1 } else { run.draw.any_of(&[3, 9]) };
+            let count = if is_one { 1 } else { run.draw.any_of(&odds::UPDATES_OUTSIDE_QUORUM) };
             run.load(Load::of(&[Write], count.into()).at(&nodes[..1]).by_clients(count));
         }
-        // The next round often meets a node that is catching up.
+        // The next round often targets a node that is catching up.
         self.focus = run.draw.any_of(if was_out.is_empty() { &self.quorum } else { &was_out });
     }
 
-    /// Mostly one node. Otherwise two, a whole service, or all.
+    /// Draws the nodes of an outage. That is usually one node, and otherwise two, a whole service, or all. If a
+    /// minority is already out, the larger choices are three times rarer.
     fn nodes_for(&mut self, run: &mut ServerRun<'_>, outage: &Outage) -> Vec<Target> {
-        let (node, possible) = (self.node_for(run, outage), run.nodes_for(outage));
+        let node = self.node_for(run, outage);
+        let possible = run.nodes_for(outage);
         let can_follow_leader = outage.process == Process::Ends || outage == &PAUSE || outage == &HUNG_SYNC;
         let mut nodes = match run.draw.below(if self.absence.is_some() { 24 } else { 8 }) {
             0 if can_follow_leader && run.survey.start.has_leader => return vec![Target::Leader],
@@ -396,7 +416,8 @@ impl Walk {
         nodes
     }
 
-    /// The node of the round, unless that is exempt. The host of the tests is not what is tested, so it is seldom chosen.
+    /// Returns the focus, after redrawing it if it is exempt from the outage. The node that runs the tests is not under
+    /// test itself, so it is seldom chosen.
     fn node_for(&mut self, run: &mut ServerRun<'_>, outage: &Outage) -> Target {
         let possible = run.nodes_for(outage);
         if !possible.contains(&self.focus) || run.has_test_commands_at(self.focus) {
@@ -410,7 +431,7 @@ impl Walk {
         run.wait(run.update_time() * 2);
     }
 
-    /// Lets `length` pass, in which so many updates begin.
+    /// Lets `length` pass, during which `count` updates begin.
     fn update(&mut self, run: &mut ServerRun<'_>, nodes: &[Target], count: u64, length: Span) {
         for _ in 0..count {
             let updates = if self.updates_made < EARLY_UPDATES { self.updates } else { &[Write] };

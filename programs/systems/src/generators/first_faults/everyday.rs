@@ -1,8 +1,8 @@
 //! The faults that every deployed application meets: a dependency hangs or fails many times in a row, and a service receives
 //! SIGTERM between two calls. Unlike an interrupted write, they also matter for reads and polls.
 //!
-//! Each function returns the runs that together try all of its faults, the most promising first. `pass` says how often a sweep has
-//! been through those runs, and doesn't change their number.
+//! Each public function returns the runs that together try all of its faults, the most promising first. `pass` counts
+//! how often the sweep has been through those runs, and doesn't change their number.
 
 use super::{Starts, affordable_starts, most_suite_starts};
 use crate::generators::parts::ServerRun;
@@ -20,23 +20,24 @@ use seaworthy_terms::TestKind;
 /// A service gets this much more time to recover, so that it passes with a generous timeout or a long backoff.
 pub(super) const LONGEST_TIMEOUT: Span = Span::seconds(300);
 
-/// One run has so many hangs of calls that tests cause, or so many stops. Each costs a start of a driver.
+/// The most hung calls, and the most stops, in one run. Each costs a start of a driver.
 const HANGS_PER_RUN: usize = 4;
 const STOPS_PER_RUN: usize = 6;
 
-/// The different calls that fail together in one run, and the polls that hang together.
+/// How many different calls fail together in one run, and how many polls hang together.
 const CALLS_PER_RUN: usize = 3;
 
-/// A call fails so often in a row, which is more than the usual size of a pool or the usual number of retries.
+/// How often a call fails in a row. This exceeds the usual size of a pool and the usual number of retries.
 const STREAK: usize = 20;
 
-/// A driver may give up at its first error, so it starts so often for one streak.
+/// How often a driver starts during one streak, because it may give up at its first error.
 const STARTS_PER_STREAK: usize = 12;
 
 /// A streak of failed polls ends after this time at the latest.
 const STREAK_TIME_MAX: Span = Span::seconds(60);
 
-/// A reply never comes. In every second pass, and if the callee can't lose power, it is only late.
+/// The runs in which a reply never comes. In every second pass, and if the callee can't lose power, the reply is only
+/// late.
 pub(super) fn hangs(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> Vec<Starts> {
     let hang = |point: &ExchangePoint| {
         let fault = first_possible(start, point, [Hang, DelayReply], pass)?;
@@ -60,7 +61,7 @@ pub(super) fn hangs(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> Vec
     (0..count).map(run).collect()
 }
 
-/// SIGTERM arrives with a reply, or while a service holds accepted work only in memory.
+/// The runs in which SIGTERM arrives together with a reply, or while a service holds accepted work only in memory.
 pub(super) fn stops(start: &ServerRun<'_>, ready: &ReadySuite, _pass: u64) -> Vec<Starts> {
     let mut calls = different_calls(start, ready);
     calls.retain(|point| start.can_interrupt(point, StopCaller));
@@ -73,17 +74,18 @@ pub(super) fn stops(start: &ServerRun<'_>, ready: &ReadySuite, _pass: u64) -> Ve
     let in_memory =
         ready.moments.iter().filter(|it| it.file_operation.is_none() && stoppable.contains(&it.nodes[0]));
     let in_memory = in_memory.map(|moment| (moment.driver, AimedFault::Stop(moment.clone())));
-    // The first of those comes early, and the others must not crowd out the calls.
+    // One stop with work in memory comes first. The others come last, so that they don't crowd out the calls.
     let all = Vec::from_iter(in_memory.clone().take(1).chain(at_calls).chain(in_memory.skip(1)));
     all.chunks(STOPS_PER_RUN)
         .map(|faults| share_starts(ready, faults.iter().cloned(), most_suite_starts))
         .collect()
 }
 
-/// The same calls fail again and again, while new connections succeed. In every second pass, they take effect first.
+/// The runs in which the same calls fail again and again, while new connections succeed. In every second pass, the
+/// calls take effect before they fail.
 ///
-/// A failed call hides the later ones of its test, so each dependency gets its own runs. The requests that only read get further
-/// ones, because a test usually has to write something first.
+/// A failed call hides the later calls of its test, so each dependency gets its own runs. Read-only requests get
+/// separate runs too, because a test usually has to write something first.
 pub(super) fn streaks(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> Vec<Starts> {
     let streak = |point: &ExchangePoint| {
         let point = ExchangePoint { nth: 1, ..point.clone() };
@@ -100,7 +102,7 @@ pub(super) fn streaks(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> V
         has_same_ends(one, other) && one.driver == other.driver && only_reads(one) == only_reads(other)
     });
     groups.sort_shared_by_key(|group| only_reads(group[0]));
-    let of_group = |group: &Vec<&ExchangePoint>| {
+    let starts_for_group = |group: &Vec<&ExchangePoint>| {
         let mut starts = Starts::new();
         add_together(ready, &mut starts, group.iter().take(CALLS_PER_RUN).filter_map(|point| streak(point)));
         let driver = group[0].driver;
@@ -111,7 +113,7 @@ pub(super) fn streaks(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> V
         starts.resize(count, (driver, Vec::new()));
         starts
     };
-    let mut runs = Vec::from_iter(groups.iter().map(of_group));
+    let mut runs = Vec::from_iter(groups.iter().map(starts_for_group));
     let polls =
         Vec::from_iter(dependencies_in_turn(ready.polls.iter().collect()).into_iter().filter_map(streak));
     for (number, polls) in polls.chunks(CALLS_PER_RUN).enumerate() {
@@ -123,7 +125,7 @@ pub(super) fn streaks(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> V
     runs
 }
 
-/// The first of two faults that a call can have. In every second pass, the other one is preferred.
+/// Returns the first of two faults that can interrupt a call. Every second pass prefers the other fault.
 fn first_possible(
     start: &ServerRun<'_>,
     point: &ExchangePoint,
@@ -134,18 +136,18 @@ fn first_possible(
     faults.into_iter().find(|fault| start.can_interrupt(point, *fault))
 }
 
-/// The time until a poll is next made. A driver causes any other call at once.
+/// The time until a poll is next made. It is zero for any other call, which a driver causes at once.
 fn interval_of(ready: &ReadySuite, point: &ExchangePoint) -> Span {
     if ready.polls.contains(point) { whole_micros(point.delay) } else { Span::ZERO }
 }
 
-/// The first of each call that the drivers make a service send.
+/// The distinct calls that the drivers make a service send. Each is represented by its first exchange.
 fn different_calls<'r>(start: &ServerRun<'_>, ready: &'r ReadySuite) -> Vec<&'r ExchangePoint> {
     let calls = ready.exchanges.iter().filter(|point| !start.has_test_commands_at(point.callers[0]));
     grouped(calls.collect(), ExchangePoint::is_same_call).into_iter().map(|same| same[0]).collect()
 }
 
-/// Each pair of services has one call before any pair has its second.
+/// Reorders the calls so that every pair of services has one call before any pair has its second.
 fn dependencies_in_turn(points: Vec<&ExchangePoint>) -> Vec<&ExchangePoint> {
     let groups = grouped(points, has_same_ends);
     let mut points = Vec::from_iter(groups.into_iter().flat_map(|group| group.into_iter().enumerate()));
@@ -157,7 +159,7 @@ fn has_same_ends(one: &ExchangePoint, other: &ExchangePoint) -> bool {
     one.callers == other.callers && one.callees == other.callees
 }
 
-/// The groups are in the order of their first points.
+/// Groups the points that are alike. The groups are in the order of their first points.
 fn grouped(
     points: Vec<&ExchangePoint>,
     is_alike: impl Fn(&ExchangePoint, &ExchangePoint) -> bool,
@@ -172,7 +174,7 @@ fn grouped(
     groups
 }
 
-/// Adds one start with all of these faults. A singleton can't start again, so it gets them with the start that it has.
+/// Adds one start with all of these faults. A singleton can't start twice, so the faults join its existing start.
 fn add_together(ready: &ReadySuite, starts: &mut Starts, faults: impl Iterator<Item = (usize, AimedFault)>) {
     let (drivers, faults): (Vec<usize>, Vec<AimedFault>) = faults.unzip();
     let Some(&driver) = drivers.first() else { return };
@@ -183,7 +185,8 @@ fn add_together(ready: &ReadySuite, starts: &mut Starts, faults: impl Iterator<I
     }
 }
 
-/// A poller that has stopped shows only in work that comes later. A suite runs again by itself, but a driver does not.
+/// Adds one more start of each repeatable driver, because only later work reveals a poller that has stopped. A suite
+/// runs again by itself.
 fn with_work_afterwards(ready: &ReadySuite, mut starts: Starts) -> Starts {
     let is_repeatable = |driver: &usize| {
         !matches!(ready.drivers[*driver].0.kind, TestKind::Suite | TestKind::SingletonDriver)

@@ -10,14 +10,16 @@ use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_terms::TestKind;
 
-/// The time from the end of a driver's work to a power loss. Stores that sync on a timer take longer.
+/// The time from the end of a driver's work to a power loss. It is shorter than the interval of stores that sync on a
+/// timer.
 const BEFORE_POWER_LOSS: Span = Span::millis(50);
 
+/// A fault that is timed to a driver's work.
 #[derive(Clone, Debug)]
 pub(crate) enum AimedFault {
-    /// A reply that is late or never comes is awaited for the given time.
+    /// An exchange is interrupted. If its reply is late or never comes, the caller waits for the given time.
     Exchange(ExchangePoint, ExchangeFault, Span),
-    /// So many exchanges in a row fail, which is expected to take the given time.
+    /// This many exchanges in a row fail, which is expected to take the given time.
     Streak(ExchangePoint, ExchangeFault, usize, Span),
     /// The service ends, by a kill or by a power loss.
     End(Moment, FileFault),
@@ -27,8 +29,8 @@ pub(crate) enum AimedFault {
     PowerLossAfterwards,
 }
 
-/// Gives each fault a start of the driver at its position. A singleton runs once and a suite is costly, so their faults may have to
-/// share starts.
+/// Gives each fault its own start of the driver with the given index. A singleton runs only once and a suite is costly,
+/// so their faults may have to share starts.
 pub(crate) fn share_starts(
     ready: &ReadySuite,
     faults: impl Iterator<Item = (usize, AimedFault)>,
@@ -58,7 +60,7 @@ impl ServerRun<'_> {
         let caller = point.callers[0];
         let callee = point.callees[0];
         let has_moment = match fault {
-            // Only its reply tells a poll that finds work from the others.
+            // A poll that finds work can be recognized only by its reply, which is too late for losing the request.
             ExchangeFault::LoseRequest => point.min_reply_bytes.is_none(),
             _ => point.has_reply,
         };
@@ -68,7 +70,8 @@ impl ServerRun<'_> {
             && fault.victims(caller, callee).iter().all(|node| allows(node, fault.kind()))
     }
 
-    /// Each start has the position of its driver. The services get the time `rest` to recover from each fault.
+    /// Schedules the `starts`, each of which has a driver's index and its faults. The services get the time `rest` to
+    /// recover from each fault.
     pub(crate) fn start_drivers_with(&mut self, starts: Vec<(usize, Vec<AimedFault>)>, rest: Span) {
         let Some(ready) = self.survey.start.suite.clone() else { return };
         self.starts_own_drivers = true;
@@ -77,11 +80,13 @@ impl ServerRun<'_> {
         for (driver, faults) in starts {
             let (command, pace) = &ready.drivers[driver];
             // A worker may go on long after the driver has exited.
-            let of_exchanges = ready.exchanges.iter().filter(|it| it.driver == driver).map(|it| it.delay);
-            let of_moments = ready.moments.iter().filter(|it| it.driver == driver).map(|it| it.delay);
-            let length =
-                whole_micros(of_exchanges.chain(of_moments).chain(pace.length).max().unwrap_or_default());
-            // The survey has listed a second run too. The first one opens connections and fills caches.
+            let exchange_delays = ready.exchanges.iter().filter(|it| it.driver == driver).map(|it| it.delay);
+            let moment_delays = ready.moments.iter().filter(|it| it.driver == driver).map(|it| it.delay);
+            let length = whole_micros(
+                exchange_delays.chain(moment_delays).chain(pace.length).max().unwrap_or_default(),
+            );
+            // The survey measured the driver's second run, so the driver first runs once to open connections and fill
+            // caches.
             if !matches!(command.kind, TestKind::Suite | TestKind::SingletonDriver)
                 && !warm_drivers.contains(&driver)
             {
@@ -141,7 +146,8 @@ impl ServerRun<'_> {
                         after_growth: false,
                     });
                 }
-                // A driver that has to wait for the one before reaches the operation later.
+                // The node is restarted twice, because a driver that has to wait for the previous one reaches the
+                // operation later.
                 for wait in [whole_micros(delay) + outage, length + outage * 4] {
                     self.starting_at(self.schedule.now + wait, |run| run.act(Action::Restart(nodes.clone())));
                 }

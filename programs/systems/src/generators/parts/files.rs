@@ -1,4 +1,4 @@
-//! The file operations for which a fault can wait, as the survey has counted them.
+//! Aims faults at the file operations that the survey has counted.
 
 use super::ServerRun;
 use super::survey_results::Occasion;
@@ -6,6 +6,18 @@ use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::scenarios::model::{Action, FileFault};
 use seaworthy_engine::scenarios::scalar::Target;
 
+// A fault waits for the nth operation. These are the choices for the upper bound of n when the survey has no count.
+/// The survey sees no reads, and a small file takes only one.
+const READ_COUNT_CHOICES: [u64; 4] = [1, 1, 3, 12];
+const SYNC_COUNT_CHOICES: [u64; 3] = [3, 6, 12];
+const OPERATION_COUNT_CHOICES: [u64; 3] = [8, 16, 40];
+
+// The relative frequencies of the occasions for a fault.
+const WRITES_WEIGHT: u32 = 3;
+const START_WEIGHT: u32 = 2;
+const STOP_WEIGHT: u32 = 1;
+/// The operator's commands share this weight.
+const COMMANDS_WEIGHT: u32 = 6;
 impl ServerRun<'_> {
     pub(crate) fn works_on_files(&self) -> bool {
         self.scenario.disk.files && !self.occasions(FileFault::Crash).is_empty()
@@ -20,29 +32,30 @@ impl ServerRun<'_> {
     /// The occasions on which a fault can happen, each with its weight.
     pub(crate) fn occasions(&self, fault: FileFault) -> Vec<(Occasion, u32)> {
         let commands = self.system.declaration.operator_commands().len();
-        let mut all = vec![(Occasion::Writes, 3), (Occasion::Start, 2)];
-        all.extend(self.system.supports(FaultKind::Stop).then_some((Occasion::Stop, 1)));
+        let mut all = vec![(Occasion::Writes, WRITES_WEIGHT), (Occasion::Start, START_WEIGHT)];
+        all.extend(self.system.supports(FaultKind::Stop).then_some((Occasion::Stop, STOP_WEIGHT)));
         if self.system.supports(FaultKind::Operate) {
             all.extend(
-                (0..commands).map(|position| (Occasion::Command(position), 6_u32.div_ceil(commands as u32))),
+                (0..commands)
+                    .map(|position| (Occasion::Command(position), COMMANDS_WEIGHT.div_ceil(commands as u32))),
             );
         }
         all.retain(|(occasion, _)| self.counted(fault, *occasion) != Some(0));
         all
     }
 
-    /// The number of any of the operations of an occasion.
+    /// Draws which of an occasion's file operations the fault waits for, counting from 1.
     pub(super) fn any_file_operation(&mut self, fault: FileFault, occasion: Occasion) -> u32 {
         let most = match self.counted(fault, occasion) {
-            // The survey sees no reads, and a small file takes only one.
-            _ if fault == FileFault::FailRead => self.draw.any_of(&[1, 1, 3, 12]),
+            _ if fault == FileFault::FailRead => self.draw.any_of(&READ_COUNT_CHOICES),
             Some(count) => count.max(1).into(),
-            None => self.draw.any_of(if counts_syncs(fault) { &[3, 6, 12] } else { &[8, 16, 40] }),
+            None if counts_syncs(fault) => self.draw.any_of(&SYNC_COUNT_CHOICES),
+            None => self.draw.any_of(&OPERATION_COUNT_CHOICES),
         };
         self.draw.between(1, most) as u32
     }
 
-    /// Lets a fault wait for any of the operations of an occasion.
+    /// Arms a fault that waits for a random file operation of an occasion.
     pub(crate) fn await_file_operation(&mut self, node: Target, fault: FileFault, occasion: Occasion) {
         let nth = self.any_file_operation(fault, occasion);
         self.act(Action::FileFault { node, fault, nth, counts_all: false, after_growth: false });

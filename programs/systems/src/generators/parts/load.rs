@@ -1,4 +1,4 @@
-//! What clients ask around the faults, and the keys and values that they use.
+//! Schedules the clients' requests around the faults, and chooses the keys and values that they use.
 
 use super::ServerRun;
 use super::outages::number_of;
@@ -9,29 +9,31 @@ use seaworthy_engine::base::workloads::Kind;
 use seaworthy_engine::scenarios::random_operations::COLD_KEY;
 use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 
-/// The clients that the start of a run has already used. Each further one is a new process, which is expensive.
+/// The size of values in a growing state, in bytes, with the weight of each choice.
+const GROWING_VALUE_WEIGHTS: [(u64, u32); 2] = [(0, 1), (30_000, 3)];
+/// How many clients the start of a run has already used. Each further client is a new process, which is expensive.
 pub(crate) const STARTED_CLIENTS: u32 = 3;
 
-/// Some operations, each of which begins at any time within the length of the load.
+/// A batch of operations, each of which begins at a random time within `length`.
 pub(crate) struct Load {
-    /// The operations go through these in turn.
+    /// The operations cycle through these kinds of requests.
     requests: &'static [Request],
     count: u64,
-    /// Each operation goes to any of them. If it is empty, to any node.
+    /// Each operation goes to a random one of these nodes, or to any node if the list is empty.
     nodes: Vec<Target>,
-    /// The clients of each of the nodes, if there are more than usual.
+    /// The number of clients per node, if it differs from the usual one.
     clients: Option<u32>,
     length: Span,
 }
 
-/// Each workload has an operation of each sort.
+/// A kind of request. Every workload has an operation for each kind.
 #[derive(Clone, Copy)]
 pub(crate) enum Request {
     Read,
     /// Reads one of the most recently updated keys.
     ReadRecent,
     Write,
-    /// No later write hides the loss of this one.
+    /// Writes a new key, so that no later write can hide the loss of this one.
     WriteNewKey,
     /// Deletes the oldest of the recently updated keys.
     Delete,
@@ -54,7 +56,7 @@ impl Load {
         Self::of(&[Write, Read], count)
     }
 
-    /// Reads and both sorts of writes, by few clients at any running nodes.
+    /// Reads and both kinds of writes, which a few clients send to any running nodes.
     pub(crate) fn burst(count: u64) -> Self {
         Self::of(&[Read, WriteNewKey, Read, Write, WriteNewKey], count).at(&[Target::Any])
     }
@@ -73,7 +75,7 @@ impl Load {
 }
 
 impl ServerRun<'_> {
-    /// Adds a load, and lets its length pass.
+    /// Schedules a load, and advances the current time by its length.
     pub(crate) fn load(&mut self, Load { requests, count, mut nodes, clients, length }: Load) {
         let roles = self.system.declaration.roles;
         let is_asked =
@@ -103,36 +105,40 @@ impl ServerRun<'_> {
         self.wait(length);
     }
 
-    /// Clients take turns, and each node has its own, so that one which does not answer holds up few other requests. A server that
-    /// starts slowly has fewer, because its clients mostly do so too.
+    /// Picks the client for the next request to `node`. Each node has its own clients, which take turns, so that an
+    /// unresponsive node holds up few other requests. A server that starts slowly gets fewer clients, because those
+    /// usually start slowly too.
     fn next_client(&mut self, node: Target, clients: Option<u32>) -> u32 {
-        let (nodes, number) = (self.scenario.cluster.nodes as u32, number_of(node));
+        let nodes = self.scenario.cluster.nodes as u32;
+        let number = number_of(node);
         let turn = *self.requests.entry(number).and_modify(|count| *count += 1).or_default();
         let first = if self.node_with_own_clients == Some(node) { STARTED_CLIENTS } else { 0 };
         let Some(number) = number else { return first + turn % clients.unwrap_or(STARTED_CLIENTS) };
-        // A long run has busy clients too, so the ones of its shared start are enough.
+        // A long run has busy clients too, so the clients of its shared start are enough.
         let is_long = self.schedule.end.is_some() && self.scenario.shared_start.is_some();
         let in_all = if is_long || self.survey.calibration.starts_slowly() {
             STARTED_CLIENTS
         } else {
             3 * nodes.clamp(2, 3)
         };
-        number as u32 - 1 + turn % clients.unwrap_or(in_all.div_ceil(nodes)) * nodes
+        let clients_per_node = clients.unwrap_or(in_all.div_ceil(nodes));
+        number as u32 - 1 + turn % clients_per_node * nodes
     }
 
-    /// A node that returns may still believe what it did before. So its requests are already waiting for it.
+    /// Sends reads just before the nodes return, because a returning node may still answer from its outdated state.
     pub(crate) fn read_on_return(&mut self, nodes: &[Target]) {
         self.starting_at(self.schedule.now - Span::millis(3), |run| run.load(Load::reads(2).at(nodes)));
     }
 
-    /// Lets all operations meet on one key, so that each read shows whether its node is behind.
+    /// Makes all operations use one key, so that each read shows whether its node is behind.
     pub(crate) fn use_one_key(&mut self) {
         if !self.system.declaration.workloads().is_empty() {
-            (self.scenario.operations.keys, self.scenario.operations.fresh_keys) = (1, Ppm::ZERO);
+            self.scenario.operations.keys = 1;
+            self.scenario.operations.fresh_keys = Ppm::ZERO;
         }
     }
 
-    /// Makes values as long as this, or as the server allows.
+    /// Makes values `bytes` long, or as long as the server allows.
     pub(crate) fn use_values_of(&mut self, bytes: u64) {
         let system = &self.system.declaration;
         if let Some(server) = system.server.as_ref().filter(|_| !system.workloads().is_empty()) {
@@ -140,19 +146,20 @@ impl ServerRun<'_> {
         }
     }
 
-    /// Prefers operations that add and delete keys. Mostly their values are so long that a transfer has several parts.
+    /// Prefers operations that add and delete keys. Their values are usually so long that a state transfer has several
+    /// parts.
     pub(crate) fn use_growing_state(&mut self) {
         let mut kinds = Vec::from_iter(self.system.declaration.workloads().iter().map(|it| it.kind()));
         kinds.retain(|kind| matches!(kind, Kind::Register | Kind::Log));
         if !kinds.is_empty() {
             self.scenario.operations.workloads = vec![self.draw.any_of(&kinds)];
             self.scenario.operations.fresh_keys = Ppm::new(900_000);
-            let bytes = self.draw.of(&[(0, 1), (30_000, 3)]);
+            let bytes = self.draw.of(&GROWING_VALUE_WEIGHTS);
             self.use_values_of(bytes);
         }
     }
 
-    /// Costly operations would take most of the time of a run, so there are fewer.
+    /// Reduces a number of operations if they are costly, because they would otherwise take most of a run's time.
     pub(crate) fn affordable(&self, operations: u64) -> u64 {
         let are_costly = self.system.declaration.server.as_ref().is_some_and(|it| it.has_costly_operations);
         if are_costly { operations / 4 } else { operations }

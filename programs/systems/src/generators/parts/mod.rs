@@ -23,10 +23,11 @@ use std::collections::BTreeMap;
 use std::mem::swap;
 use survey_results::Survey;
 
-/// The faults begin after so many election timeouts. If a survey finds that the cluster is not ready by then, all are postponed.
+/// The faults begin after this many election timeouts. If a survey finds that the cluster is not ready by then, they
+/// are all postponed.
 pub(crate) const START: u64 = 2;
 
-/// A scenario for a server while it is being drawn. It has the state of a [`Script`], but none of the moves for a Raft.
+/// Builds a scenario for a server. It has the same state as a [`Script`], but none of the methods that steer a Raft.
 pub(crate) struct ServerRun<'a> {
     pub(crate) seed: u64,
     pub(crate) system: &'a SystemDescription,
@@ -44,18 +45,20 @@ pub(crate) struct ServerRun<'a> {
     pub(crate) starts_own_drivers: bool,
     /// The name of the window, if the run has one.
     pub(crate) window: Option<&'static str>,
-    /// A named node whose requests may hang, so that they must not hold up the clients of other nodes.
+    /// A target whose requests may hang. It gets separate clients, so that it doesn't hold up requests to other nodes.
     pub(crate) node_with_own_clients: Option<Target>,
     periods: Vec<periods::Period>,
-    /// The requests so far to the node of each number, and to roles.
+    /// How many requests each node has been sent, by its number. `None` counts those to targets such as "the leader".
     requests: BTreeMap<Option<u64>, u32>,
 }
 
 impl<'a> ServerRun<'a> {
     pub(crate) fn new(seed: u64, system: &'a SystemDescription) -> Self {
         let Script { draw, scenario, schedule, .. } = Script::new(seed, system);
-        let (leader, follower) = (Target::Node(1), Target::Node(1));
-        let (survey, periods) = (Survey::default(), Vec::new());
+        let leader = Target::Node(1);
+        let follower = Target::Node(1);
+        let survey = Survey::default();
+        let periods = Vec::new();
         Self {
             seed,
             system,
@@ -74,14 +77,15 @@ impl<'a> ServerRun<'a> {
         }
     }
 
-    /// Lets `write` go on with the scenario of `script`.
+    /// Lets `write` continue the scenario of `script`, and hands the result back to the script.
     pub(crate) fn continuing<T>(script: &mut Script<'a>, write: impl FnOnce(&mut Self) -> T) -> T {
         let mut run = Self::new(script.seed, script.system);
         run.exchange_state(script);
         let result = write(&mut run);
         run.write_outages();
         run.exchange_state(script);
-        (script.delay, script.window) = (run.survey.start.delay, run.window);
+        script.delay = run.survey.start.delay;
+        script.window = run.window;
         result
     }
 
@@ -98,18 +102,20 @@ impl<'a> ServerRun<'a> {
 
     /// Sets the end of the faults. Later actions are left out.
     pub(crate) fn end_at(&mut self, end: Span) {
-        (self.scenario.duration, self.schedule.end) = (end, Some(end));
+        self.scenario.duration = end;
+        self.schedule.end = Some(end);
     }
 
     /// Repeats a window from the first fault until the faults end, with time for an election and some operations in between.
     pub(crate) fn repeat(&mut self, mut window: impl FnMut(&mut Self)) {
         let timeout = self.election_timeouts(1);
-        // The time after a shared start is not saved, and its clients have been busy for long.
+        // After a shared start the faults begin sooner, because its clients have already been busy for a long time.
         let latest = if self.scenario.shared_start.is_some() { timeout / 8 } else { timeout };
         self.schedule.now = timeout * START + self.any_span(Span::ZERO, latest);
         while self.schedule.now + timeout < self.scenario.duration {
             let nodes = self.shuffled(self.all_nodes());
-            (self.leader, self.follower) = (nodes[0], nodes[nodes.len() - 1]);
+            self.leader = nodes[0];
+            self.follower = nodes[nodes.len() - 1];
             window(self);
             self.wait_between(timeout, timeout * 2);
         }

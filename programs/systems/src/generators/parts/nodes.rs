@@ -1,4 +1,4 @@
-//! The nodes at which parts can aim, and which losses the cluster tolerates.
+//! Selects the nodes that faults can target, and says which losses the cluster tolerates.
 
 use super::ServerRun;
 use seaworthy_engine::base::quorums::Quorum;
@@ -17,13 +17,16 @@ impl ServerRun<'_> {
         Target::Node(self.draw.between(1, self.scenario.cluster.nodes))
     }
 
-    /// The only node of this run whose disk may be lost or damaged, so that the others have all that it has acknowledged.
+    /// The only node in this run whose disk may be lost or damaged. The other nodes thus keep everything that it
+    /// acknowledged.
     pub(crate) fn node_with_bad_disk(&self) -> Target {
         Target::Node(1 + self.seed % self.scenario.cluster.nodes)
     }
 
     pub(crate) fn shuffled(&mut self, mut nodes: Vec<Target>) -> Vec<Target> {
-        (1..nodes.len()).for_each(|last| nodes.swap(last, self.draw.between(0, last as u64) as usize));
+        for last in 1..nodes.len() {
+            nodes.swap(last, self.draw.between(0, last as u64) as usize);
+        }
         nodes
     }
 
@@ -53,9 +56,10 @@ impl ServerRun<'_> {
         1 < self.scenario.cluster.nodes && !self.survey.start.lacks_packets
     }
 
-    /// Whether the others are a quorum without one node, and have all that it has acknowledged.
+    /// Whether the remaining nodes form a quorum when one node is gone, and hold everything that it acknowledged.
     pub(crate) fn tolerates_node_loss(&self) -> bool {
-        let (system, nodes) = (&self.system.declaration, self.scenario.cluster.nodes as usize);
+        let system = &self.system.declaration;
+        let nodes = self.scenario.cluster.nodes as usize;
         !system.converges
             && !system.lacks_guarantee
             && system.roles.0.is_empty()
@@ -63,10 +67,11 @@ impl ServerRun<'_> {
             && system.design.quorums.size(Quorum::Both, nodes) < nodes
     }
 
-    /// Whether a correct server can hide the loss of one disk. A convergent node acknowledges an update alone, so it can only if no
-    /// check follows single updates, as in another process.
+    /// Whether a correct server can hide the loss of one disk. A convergent node acknowledges an update alone, so it
+    /// can do so only if no check tracks single updates. That holds when the system runs in another process.
     pub(crate) fn tolerates_disk_loss(&self) -> bool {
-        let (system, nodes) = (&self.system.declaration, self.scenario.cluster.nodes as usize);
+        let system = &self.system.declaration;
+        let nodes = self.scenario.cluster.nodes as usize;
         match system.converges {
             true => 1 < nodes && !system.is_linked,
             false => 1 < system.design.quorums.size(Quorum::Commit, nodes),

@@ -1,4 +1,4 @@
-//! What the operator of a server does: commands, changes of the members, and setting a clock.
+//! Schedules what a server's operator does: giving commands, changing the members, and setting a clock.
 
 use super::ServerRun;
 use super::survey_results::Occasion;
@@ -7,6 +7,16 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, FileFault};
 use seaworthy_engine::scenarios::scalar::{Target, targets};
 use seaworthy_search::scenarios::MAX_NODES;
+
+// The relative frequencies of the changes of membership.
+const GROW_WEIGHT: u32 = 3;
+const SHRINK_WEIGHT: u32 = 2;
+const REJOIN_WEIGHT: u32 = 2;
+const LOST_DISK_WEIGHT: u32 = 2;
+/// One change in this many draws its node afresh. The others reuse the previous change's node.
+const NEW_NODE_ODDS: u64 = 2;
+/// One change of a wall clock in this many sets it forward.
+const FORWARD_ODDS: u64 = 3;
 
 /// The most nodes that join a cluster besides its founders.
 const SPARES_MAX: u64 = 2;
@@ -21,14 +31,14 @@ enum Change {
 }
 
 impl ServerRun<'_> {
-    /// The position of one of the operator's commands; `None` if the system has none.
+    /// Draws the index of one of the operator's commands. Returns `None` if the system has none.
     pub(crate) fn any_command(&mut self) -> Option<usize> {
         let count = self.system.declaration.operator_commands().len() as u64;
         self.system.supports(FaultKind::Operate).then(|| self.draw.below(count) as usize)
     }
 
-    /// Gives a command as an operator would. One that works on files is maintenance, and goes to one of the nodes after the other.
-    /// Any other, such as a failover, goes to only one of them.
+    /// Gives a command as an operator would. A command that works on files is maintenance, and goes to each of `nodes`
+    /// in turn. Any other command, such as a failover, goes to only one of them.
     pub(crate) fn give_command(&mut self, position: usize, nodes: &[Target]) {
         let command = &self.system.declaration.operator_commands()[position];
         let is_maintenance = self.counted(FileFault::Crash, Occasion::Command(position)) != Some(0);
@@ -46,12 +56,12 @@ impl ServerRun<'_> {
         }
     }
 
-    /// From a correction that is shorter than most leases to a wrong time zone.
+    /// Sets a node's wall clock. The jump ranges from a correction shorter than most leases to a wrong time zone.
     pub(crate) fn set_wall_clock(&mut self, node: Target) {
         let most =
             self.draw.any_of(&[self.election_timeouts(1), self.election_timeouts(10), Span::seconds(3_600)]);
         let by = self.any_span(most / 10, most);
-        let is_forward = self.draw.one_in(3);
+        let is_forward = self.draw.one_in(FORWARD_ODDS);
         self.act(if is_forward {
             Action::WallClockForward { node, by }
         } else {
@@ -59,7 +69,8 @@ impl ServerRun<'_> {
         });
     }
 
-    /// Beside a node whose disk is damaged or blank, a removal may take away the quorum or the last copy.
+    /// Whether the run may change members. After a disk was lost, a removal could take away the quorum or the last copy
+    /// of some data.
     pub(crate) fn can_change_members(&self) -> bool {
         let has_lost_disk =
             self.schedule.faults_and_repairs().any(|event| matches!(event.action, Action::Wipe(_)));
@@ -80,31 +91,33 @@ impl ServerRun<'_> {
             .any(|event| matches!(event.action, Action::ChangeMembership { .. }))
     }
 
-    /// A few changes, often of the same node. The cluster has at most one node more than the largest size that the server declares.
+    /// Makes a few changes of membership, often to the same node. The cluster grows to at most one node more than the
+    /// largest size that the server declares.
     pub(crate) fn change_members(&mut self) {
         let system = &self.system.declaration;
         let founders = self.scenario.cluster.nodes;
         let most = system.design.cluster_sizes.iter().max().map_or(MAX_NODES, |size| size + 1);
         let most = most.min(founders + SPARES_MAX).min(MAX_NODES);
-        let (mut members, mut node) = (Vec::from_iter(1..=founders), self.draw.between(1, founders));
+        let mut members = Vec::from_iter(1..=founders);
+        let mut node = self.draw.between(1, founders);
         self.wait_between(Span::ZERO, self.election_timeouts(2));
         for _ in 0..self.draw.between(1, 4) {
             let size = members.len() as u64;
-            // Of two members, the one that stays may forget the removal in a crash, and then lacks a quorum.
+            // If one of two members is removed, the other may forget that in a crash, and then lacks a quorum.
             let can_shrink = u32::from(system.capabilities.min_voters.max(2) < size);
             // A server that survives a lost disk restarts on the blank one, and changes no member.
             let can_lose =
                 u32::from(2 < size && system.supports(FaultKind::Wipe) && !system.survives_lost_disk());
             let changes = [
-                (Change::Grow, 3 * u32::from(size < most)),
-                (Change::Shrink, 2 * can_shrink),
-                (Change::Rejoin, 2 * can_shrink),
-                (Change::LostDisk, 2 * can_lose),
+                (Change::Grow, GROW_WEIGHT * u32::from(size < most)),
+                (Change::Shrink, SHRINK_WEIGHT * can_shrink),
+                (Change::Rejoin, REJOIN_WEIGHT * can_shrink),
+                (Change::LostDisk, LOST_DISK_WEIGHT * can_lose),
             ];
             if changes.iter().all(|(_, weight)| *weight == 0) {
                 return;
             }
-            if !members.contains(&node) || self.draw.one_in(2) {
+            if !members.contains(&node) || self.draw.one_in(NEW_NODE_ODDS) {
                 node = self.draw.any_of(&members);
             }
             match self.draw.of(&changes) {

@@ -12,14 +12,41 @@ use seaworthy_search::generators::language::schedule::{Impairment, Messages, mil
 use seaworthy_terms::{SHORT_STALL, STALL};
 use {Needs::*, Process::*};
 
+// An event with odds of N happens one time in N. Among choices, a value that is listed twice is twice as likely.
+
+/// The odds that `CUT_CLIENTS` cuts off any given client.
+const CUT_CLIENT_ODDS: u64 = 2;
+/// The odds that `RESET` hits a single connection, and that it names a number as `nth`.
+const SINGLE_RESET_ODDS: u64 = 2;
+const NTH_RESET_ODDS: u64 = 2;
+/// On slow links, the shortest latency is the longest divided by one of these.
+const MIN_LATENCY_DIVISORS: [u64; 3] = [2, 2, 20];
+/// The odds that slow links also deliver a few packets very late, and how many times later those can be.
+const HEAVY_TAIL_ODDS: u64 = 3;
+const TAIL_FACTORS: [u64; 2] = [4, 16];
+/// The longest sync of a slow disk takes the time of four updates, multiplied by one of these.
+const SLOW_SYNC_FACTORS: [u64; 3] = [1, 1, 4];
+/// The probability of a stall at each opportunity, in parts per million.
+const STALL_PPM_CHOICES: [u32; 3] = [30_000, 100_000, 300_000];
+const SHORT_STALL_PPM: u32 = 500_000;
+/// The odds that the far end of a faulty link is fixed as the leader, whose links carry the most traffic.
+const LINK_TO_LEADER_ODDS: u64 = 2;
+/// The odds that an impairment affects only one link of a node, and that it affects outgoing packets.
+const ONE_LINK_ODDS: u64 = 2;
+const OUTGOING_ODDS: u64 = 2;
+/// The odds that a fault at a file aims at any occasion, instead of at the next updates.
+const ANY_OCCASION_ODDS: u64 = 3;
+
+/// One row of the table: what the outage requires, and how to begin and end it.
 pub(crate) struct Outage {
-    /// The kind by which a system or a role rules it out. `None` for a fault point.
+    /// The kind of fault by which a system or a role can rule the outage out. It is `None` for a fault point.
     kind: Option<Kind>,
     needs: Needs,
     pub(crate) process: Process,
-    /// The actions that begin it at these nodes, for this length. An outage without a repair may add a rule instead.
+    /// Returns the actions that begin the outage at these nodes, for this length. An outage without a repair may add a
+    /// rule instead.
     pub(super) fault: fn(&mut ServerRun<'_>, &[Target], Span) -> Vec<Action>,
-    /// What ends it at one node, apart from a restart. `None` if it ends by itself.
+    /// Returns the action that ends the outage at one node, apart from a restart, or `None` if it ends by itself.
     pub(super) repair: Repair,
 }
 
@@ -30,7 +57,7 @@ type Repair = fn(&ServerRun<'_>, Target) -> Option<Action>;
 enum Needs {
     Nothing,
     Peers,
-    /// TCP would hide the fault.
+    /// The nodes must exchange datagrams, because TCP would hide the fault.
     Datagrams,
     Syncs,
     Files,
@@ -41,7 +68,7 @@ enum Needs {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Process {
     GoesOn,
-    /// The fault waits for an operation, or the program may exit because of it.
+    /// The fault waits for a file operation, or the program may exit because of it.
     MayEnd,
     Ends,
 }
@@ -63,7 +90,7 @@ pub(crate) static KILL: Outage =
     row((Kind::Kill, Nothing, Ends), NO_REPAIR, |_, nodes, _| vec![Action::Kill(nodes.to_vec())]);
 pub(crate) static STOP: Outage =
     row((Kind::Stop, Nothing, Ends), NO_REPAIR, |_, nodes, _| each(nodes, Action::Stop));
-/// A role such as the leader stands for another node at the end, so its pause ends by itself.
+/// A target such as "the leader" may mean another node by the end of the pause, so its pause ends by itself.
 pub(crate) static PAUSE: Outage =
     row(
         (Kind::Pause, Nothing, GoesOn),
@@ -91,7 +118,7 @@ pub(crate) static MUTE: Outage = row((Kind::Cut, Peers, GoesOn), HEAL, |run, nod
 pub(crate) static DEAF: Outage = row((Kind::Cut, Peers, GoesOn), HEAL, |run, nodes, _| {
     each(nodes, |node| Action::Cut { from: run.nodes_but(&[node]), to: vec![node] })
 });
-/// Each of the nodes does not reach one other node.
+/// Each of the nodes loses its link to one other node.
 pub(crate) static CUT_LINK: Outage = row((Kind::Sever, Peers, GoesOn), HEAL, |run, nodes, _| {
     each(nodes, |node| Action::Sever { between: vec![node], and: vec![other_node(run, node)] })
 });
@@ -101,18 +128,20 @@ pub(crate) static BRIDGE: Outage = row((Kind::Sever, Peers, GoesOn), HEAL, |run,
     let and = between.split_off(between.len() / 2);
     Vec::from_iter((!between.is_empty()).then_some(Action::Sever { between, and }))
 });
-/// About half of the clients do not reach the nodes.
+/// About half of the clients can't reach the nodes.
 pub(crate) static CUT_CLIENTS: Outage = row((Kind::CutClient, Nothing, GoesOn), HEAL, |run, nodes, _| {
     let mut clients = run.schedule.clients();
     clients.extend(run.scenario.workload.iter().flat_map(|workload| 1..=workload.clients));
-    clients.retain(|_| run.draw.one_in(2));
+    clients.retain(|_| run.draw.one_in(CUT_CLIENT_ODDS));
     clients.into_iter().map(|client| Action::CutClient { client, from: nodes.to_vec() }).collect()
 });
 /// Each of the nodes loses all of its connections, or one to another node.
 pub(crate) static RESET: Outage =
     row((Kind::ResetConnections, Nothing, GoesOn), NO_REPAIR, |run, nodes, _| {
-        let is_single = run.has_peers() && run.system.supports(Kind::ResetConnection) && run.draw.one_in(2);
-        let nth = run.draw.one_in(2).then(|| run.draw.between(1, 12) as u32);
+        let is_single = run.has_peers()
+            && run.system.supports(Kind::ResetConnection)
+            && run.draw.one_in(SINGLE_RESET_ODDS);
+        let nth = run.draw.one_in(NTH_RESET_ODDS).then(|| run.draw.between(1, 12) as u32);
         let single = |node| Action::ResetConnection { node, peers: vec![Target::All], nth };
         each(nodes, |node| if is_single { single(node) } else { Action::ResetConnections(node) })
     });
@@ -123,15 +152,16 @@ pub(crate) static SLOW_LINKS: Outage = row(
     |run, _| Some(Action::Latency(run.scenario.network.latency.clone())),
     |run, _, _| {
         let max = run.slow_packet_time();
-        let min = whole_micros(max / run.draw.any_of(&[2, 2, 20]));
-        let (tail, probability) = (max * run.draw.any_of(&[4, 16]), Ppm::new(100_000));
-        vec![Action::Latency(match run.draw.one_in(3) && !run.scenario.network.fifo {
+        let min = whole_micros(max / run.draw.any_of(&MIN_LATENCY_DIVISORS));
+        let tail = max * run.draw.any_of(&TAIL_FACTORS);
+        let probability = Ppm::new(100_000);
+        vec![Action::Latency(match run.draw.one_in(HEAVY_TAIL_ODDS) && !run.scenario.network.fifo {
             true => Distribution::HeavyTail { min, max, tail, probability },
             false => Distribution::Uniform { min, max },
         })]
     },
 );
-/// What the nodes have missed takes about as long to arrive as the outage lasts.
+/// The bandwidth is so low that the data which the nodes have missed takes about the length of the outage to arrive.
 pub(crate) static NARROW_LINKS: Outage =
     row((Kind::LimitBandwidth, Peers, GoesOn), NO_REPAIR, |run, nodes, duration| {
         let missed = 6 * run.scenario.operations.value_size;
@@ -163,7 +193,7 @@ pub(crate) static SLOW_DISK: Outage = row(
     (Kind::SlowDisk, Syncs, GoesOn),
     |run, node| Some(Action::SlowDisk { node, sync: run.scenario.disk.sync.clone() }),
     |run, nodes, _| {
-        let max = run.updates(4) * run.draw.any_of(&[1, 1, 4]);
+        let max = run.updates(4) * run.draw.any_of(&SLOW_SYNC_FACTORS);
         each(nodes, |node| Action::SlowDisk { node, sync: Distribution::Uniform { min: max / 4, max } })
     },
 );
@@ -175,7 +205,8 @@ pub(crate) static FAILED_SYNC: Outage =
     row((Kind::FailSync, Syncs, MayEnd), NO_REPAIR, |_, nodes, _| each(nodes, Action::FailSync));
 /// Most servers read their files only when they start, so the fault also waits for a later start.
 pub(crate) static FAILED_READ: Outage = row((Kind::FailRead, Files, MayEnd), NO_REPAIR, |run, nodes, _| {
-    let (fault, nth) = (FileFault::FailRead, run.any_file_operation(FileFault::FailRead, Occasion::Start));
+    let fault = FileFault::FailRead;
+    let nth = run.any_file_operation(FileFault::FailRead, Occasion::Start);
     each(nodes, |node| Action::FileFault { node, fault, nth, counts_all: true, after_growth: false })
 });
 pub(crate) static FULL_DISK: Outage = row(
@@ -210,21 +241,21 @@ pub(crate) static STALLS: Outage = Outage {
     process: GoesOn,
     repair: NO_REPAIR,
     fault: |run, nodes, length| {
-        let ppm = run.draw.any_of(&[30_000, 100_000, 300_000]);
+        let ppm = run.draw.any_of(&STALL_PPM_CHOICES);
         stall(run, nodes, length, STALL, ppm)
     },
 };
-/// Threads stall at the pace of the program.
+/// Threads stall briefly, for times that match the program's own speed.
 pub(crate) static SHORT_STALLS: Outage = Outage {
     needs: FaultPoint(SHORT_STALL),
-    fault: |run, nodes, length| stall(run, nodes, length, SHORT_STALL, 500_000),
+    fault: |run, nodes, length| stall(run, nodes, length, SHORT_STALL, SHORT_STALL_PPM),
     ..STALLS
 };
 
-/// The outages that end a process, as often as they are worth trying.
+/// The outages that end a process. Those that are listed twice are twice as likely.
 pub(crate) static ENDINGS: [&Outage; 5] = [&POWER_LOSS, &KILL, &POWER_LOSS, &STOP, &KILL];
 
-/// With these, a node takes no part at all.
+/// The outages during which a node takes no part at all.
 pub(crate) static ABSENCES: [&Outage; 5] = [&POWER_LOSS, &KILL, &STOP, &PAUSE, &ISOLATION];
 
 /// The outages that the `situations` generator aims at a node, with their labels in reports. Those that are listed twice get twice
@@ -277,7 +308,7 @@ impl ServerRun<'_> {
         outages.iter().copied().filter(|outage| self.allows(outage)).collect()
     }
 
-    /// One of those that the system allows, at random.
+    /// Draws one of the `outages` that the system allows.
     pub(crate) fn any_allowed(&mut self, outages: &[&'static Outage]) -> Option<&'static Outage> {
         let allowed = self.allowed(outages);
         (!allowed.is_empty()).then(|| self.draw.any_of(&allowed))
@@ -301,7 +332,7 @@ impl ServerRun<'_> {
     }
 }
 
-/// `None` for a role or a name.
+/// The number of a node, or `None` for a target that is a role or a name.
 pub(crate) fn number_of(node: Target) -> Option<u64> {
     if let Target::Node(number) = node { Some(number) } else { None }
 }
@@ -310,13 +341,17 @@ fn each(nodes: &[Target], action: impl FnMut(Target) -> Action) -> Vec<Action> {
     nodes.iter().copied().map(action).collect()
 }
 
-/// The leader is a likely choice, because the links to it carry most.
+/// Draws the far end of one of `node`'s links.
 fn other_node(run: &mut ServerRun<'_>, node: Target) -> Target {
     let others = run.nodes_but(&[node]);
-    if node != run.leader && run.draw.one_in(2) { run.leader } else { run.draw.any_of(&others) }
+    if node != run.leader && run.draw.one_in(LINK_TO_LEADER_ODDS) {
+        run.leader
+    } else {
+        run.draw.any_of(&others)
+    }
 }
 
-/// Adds a rule for each node: for one direction of all its links, or of one of them.
+/// Adds a rule for each node, which impairs one direction of all its links or of a single link.
 fn impair(
     run: &mut ServerRun<'_>,
     nodes: &[Target],
@@ -324,17 +359,17 @@ fn impair(
     how: fn(Messages) -> Impairment,
 ) -> Vec<Action> {
     for node in nodes {
-        let (own, other) =
-            (number_of(*node), number_of(other_node(run, *node)).filter(|_| run.draw.one_in(2)));
-        let (from, to) = if run.draw.one_in(2) { (own, other) } else { (other, own) };
+        let own = number_of(*node);
+        let other = number_of(other_node(run, *node)).filter(|_| run.draw.one_in(ONE_LINK_ODDS));
+        let (from, to) = if run.draw.one_in(OUTGOING_ODDS) { (own, other) } else { (other, own) };
         run.schedule.impair_for(&[how(Messages { from, to, kind: None, within: None })], length);
     }
     Vec::new()
 }
 
-/// Mostly one of the next few operations, which belong to an update. Otherwise any kind of operation on any file.
+/// Aims a fault at a file operation. That is usually one of the next few, which belong to an update.
 fn at_file_operation(run: &mut ServerRun<'_>, nodes: &[Target], fault: FileFault) -> Vec<Action> {
-    let counts_all = !run.draw.one_in(3);
+    let counts_all = !run.draw.one_in(ANY_OCCASION_ODDS);
     let occasion = run.draw.of(&run.occasions(FileFault::Crash));
     let nth = run.any_file_operation(fault, if counts_all { Occasion::Writes } else { occasion });
     each(nodes, |node| Action::FileFault { node, fault, nth, counts_all, after_growth: false })
@@ -342,8 +377,11 @@ fn at_file_operation(run: &mut ServerRun<'_>, nodes: &[Target], fault: FileFault
 
 fn stall(run: &mut ServerRun<'_>, nodes: &[Target], length: Span, name: &str, ppm: u32) -> Vec<Action> {
     for node in nodes {
-        let (mut rule, now) = (FaultPointRule::named(name), run.schedule.now);
-        (rule.node, rule.after, rule.before) = (number_of(*node), Some(now), Some(now + length));
+        let mut rule = FaultPointRule::named(name);
+        let now = run.schedule.now;
+        rule.node = number_of(*node);
+        rule.after = Some(now);
+        rule.before = Some(now + length);
         rule.probability = Some(Ppm::new(ppm));
         run.scenario.fault_points.push(rule);
     }

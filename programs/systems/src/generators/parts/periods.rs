@@ -1,8 +1,9 @@
 //! Turns outages into actions, so that each repair ends only its own fault.
 //!
-//! The actions of a scenario are coarser than that: `heal` restores all links, and `restart` starts a node whatever has ended it. So
-//! outages are collected as periods, and written when all are known. A repair is left out while another period needs the same fault,
-//! and the other faults that it would end are repeated right after it.
+//! A scenario's actions are coarser than that: `heal` restores all links, and `restart` starts a node no matter what
+//! ended it. So outages are first collected as periods, and turned into actions once all are known. A repair is left
+//! out while another period needs the same fault. Any other faults that a repair ends are injected again right after
+//! it.
 
 use super::ServerRun;
 use super::outages::{Outage, Process, number_of};
@@ -13,6 +14,7 @@ use seaworthy_engine::scenarios::scalar::Target;
 
 const LENGTH_MIN: Span = Span::millis(1);
 
+/// The time during which one outage affects some nodes.
 pub(super) struct Period {
     outage: &'static Outage,
     nodes: Vec<Target>,
@@ -25,8 +27,8 @@ pub(super) struct Period {
 #[derive(Clone, Copy)]
 pub(crate) struct PeriodId(usize);
 
-/// A period with its actions.
-struct Written {
+/// A period with the actions that begin and end it.
+struct PeriodActions {
     period: Period,
     faults: Vec<Action>,
     repairs: Vec<Action>,
@@ -46,7 +48,7 @@ impl ServerRun<'_> {
         self.end(period);
     }
 
-    /// Begins an outage that ends after `length`. No time passes.
+    /// Begins an outage that ends after `length`, without advancing the current time.
     pub(crate) fn begin_for(&mut self, outage: &'static Outage, nodes: &[Target], length: Span) {
         self.starting_at(self.schedule.now, |run| run.during(outage, nodes, |run| run.wait(length)));
     }
@@ -77,7 +79,8 @@ impl ServerRun<'_> {
 
     /// Adds the actions of all outages so far. The end of the faults must be set.
     pub(crate) fn write_outages(&mut self) {
-        let (now, last) = (self.schedule.now, self.scenario.duration);
+        let now = self.schedule.now;
+        let last = self.scenario.duration;
         let mut all = Vec::new();
         for period in std::mem::take(&mut self.periods) {
             if period.start < last && !period.nodes.is_empty() && self.allows(period.outage) {
@@ -87,7 +90,7 @@ impl ServerRun<'_> {
                 let mut repairs =
                     Vec::from_iter(period.nodes.iter().filter_map(|it| (period.outage.repair)(self, *it)));
                 repairs.dedup();
-                all.push(Written { period, faults, repairs });
+                all.push(PeriodActions { period, faults, repairs });
             }
         }
         let mut events = Vec::new();
@@ -96,7 +99,7 @@ impl ServerRun<'_> {
             let actions = repair(own, &others).into_iter().chain(self.restart(own, &others));
             events.extend(actions.map(|action| TimelineEvent { at, action }));
         }
-        for Written { period, faults, .. } in all {
+        for PeriodActions { period, faults, .. } in all {
             events.extend(faults.into_iter().map(|action| TimelineEvent { at: period.start, action }));
         }
         events.sort_shared_by_key(|event| event.at);
@@ -105,12 +108,13 @@ impl ServerRun<'_> {
         self.schedule.now = now;
     }
 
-    /// Starts the nodes that no other outage keeps down. That includes those which have ended late, after their own outage.
-    fn restart(&self, own: &Written, others: &[&Written]) -> Option<Action> {
+    /// Restarts the nodes that no other outage keeps down. That includes nodes that exited late, after their own outage
+    /// was over.
+    fn restart(&self, own: &PeriodActions, others: &[&PeriodActions]) -> Option<Action> {
         let endings = others.iter().filter(|other| other.period.outage.process == Process::Ends);
         let down = Vec::from_iter(endings.flat_map(|other| other.period.nodes.clone()));
         let mut nodes = if down.is_empty() { vec![Target::All] } else { self.nodes_but(&down) };
-        // A role may have stood for any other node.
+        // A target such as "the leader" may have meant any node, so only this period's own nodes are safe to restart.
         if down.iter().any(|node| number_of(*node).is_none()) {
             nodes.retain(|node| own.period.nodes.contains(node) && !down.contains(&Target::All));
             nodes.extend(
@@ -124,12 +128,13 @@ impl ServerRun<'_> {
     }
 }
 
-/// The repairs of `own`, and then the faults of the `others` that these end too.
-fn repair(own: &Written, others: &[&Written]) -> Vec<Action> {
+/// Returns the repairs of `own`. Each is followed by the faults of the `others` that it would end too.
+fn repair(own: &PeriodActions, others: &[&PeriodActions]) -> Vec<Action> {
     let mut actions = Vec::new();
     for repair in &own.repairs {
         let ended = Vec::from_iter(others.iter().filter(|other| other.repairs.contains(repair)));
-        // These name their node, so the other outage is the same fault.
+        // These two repairs name their node, so another outage with the same repair is the same fault, which must go
+        // on.
         if ended.is_empty() || !matches!(repair, Action::Resume(_) | Action::FreeDisk(_)) {
             actions.push(repair.clone());
             actions.extend(ended.into_iter().flat_map(|other| other.faults.clone()));

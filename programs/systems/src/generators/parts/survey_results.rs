@@ -1,4 +1,5 @@
-//! What a generator knows about a server from looking at it. The default stands for a server at which nobody has looked.
+//! The results of a survey, which measures a server in runs without faults. The default values describe a server that
+//! was not surveyed.
 
 use crate::scenarios::suite::{Suite, TestCommand};
 use seaworthy_engine::base::time::Span;
@@ -9,7 +10,7 @@ use seaworthy_engine::scenarios::scalar::Target;
 pub(crate) struct Survey {
     pub(crate) start: ReadyCluster,
     pub(crate) calibration: Calibration,
-    /// Empty unless the generator needs them.
+    /// This list is empty unless the generator needs it.
     pub(crate) triggers: Vec<Trigger>,
 }
 
@@ -24,11 +25,12 @@ pub(crate) enum Trigger {
 /// The cluster at the end of one start.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ReadyCluster {
-    /// How much longer than usual the start takes. All moves happen so much later.
+    /// How much longer than usual the start takes. The whole schedule is postponed by this time.
     pub(crate) delay: Span,
     /// How long the start goes on under light load once the cluster is ready. The schedule waits for that, so it is no part of `delay`.
     pub(crate) age: Span,
-    /// The leader, or else the busiest node. Then the others, from the one that has most to do with it.
+    /// The nodes by number. The leader, or else the busiest node, comes first. The others follow by how much they talk
+    /// to it.
     pub(crate) ranking: Vec<u64>,
     /// Whether a node has said that it leads.
     pub(crate) has_leader: bool,
@@ -42,7 +44,7 @@ pub(crate) struct ReadyCluster {
     pub(crate) suite: Option<ReadySuite>,
 }
 
-/// How old a start can get.
+/// How long a started system can idle, and what it does meanwhile.
 #[derive(Clone, Debug)]
 pub(crate) struct Aging {
     /// See [`ReadyCluster::age`]. It is zero if the system ends too soon.
@@ -59,7 +61,7 @@ pub(crate) struct Chore {
     pub(crate) at: Span,
     pub(crate) length: Span,
     pub(crate) nodes: Vec<Target>,
-    /// The most that a `file_fault` can count on one node.
+    /// The most file operations, and the most syncs, that a `file_fault` can count on one node.
     pub(crate) operations: u32,
     pub(crate) syncs: u32,
 }
@@ -69,17 +71,17 @@ pub(crate) struct Chore {
 pub(crate) struct ReadySuite {
     pub(crate) suite: Suite,
     pub(crate) template: String,
-    /// The starts of its `first_`, and of the trial of an ordinary suite.
+    /// The events that start the template's `first_` command, or the trial run of an ordinary suite.
     pub(crate) first: Vec<TimelineEvent>,
-    /// When those and the setup are over.
+    /// The time at which those commands and the setup are over.
     pub(crate) end: Span,
     /// The commands of the template that drive the system.
     pub(crate) drivers: Vec<(TestCommand, Pace)>,
-    /// What those cause. Each driver's writes come first.
+    /// The exchanges that the drivers cause. Each driver's writes come first.
     pub(crate) exchanges: Vec<ExchangePoint>,
     /// How many more exchanges did not fit into that list.
     pub(crate) unlisted_exchanges: usize,
-    /// What the services also exchange while no test runs. The `delay` of each is the time between two of its kind.
+    /// The exchanges that also happen while no test runs. The `delay` of each is the interval at which it repeats.
     pub(crate) polls: Vec<ExchangePoint>,
     pub(crate) moments: Vec<Moment>,
     pub(crate) first_start: FirstStart,
@@ -88,7 +90,7 @@ pub(crate) struct ReadySuite {
 /// A moment at which the end of a service can split the work that a driver causes.
 #[derive(Clone, Debug)]
 pub(crate) struct Moment {
-    /// The position of the driver.
+    /// The driver's index in `ReadySuite::drivers`.
     pub(crate) driver: usize,
     pub(crate) nodes: Vec<Target>,
     /// The `nth` of a `file_fault` that counts all operations. `None` if only its time identifies the moment.
@@ -109,7 +111,7 @@ pub(crate) struct FirstStart {
 /// An exchange that a driver causes, in the terms of the action `interrupt_exchange`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ExchangePoint {
-    /// The position of the driver.
+    /// The driver's index in `ReadySuite::drivers`.
     pub(crate) driver: usize,
     pub(crate) callers: Vec<Target>,
     pub(crate) callees: Vec<Target>,
@@ -119,7 +121,7 @@ pub(crate) struct ExchangePoint {
     pub(crate) min_reply_bytes: Option<u32>,
     pub(crate) nth: u32,
     pub(crate) has_reply: bool,
-    /// Whether the caller makes it for no request, as a worker does.
+    /// Whether the caller makes the exchange on its own, as a worker does, and not while it handles a request.
     pub(crate) is_background_work: bool,
     /// The time from the start of the driver.
     pub(crate) delay: Span,
@@ -162,7 +164,7 @@ pub(crate) struct Pace {
     pub(crate) packets: Vec<(Span, [u64; 2])>,
 }
 
-/// What the cluster has done on each [`Occasion`].
+/// The cluster's measured speed, and its file operations on each [`Occasion`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Calibration {
     /// The time of one update.
@@ -173,7 +175,7 @@ pub(crate) struct Calibration {
     pub(crate) restart: Span,
     /// The time from a restart until the node answers. A server may listen long before that.
     pub(crate) recovery: Span,
-    /// `None` if they were not counted.
+    /// The file operations of each occasion, or `None` if they were not counted.
     pub(crate) files: Option<Vec<FileWork>>,
 }
 
@@ -184,7 +186,7 @@ pub(crate) enum Occasion {
     /// The operator's command at this position.
     Command(usize),
     Stop,
-    /// In a cluster, it includes catching up.
+    /// A start of the node, which in a cluster includes catching up.
     Start,
 }
 

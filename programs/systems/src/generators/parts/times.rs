@@ -1,9 +1,14 @@
-//! Lengths of time at the pace of the server, and the gaps between the other parts.
+//! Derives lengths of time from the server's measured speed, and lets time pass between the other parts.
 
 use super::ServerRun;
 use super::outages::{SLOW_DISK, SLOW_LINKS};
 use seaworthy_engine::base::time::Span;
 use seaworthy_search::generators::language::draw::whole_micros;
+
+/// A fraction of an election is the shortest election timeout divided by one of these, each with its weight.
+const ELECTION_DIVISOR_WEIGHTS: [(u64, u32); 3] = [(3, 2), (8, 2), (25, 1)];
+/// A moment lasts at most this many updates, each choice with its weight.
+const MOMENT_UPDATES_WEIGHTS: [(u64, u32); 2] = [(2, 3), (16, 1)];
 
 /// With a shorter election timeout, a run would be over before its clients have had many answers.
 const ELECTION_TIMEOUT_MIN: Span = Span::millis(300);
@@ -22,7 +27,7 @@ impl ServerRun<'_> {
         self.scenario.cluster.election_timeout_max.max(ELECTION_TIMEOUT_MIN) * count
     }
 
-    /// The time of so many updates in a row.
+    /// The time that `count` consecutive updates take.
     pub(crate) fn updates(&self, count: u64) -> Span {
         let timeout = self.election_timeouts(1);
         whole_micros(self.survey.calibration.update.unwrap_or(timeout / 80).clamp(UPDATE_MIN, timeout / 16))
@@ -34,13 +39,13 @@ impl ServerRun<'_> {
         whole_micros((self.scenario.cluster.election_timeout_min / 12).min(self.time_to_elect() / 4))
     }
 
-    /// So short that no node misses the leader.
+    /// Draws a time so short that no node notices a missing leader.
     pub(crate) fn fraction_of_election(&mut self) -> Span {
-        let part = self.draw.of(&[(3, 2), (8, 2), (25, 1)]);
+        let part = self.draw.of(&ELECTION_DIVISOR_WEIGHTS);
         whole_micros(self.scenario.cluster.election_timeout_min / part).max(Span::millis(1))
     }
 
-    /// Enough for the others to miss a leader, to elect another, and to answer clients.
+    /// The time that the other nodes need to notice a missing leader, elect another, and answer clients.
     pub(crate) fn time_to_elect(&self) -> Span {
         let failover = self.survey.calibration.failover.unwrap_or_default();
         whole_micros(match self.is_leaderless() {
@@ -55,7 +60,7 @@ impl ServerRun<'_> {
         !self.survey.start.has_leader && self.survey.calibration.failover.is_some_and(is_quick)
     }
 
-    /// Enough for nodes to start and to answer, even if all of them were down.
+    /// The time that nodes need to start and answer, even if all of them were down.
     pub(crate) fn time_to_return(&self) -> Span {
         let calibration = &self.survey.calibration;
         let (start, election) = match self.scenario.cluster.nodes {
@@ -70,12 +75,12 @@ impl ServerRun<'_> {
         self.election_timeouts(2).max(LONG_OUTAGE_MIN)
     }
 
-    /// In whole milliseconds, so that scenarios are easier to read.
+    /// Draws a time from `min` to `max`. It is in whole milliseconds, so that scenarios are easier to read.
     pub(crate) fn any_span(&mut self, min: Span, max: Span) -> Span {
         Span::millis(self.draw.between(min.0, max.0) / 1_000_000)
     }
 
-    /// A span from `min`, which is not zero, to `max`. Each order of magnitude is as likely.
+    /// Draws a time from `min`, which must not be zero, to `max`. All orders of magnitude are equally likely.
     pub(crate) fn span_of_any_magnitude(&mut self, min: Span, max: Span) -> Span {
         let doublings = self.draw.below((max.0 / min.0).max(2).ilog2().into());
         let least = min * (1 << doublings);
@@ -109,14 +114,15 @@ impl ServerRun<'_> {
             + if_in_force(&SLOW_DISK, self.updates(4))
     }
 
-    /// From the time of a packet to that of a few updates.
+    /// Draws a short time, between that of one packet and that of a few updates.
     pub(crate) fn moment(&mut self) -> Span {
         let update = self.update_time();
-        let most = self.draw.of(&[(2, 3), (16, 1)]);
+        let most = self.draw.of(&MOMENT_UPDATES_WEIGHTS);
         self.span_of_any_magnitude(update / 8, update * most)
     }
 
-    /// Longer than most timeouts. TCP and clients back off for about as long as an outage has lasted, so the time to recover grows too.
+    /// Draws the length of an outage that exceeds most timeouts. The time to recover grows by as much, because TCP and
+    /// clients back off for about as long as an outage has lasted.
     pub(crate) fn long_length(&mut self) -> Span {
         let length = self.span_of_any_magnitude(self.long_time(), self.long_time() * 8);
         self.scenario.change_time_to_recover(|time| time + length);
@@ -130,7 +136,7 @@ impl ServerRun<'_> {
         self.survey.calibration.restart + heartbeat + self.update_time() * 2
     }
 
-    /// About the time in which the cluster goes on without a node.
+    /// Draws a time close to what the cluster needs to carry on without a node.
     pub(crate) fn failover(&mut self) -> Span {
         let time = if self.has_peers() { self.time_to_elect() } else { self.time_to_return() };
         self.any_span(time * 2 / 3, time * 4 / 3) + self.update_time() * 2

@@ -29,11 +29,12 @@ impl Episode<'_, '_> {
             self.wait_a_moment();
             self.run.wait_between(Span::ZERO, self.work_left / 2);
             if !(is_lost_disk(second) && self.has_lost_disk) {
-                let target = self.run.draw.of(&[(target, 4), (self.node, 1), (self.other, 1)]);
+                let target =
+                    self.run.draw.of(&[(target, odds::SAME_TARGET_WEIGHT), (self.node, 1), (self.other, 1)]);
                 self.make(second, target);
             }
         }
-        // Further faults bring out what the node has lost, but they also free a node that is stuck.
+        // Further faults expose what the node has lost, but they also free a node that is stuck.
         if is_last && self.run.draw.happens(odds::ENDS_AFTER_MOVES) {
             self.end_outages();
             self.settle();
@@ -42,14 +43,15 @@ impl Episode<'_, '_> {
         }
     }
 
+    /// Restarts the node or makes the quorum depend on it, so that clients notice anything that it has lost.
     fn expose_damage(&mut self) {
         let can_swap = self.run.tolerates_node_loss() || 2 < self.run.replicas().len();
         if can_swap && self.run.draw.happens(odds::SWAPS_AT_ONCE) {
             return self.depend_on_node();
         }
-        let of_third = Vec::from_iter(self.outages.extract_if(.., |(_, node)| *node == self.third));
+        let third_outages = Vec::from_iter(self.outages.extract_if(.., |(_, node)| *node == self.third));
         self.end_outages();
-        self.outages = of_third;
+        self.outages = third_outages;
         let was_bare = !self.outages.is_empty();
         self.settle();
         if !was_bare && self.make_quorum_bare_sometimes() {
@@ -63,7 +65,8 @@ impl Episode<'_, '_> {
         if self.outages.is_empty() { self.settle() } else { self.depend_on_node() }
     }
 
-    /// Swaps the minority, so that what the node has lost or misses decides what the cluster answers.
+    /// Takes a different node out, so that the cluster's answers depend on whatever the episode's node has lost or
+    /// missed.
     fn depend_on_node(&mut self) {
         self.end_outages();
         self.begin_absence(self.other, true);

@@ -70,6 +70,7 @@ impl Episode<'_, '_> {
         (wait, self.node)
     }
 
+    /// Binds the names `$node`, `$other` and `$third` to the current leader and followers.
     fn choose_nodes(&mut self, targets_leader: bool) {
         let (leader, follower) =
             if targets_leader { (self.node, self.other) } else { (self.other, self.node) };
@@ -85,7 +86,7 @@ impl Episode<'_, '_> {
         }
     }
 
-    /// The move comes while updates are in progress, or just after them.
+    /// Starts a few updates, so that the move comes while they are in progress or just after them.
     fn start_updates(&mut self) {
         self.make_quorum_bare_sometimes();
         let count = self.run.draw.between(1, 3);
@@ -93,7 +94,7 @@ impl Episode<'_, '_> {
         self.wait_a_moment();
     }
 
-    /// The node becomes the one that has just taken over. The former leader has updates that it may not have finished.
+    /// Takes the leader out while it has unfinished updates, and makes its successor the episode's node.
     fn replace_leader(&mut self) {
         let wait = self.naming(Leader, self.third, &[]);
         self.wait_until(wait);
@@ -121,10 +122,10 @@ impl Episode<'_, '_> {
         self.wait_a_moment();
     }
 
-    /// Returns the number of updates that the node misses.
+    /// Takes the node out while the others make updates. Returns how many updates it misses.
     fn fall_behind(&mut self, may_end_process: bool) -> u64 {
         self.begin_absence(self.node, may_end_process);
-        let count = self.run.draw.of(&[(MISSED_UPDATES, 3), (4 * MISSED_UPDATES, 1)]);
+        let count = self.run.draw.of(&odds::MISSED_UPDATES_FACTORS) * MISSED_UPDATES;
         let count = self.run.affordable(count).max(MISSED_UPDATES / 2);
         self.go_on_without(self.node, count);
         // After a compaction, the node needs more than the end of a log.
@@ -192,7 +193,7 @@ impl Episode<'_, '_> {
         (wait, target)
     }
 
-    /// Anything from the first packet to a few long values.
+    /// Draws how much of a transfer passes before the move, from the first packet to a few long values.
     fn bytes_before_move(&mut self) -> u64 {
         let operations = &self.run.scenario.operations;
         let has_long_values = matches!(operations.workloads[..], [only] if only.row().has_long_values);

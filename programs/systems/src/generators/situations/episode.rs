@@ -39,7 +39,7 @@ pub(super) struct Episode<'r, 'a> {
 }
 
 impl<'r, 'a> Episode<'r, 'a> {
-    /// Gives the links and the disks these speeds.
+    /// Begins an episode in which packets take at most `latency`, and syncs at most `sync`.
     pub(super) fn new(run: &'r mut ServerRun<'a>, latency: Span, sync: Span) -> Self {
         let up_to = |max: Span| Distribution::Uniform { min: whole_micros(max / 4), max };
         if run.allows(&SLOW_DISK) {
@@ -97,7 +97,8 @@ impl<'r, 'a> Episode<'r, 'a> {
         }
     }
 
-    /// A node that doesn't answer may be stuck, and another fault could free it before any checker notices.
+    /// Ends the run's faults if `node` doesn't answer. It may be stuck, and another fault could free it before any
+    /// checker notices.
     pub(super) fn end_faults_if_silent(&mut self, node: Target) {
         self.run.wait(INSTANT);
         self.run.load(Load::reads(1).at(&[node]));
@@ -195,9 +196,12 @@ impl<'r, 'a> Episode<'r, 'a> {
         self.update(node, count);
     }
 
-    /// From a fraction of an update to several of them.
+    /// Draws a short time, from a fraction of an update to several updates.
     pub(super) fn moment(&mut self) -> Span {
-        let most = self.run.draw.of(&[(self.pace * 2, 3), (self.run.updates(16).max(self.pace * 4), 1)]);
+        let most = self
+            .run
+            .draw
+            .of(&[(self.pace * 2, odds::SHORT_MOMENT_WEIGHT), (self.run.updates(16).max(self.pace * 4), 1)]);
         self.run.span_of_any_magnitude(self.pace / 8, most)
     }
 

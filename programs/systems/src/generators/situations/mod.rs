@@ -1,8 +1,11 @@
 //! Tries every move in every situation, and then leaves the cluster alone.
 //!
-//! A run has one or two **episodes**. Each brings a node into a situation, waits until that really holds, and makes a move at that
-//! node. The seeds go through all pairs of a situation and a move in turn, and everything else is random. The walk mostly targets
-//! nodes inside the quorum, and its later restarts free the nodes that it left stuck, so the two find different bugs.
+//! A situation is a state of a node, such as leading or receiving a transfer. A move is a fault or a command.
+//!
+//! A run has one or two **episodes**. Each brings a node into a situation, waits until that really holds, and makes a
+//! move at that node. The seeds cycle through all pairs of a situation and a move, and everything else is random. This
+//! finds different bugs than the walk, which mostly targets nodes inside the quorum, and whose later restarts free any
+//! node that it left stuck.
 
 mod odds;
 mod episode;
@@ -64,7 +67,8 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
     }
 }
 
-/// Neighbouring turns differ in both parts, so even a short sweep has each situation and each move.
+/// Picks the situation and the move of a turn. Neighbouring turns differ in both, so even a short sweep tries each
+/// situation and each move.
 fn pair_in_turn(
     run: &mut ServerRun<'_>,
     turn: u64,
@@ -78,11 +82,8 @@ fn pair_in_turn(
 
 fn choose_values(run: &mut ServerRun<'_>, needs_large_state: bool) {
     run.scenario.operations.fresh_keys = Ppm::ZERO;
-    if run.draw.happens(if needs_large_state {
-        odds::GROWING_STATE_FOR_TRANSFER
-    } else {
-        odds::GROWING_STATE
-    }) {
+    let growth_odds = if needs_large_state { odds::GROWING_STATE_FOR_TRANSFER } else { odds::GROWING_STATE };
+    if run.draw.happens(growth_odds) {
         run.use_growing_state();
     } else if needs_large_state {
         run.scenario.operations.workloads.clear();
@@ -90,10 +91,10 @@ fn choose_values(run: &mut ServerRun<'_>, needs_large_state: bool) {
         run.use_one_key();
     }
     if needs_large_state {
-        let bytes = run.draw.any_of(&[9_000, 30_000, 30_000]);
+        let bytes = run.draw.any_of(&odds::TRANSFER_VALUE_BYTES);
         run.use_values_of(bytes);
     } else if run.scenario.operations.value_size == 0 && run.draw.happens(odds::LONG_VALUES) {
-        let bytes = run.draw.any_of(&[1_500, 9_000]);
+        let bytes = run.draw.any_of(&odds::LONG_VALUE_BYTES);
         run.use_values_of(bytes);
     }
 }

@@ -66,9 +66,9 @@ impl Episode<'_, '_> {
                 self.update(node, 2);
             }
             Move::Burst => {
-                let count = self.run.draw.any_of(&[12, 40]);
+                let count = self.run.draw.any_of(&odds::BURST_SIZES);
                 let count = self.run.affordable(count);
-                let length = self.pace * count / self.run.draw.any_of(&[2, 16]);
+                let length = self.pace * count / self.run.draw.any_of(&odds::BURST_SPEEDS);
                 self.run.load(
                     Load::of(&[Write, Write, Write, Read], count).at(&[node]).by_clients(5).over(length),
                 );
@@ -113,7 +113,7 @@ impl Episode<'_, '_> {
         self.run.end(period);
     }
 
-    /// A fault of a disk only shows if the node has something to write.
+    /// Injects a disk fault together with updates, because the fault has no effect unless the node writes something.
     fn break_disk(&mut self, outage: &'static Outage, node: Target) {
         let length = self.pace * 8 + self.run.updates(4);
         let is_unsynced = outage == &HUNG_SYNC || outage == &FAILED_SYNC;

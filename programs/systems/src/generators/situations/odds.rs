@@ -51,3 +51,16 @@ pub(super) const RESTARTS_AGAIN: Odds = AllButOneIn(3);
 pub(super) const SWAPS_AT_ONCE: Odds = OneIn(3);
 /// The moves of the last episode are the run's last faults.
 pub(super) const ENDS_AFTER_MOVES: Odds = OneIn(3);
+
+/// The second move targets the same node this many times as often as either named node.
+pub(super) const SAME_TARGET_WEIGHT: u32 = 4;
+/// A moment is short this many times as often as it is long.
+pub(super) const SHORT_MOMENT_WEIGHT: u32 = 3;
+/// A node that falls behind misses this multiple of `MISSED_UPDATES`, each choice with its weight.
+pub(super) const MISSED_UPDATES_FACTORS: [(u64, u32); 2] = [(1, 3), (4, 1)];
+/// The sizes of values in a run with a transfer, and of long values in other runs.
+pub(super) const TRANSFER_VALUE_BYTES: [u64; 3] = [9_000, 30_000, 30_000];
+pub(super) const LONG_VALUE_BYTES: [u64; 2] = [1_500, 9_000];
+/// The number of requests in a burst, and how many of them begin within the time of one update.
+pub(super) const BURST_SIZES: [u64; 2] = [12, 40];
+pub(super) const BURST_SPEEDS: [u64; 2] = [2, 16];

@@ -1,7 +1,9 @@
-//! The survey of a start that grows old: how long it should run before the first fault, and what its nodes do by themselves meanwhile.
+//! Surveys a start that grows old. It decides how long the system should idle before the first fault, and records what
+//! the nodes do by themselves meanwhile.
 //!
-//! A host sees only some timers, because a runtime keeps the later ones to itself, and a program may just check the clock on each tick.
-//! So a start gets as old as its budget of steps allows, and a timer that we do know can only make it older.
+//! A host sees only some timers, because a runtime keeps the later ones to itself, and a program may just check the
+//! clock on each tick. So a start gets as old as its budget of steps allows, and a timer that the host does see can
+//! only make it older.
 
 use super::start::{ready_time, start_until};
 use super::suites::time_of_first_fault;
@@ -18,38 +20,38 @@ use seaworthy_servers::count_file_operations;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-/// In seconds. Each is a little more than a common period, such as one, five or ten minutes.
+/// The ages to try, in seconds. Each is a little more than a common period, such as one, five or ten minutes.
 const AGES: [u64; 9] = [20, 40, 80, 160, 320, 640, 1_280, 1_920, 3_840];
 
 /// The age that is worth the whole budget, even if no timer is known.
 const USUAL_AGE: Span = Span::seconds(320);
 
-/// The budget in steps. One round in so many gets all of it, and the others a fraction.
+/// The budget in steps. One round in `ROUNDS_PER_WHOLE_BUDGET` gets all of it, and the others get a fraction.
 const STEPS_MAX: u64 = 60_000;
 const ROUNDS_PER_WHOLE_BUDGET: u64 = 3;
 const STEPS_OF_OTHER_ROUNDS: u64 = STEPS_MAX / 10;
 
-/// So many steps cost about as much as an ordinary run.
+/// This many steps cost about as much as an ordinary run.
 const CHEAP_STEPS: u64 = 3_000;
 
 /// How often the survey lets the start grow older, each time from the checkpoint of the run before.
 const EXTENSIONS_MAX: usize = 3;
 
-/// The time for the work that a timer sets off.
+/// The time that is allowed for the work that a timer triggers.
 const TIME_AFTER_TIMER: Span = Span::seconds(10);
 
 /// Few runs last longer than this after their start.
 const RUN_TIME: Span = Span::seconds(150);
 
-/// File operations that are no further apart belong to the same work.
+/// File operations that are at most this far apart belong to the same piece of work.
 const PAUSE_WITHIN_WORK: Span = Span::millis(500);
 
-/// Work that begins sooner after a request probably belongs to it, as a delayed sync does.
+/// Work that begins within this time after a request probably belongs to it, as a delayed sync does.
 const TIME_AFTER_REQUEST: Span = Span::millis(1_500);
 
 const CHORES_MAX: usize = 4;
 
-/// `start` has been surveyed.
+/// Finds the age for `start`, which must already have been surveyed.
 pub(crate) fn survey_aging(start: &ServerRun<'_>, surveyor: &Surveyor, round: u64) -> Aging {
     surveyor.once(("aging", start.seed), || {
         let budget =
@@ -59,25 +61,30 @@ pub(crate) fn survey_aging(start: &ServerRun<'_>, surveyor: &Surveyor, round: u6
             || start.survey.start.suite.as_ref().is_some_and(|suite| !suite.drivers.is_empty());
         let run_until = |age| {
             let mut old = ServerRun::new(start.seed, start.system);
-            (old.scenario, old.survey) = (start.scenario.clone(), start.survey.clone());
+            old.scenario = start.scenario.clone();
+            old.survey = start.survey.clone();
             set_age(&mut old, age);
             surveyor.run(&start_until(&old, ready_time(&old)))
         };
         let young = run_until(Span::ZERO);
-        let mut earlier = (Span::ZERO, young.steps);
+        let mut earlier_age = Span::ZERO;
+        let mut earlier_steps = young.steps;
         let mut age = Span::seconds(AGES[0]);
         let mut seen = run_until(age);
         for _ in 0..EXTENSIONS_MAX {
+            // Extrapolates linearly from the last two runs.
             let steps_at = |later: Span| {
-                let further =
-                    seen.steps.saturating_sub(earlier.1) * millis(later - age) / millis(age - earlier.0);
+                let further = seen.steps.saturating_sub(earlier_steps) * millis(later - age)
+                    / millis(age - earlier_age);
                 seen.steps.saturating_sub(young.steps) + further
             };
             let wanted = wanted_age(&seen.events, ready, budget, &steps_at);
             if wanted <= age || !seen.is_whole || natural_end(&seen, ready, has_load).is_some() {
                 break;
             }
-            (earlier, age) = ((age, seen.steps), wanted);
+            earlier_age = age;
+            earlier_steps = seen.steps;
+            age = wanted;
             seen = run_until(age);
         }
         if let Some(end) = natural_end(&seen, ready, has_load) {
@@ -96,29 +103,30 @@ pub(crate) fn set_age(start: &mut ServerRun<'_>, age: Span) {
     start.survey.start.age = age;
 }
 
-/// `steps_at` estimates the steps that it takes to reach an age.
+/// The greatest useful age that fits the `budget`. `steps_at` estimates how many steps it takes to reach an age.
 fn wanted_age(events: &[SurveyEvent], ready: Span, budget: u64, steps_at: &dyn Fn(Span) -> u64) -> Span {
-    let of_timers = events.iter().filter_map(|event| match event.kind {
+    let after_timers = events.iter().filter_map(|event| match event.kind {
         SurveyEventKind::LongTimer(length) => {
             Some(Span::seconds(millis(event.at.since_start() + length + TIME_AFTER_TIMER - ready) / 1_000))
         }
         _ => None,
     });
-    let blind =
+    let fixed_ages =
         AGES.map(Span::seconds).into_iter().filter(|age| *age <= USUAL_AGE || steps_at(*age) <= CHEAP_STEPS);
-    of_timers.chain(blind).filter(|age| steps_at(*age) <= budget).max().unwrap_or_default()
+    after_timers.chain(fixed_ages).filter(|age| steps_at(*age) <= budget).max().unwrap_or_default()
 }
 
-/// When the start hit a limit, or a program was done, such as a `sleep` that only keeps a container alive. Neither is a bug, so the runs
-/// must end sooner. A program that is done early is a job, unless it may be the test itself because nothing else `has_load`.
+/// The time at which the start hit a limit or a program finished, such as a `sleep` that only keeps a container alive.
+/// Neither is a bug, so the runs must end before then. A program that finishes early is taken for a job, unless the
+/// system has no other load and the program may be the test itself.
 fn natural_end(seen: &SurveyRun, ready: Span, has_load: bool) -> Option<Span> {
     let earliest = if has_load && seen.is_whole { ready + RUN_TIME } else { ready };
     let ends = seen.events.iter().filter(|event| event.kind == SurveyEventKind::EndedWithZero);
     ends.map(|event| event.at.since_start()).find(|at| earliest < *at).or(seen.cut_off_at)
 }
 
-/// The largest pieces of work on files that no request caused. A periodic one is listed twice, because the first time may find nothing
-/// to replace.
+/// Finds the largest pieces of file work that no request caused. A periodic one is listed twice, because its first
+/// occurrence may find nothing to replace.
 fn chores(events: &[SurveyEvent], ready: Span) -> Vec<Chore> {
     use SurveyEventKind::{Answer, FilePoint, TestBegan, TestEnded};
     let is_request = |event: &SurveyEvent| matches!(event.kind, Answer { .. } | TestBegan | TestEnded);
@@ -140,7 +148,7 @@ fn chores(events: &[SurveyEvent], ready: Span) -> Vec<Chore> {
     chores
 }
 
-/// `work` is not empty.
+/// Summarizes the file operations in `work`, which must not be empty.
 fn chore_of(work: &[&SurveyEvent]) -> Chore {
     let nodes = BTreeSet::from_iter(work.iter().map(|event| event.node));
     let most = |fault| {

@@ -1,5 +1,5 @@
-//! The second part of a survey: one run in which a ready cluster takes writes, obeys its operator, loses its leader, lets that node
-//! catch up, and stops it.
+//! Measures a server's speed, as the second part of a survey. In a single run, a ready cluster takes writes, runs the
+//! operator's commands and loses its leader. That node then catches up, and is stopped.
 
 use super::readiness::is_socket_call;
 use super::start::{ready_time, start_until};
@@ -16,13 +16,13 @@ use seaworthy_search::scenarios::surveyor::Surveyor;
 use seaworthy_servers::count_file_operations;
 use std::ops::Range;
 
-/// The updates in a row whose time is measured.
+/// How many consecutive updates are timed.
 const UPDATES: usize = 8;
 
-/// The election timeouts for which the leader is away.
+/// How many election timeouts the leader is away for.
 const ABSENCE: u64 = 3;
 
-/// Meanwhile the others get so many updates per election timeout.
+/// How many updates the other nodes receive per election timeout while the leader is away.
 const UPDATES_PER_TIMEOUT: u64 = 6;
 
 /// The timeline of the calibration, and the time of each of its parts.
@@ -36,7 +36,8 @@ struct Plan<'a> {
 pub(crate) fn calibrate(run: &ServerRun<'_>) -> Calibration {
     match run.system.surveyor.as_ref().filter(|_| run.system.declaration.has_clients) {
         Some(surveyor) => surveyor.once(("calibration", run.seed), || measure(run, surveyor)),
-        // An application starts slowly. But each opening of its tests needs starts of its own.
+        // An application is treated as slow to start, so that a round has fewer starts. That doesn't apply if its tests
+        // can begin in several ways, because each way needs its own starts.
         None if run.survey.start.suite.as_ref().is_some_and(|it| openings(&it.suite).len() <= 1) => {
             Calibration { restart: run.election_timeouts(1), ..Calibration::default() }
         }
@@ -57,7 +58,7 @@ fn measure(run: &ServerRun<'_>, surveyor: &Surveyor) -> Calibration {
     let during = |times: &Range<Span>| {
         Vec::from_iter(result.events.iter().filter(|it| times.contains(&it.at.since_start())))
     };
-    // How long after the beginning of these times each such thing was seen.
+    // Lists how long after the start of `times` each wanted event happened.
     let delays = |times: &Range<Span>, is_wanted: &dyn Fn(&SurveyEvent) -> bool| {
         let wanted = during(times).into_iter().filter(|it| is_wanted(it));
         Vec::from_iter(wanted.map(|it| it.at.since_start() - times.start))
@@ -82,8 +83,8 @@ fn measure(run: &ServerRun<'_>, surveyor: &Surveyor) -> Calibration {
     }
 }
 
-/// The time until the cluster goes on, from the times of its `answers` while the leader is away. A cluster with shards answers some
-/// updates at once, but those of the lost node's shards must wait for an election.
+/// Derives the failover time from the times of the `answers` while the leader is away. A sharded cluster answers some
+/// updates at once, but updates to the lost node's shards must wait for an election.
 fn failover(run: &ServerRun<'_>, answers: &[Span]) -> Option<Span> {
     let timeout = run.election_timeouts(1);
     let is_prompt = |number: u64| {
@@ -94,7 +95,8 @@ fn failover(run: &ServerRun<'_>, answers: &[Span]) -> Option<Span> {
 }
 
 fn plan<'a>(run: &ServerRun<'a>, leader: Target) -> Plan<'a> {
-    let (timeout, commands) = (run.election_timeouts(1), run.system.declaration.operator_commands());
+    let timeout = run.election_timeouts(1);
+    let commands = run.system.declaration.operator_commands();
     let half = timeout / 2;
     let schedule = Schedule::within(&run.system.declaration, &[], ready_time(run));
     let mut plan = Plan { schedule, occasions: Vec::new(), absence: Span::ZERO..Span::ZERO };

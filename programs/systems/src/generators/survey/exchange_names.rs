@@ -9,7 +9,7 @@ const FIRST_WORDS_MAX: usize = 6;
 /// In binary data, such as that of TLS, shorter words appear by chance.
 const BINARY_WORD_MIN: usize = 5;
 
-/// The values of the action's keys of the same names.
+/// The values for the action's `request`, `previous` and `text` keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Name {
     pub(super) request: String,
@@ -40,13 +40,14 @@ impl<'a> Names<'a> {
     pub(super) fn new(own: &[&'a Exchange], other: &[&'a Exchange], idle: &[&'a Exchange]) -> Self {
         // A single letter is often a byte of a length, and a number is often an id or a time.
         let is_name = |word: &&[u8]| 1 < word.len() && !word[0].is_ascii_digit();
-        // A slow worker handles both runs of a suite only after the second has begun. Its statements contain no values.
+        // A slow worker handles both runs of a suite only after the second has begun. Decoded statements contain no
+        // values, so their words count as stable even if the other run lacks them.
         let statements = own.iter().filter(|it| it.is_decoded).flat_map(|it| words(&it.text));
         let keywords = statements.filter(|word| !word.iter().any(u8::is_ascii_digit));
         let texts = other.iter().chain(idle).flat_map(|it| [&it.request, &it.previous]);
         let beginnings = texts.flat_map(|data| words(data));
         let seen =
-            other.iter().chain(idle).flat_map(|it| telling_words(it)).chain(beginnings).chain(keywords);
+            other.iter().chain(idle).flat_map(|it| significant_words(it)).chain(beginnings).chain(keywords);
         let mut names = Self { stable: seen.filter(is_name).collect(), forms: Vec::new() };
         let mut known = BTreeSet::new();
         for rival in own.iter().chain(idle) {
@@ -58,8 +59,9 @@ impl<'a> Names<'a> {
         names
     }
 
-    /// `previous` is the request before it on its connection, or empty if that is chance. `is_rival` selects the exchanges between the
-    /// same services.
+    /// Names an exchange. `previous` is the request before it on its connection, or empty if that request was a
+    /// coincidence. `is_rival` selects the exchanges between the same services, from which the name must distinguish
+    /// it.
     pub(super) fn of(
         &self,
         exchange: &'a Exchange,
@@ -91,7 +93,7 @@ impl<'a> Names<'a> {
     }
 
     fn stable_words(&self, exchange: &'a Exchange) -> impl Iterator<Item = &'a [u8]> {
-        telling_words(exchange).filter(|word| self.stable.contains(word))
+        significant_words(exchange).filter(|word| self.stable.contains(word))
     }
 
     fn first_words<'d>(&self, data: &'d [u8]) -> Vec<&'d [u8]> {
@@ -100,7 +102,7 @@ impl<'a> Names<'a> {
     }
 }
 
-fn telling_words(exchange: &Exchange) -> impl Iterator<Item = &[u8]> {
+fn significant_words(exchange: &Exchange) -> impl Iterator<Item = &[u8]> {
     let shortest = if str::from_utf8(&exchange.text).is_ok() { 0 } else { BINARY_WORD_MIN };
     words(&exchange.text).filter(move |word| shortest <= word.len())
 }

@@ -1,8 +1,8 @@
 //! Lists the exchanges between services that each driver causes.
 //!
-//! A driver runs twice, and the words that both runs have in common name an exchange, whatever its ids. What the services also
-//! exchange while they are idle is listed apart, as their polls. A poll also counts for the driver if its reply is longer, as
-//! when it finds work.
+//! A driver runs twice, and an exchange is named by the words that both runs have in common, which leaves out its ids.
+//! Exchanges that also happen while the services are idle are listed separately, as polls. A poll also counts for the
+//! driver if its reply is longer than usual, as when it finds work.
 
 use super::exchange_names::{Name, Names};
 use super::moments::moments_of_driver;
@@ -46,18 +46,19 @@ struct Watch {
     idle: Range<Span>,
 }
 
-/// Fills in the exchanges, the polls and the moments of `ready`. `of_start` includes the trial of an ordinary suite.
+/// Fills in the exchanges, the polls and the moments of `ready`. `start_events` includes the trial run of an ordinary
+/// suite.
 pub(super) fn list_exchanges(
     run: &ServerRun<'_>,
     surveyor: &Surveyor,
     ready: &mut ReadySuite,
-    of_start: &[SurveyEvent],
+    start_events: &[SurveyEvent],
 ) {
     let drivers = ready.drivers.iter().enumerate().filter(|(_, (_, pace))| !pace.packets.is_empty());
     for (driver, (command, pace)) in drivers.filter(|_| run.system.declaration.has_services()) {
         let length = pace.length.unwrap_or(run.election_timeouts(1));
         let watch = match command.kind {
-            TestKind::Suite => watch_suite(run, surveyor, ready.end, of_start),
+            TestKind::Suite => watch_suite(run, surveyor, ready.end, start_events),
             _ => watch_driver(run, surveyor, ready.end, command, length),
         };
         let (mut points, repetitions) = points_of(run, driver, &watch);
@@ -101,11 +102,13 @@ fn watch_driver(
     }
 }
 
-/// The start has already run the suite twice, so this only waits. If the services then still exchange something that they did not
-/// before the suite, it waits longer, and takes what remains for idle work.
-fn watch_suite(run: &ServerRun<'_>, surveyor: &Surveyor, begin: Span, of_start: &[SurveyEvent]) -> Watch {
-    let mut starts = of_start.iter().rev().filter(|it| it.kind == SurveyEventKind::TestBegan);
-    let [second, first] = [(); 2].map(|()| starts.next().map_or(Span::ZERO, |it| it.at.since_start()));
+/// Observes the services after the suite, which the start has already run twice. If they still make exchanges that they
+/// did not make before the suite, this waits longer, and treats whatever remains as idle work.
+fn watch_suite(run: &ServerRun<'_>, surveyor: &Surveyor, begin: Span, start_events: &[SurveyEvent]) -> Watch {
+    let mut starts = start_events.iter().rev().filter(|it| it.kind == SurveyEventKind::TestBegan);
+    let mut previous_start = || starts.next().map_or(Span::ZERO, |it| it.at.since_start());
+    let second = previous_start();
+    let first = previous_start();
     let watch_for = |busy_timeouts: u64, idle_timeouts: u64| {
         let end = begin + run.election_timeouts(busy_timeouts);
         let quiet = run.election_timeouts(idle_timeouts);
@@ -172,14 +175,14 @@ fn points_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> (Vec<Exchange
             [exchange.caller, exchange.callee].map(|node| run.service_of(Target::from(node)));
         let is_rival =
             |it: &Exchange| callers.contains(&it.caller.into()) && callees.contains(&it.callee.into());
-        // What a connection of a pool has carried before the driver began is chance.
+        // What a pooled connection carried before the driver began is a coincidence, so it can't be part of a name.
         let follows_own = own[..position].iter().any(|it| it.request == exchange.previous);
         let name = names.of(exchange, if follows_own { &exchange.previous } else { &[] }, is_rival);
         let is_alike = |it: &&&Exchange| is_rival(it) && name.matches(it);
         // Without words, as with TLS, only their order tells exchanges apart.
-        let of_idle =
+        let longest_idle_reply =
             idle.iter().filter(is_alike).map(|it| reply_bytes(it)).max().filter(|_| !name.is_empty());
-        let min_reply_bytes = of_idle.map(|bytes| bytes + 1);
+        let min_reply_bytes = longest_idle_reply.map(|bytes| bytes + 1);
         let is_long = |it: &Exchange| min_reply_bytes.unwrap_or(0) <= reply_bytes(it);
         if !is_long(exchange) {
             continue;
@@ -252,6 +255,7 @@ fn polls_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> Vec<ExchangePo
     polls.into_iter().map(with_interval).collect()
 }
 
+/// Whether an exchange is worth listing, given the similar ones that are already listed.
 enum Novelty {
     New,
     Repeated,
@@ -286,7 +290,7 @@ fn novelty(
     }
 }
 
-/// `all` are the exchanges of the driver's run.
+/// Decides how early to interrupt an exchange. `all` are the exchanges of the driver's run.
 fn urgency_of(exchange: &Exchange, all: &[&Exchange]) -> Urgency {
     match exchange.effect {
         Effect::Write => {

@@ -1,4 +1,5 @@
-//! Looks at a server in a few runs that are not judged: when its cluster is ready, how fast it works, and which tests it has.
+//! Surveys a server in a few runs that are not checked. They show when its cluster is ready, how fast it works, and
+//! which tests it has.
 
 pub(super) mod start;
 mod readiness;
@@ -16,7 +17,8 @@ use readiness::await_readiness;
 use seaworthy_wire::commands::READY;
 use suites::survey_suite;
 
-/// Looks at the start of the cluster of `run`, if the system has a survey. `name` and the seed stand for its settings.
+/// Surveys the start of `run`'s cluster, if the system can be surveyed. The result is cached under `name` and the seed,
+/// which together must determine the cluster's settings.
 pub(super) fn survey_start(run: &mut ServerRun<'_>, name: &'static str) {
     let system = run.system;
     let Some(surveyor) = &system.surveyor else { return };
@@ -25,8 +27,8 @@ pub(super) fn survey_start(run: &mut ServerRun<'_>, name: &'static str) {
         if has_clients || system.marks.contains(&READY) && system.suite().is_none() {
             run.survey.start = await_readiness(run, surveyor);
         }
-        if let Some(suite) = (!has_clients || run.survey.start.shows_suite).then(|| system.suite()).flatten()
-        {
+        let may_have_suite = !has_clients || run.survey.start.shows_suite;
+        if may_have_suite && let Some(suite) = system.suite() {
             survey_suite(run, surveyor, &suite);
         }
         run.survey.start.clone()

@@ -1,5 +1,6 @@
-//! Lists the moments at which the end of a service can split its work, other than its exchanges: around each write to its own
-//! files, and while it keeps accepted work in memory. Also lists the writes of its first start.
+//! Lists the moments, other than exchanges, at which killing a service can leave its work half done. They lie around
+//! each write to its own files, and wherever it holds accepted work only in memory. This file also lists the writes of
+//! a service's first start.
 
 use crate::generators::parts::ServerRun;
 use crate::generators::parts::survey_results::{ExchangePoint, FirstStart, Moment};
@@ -15,13 +16,13 @@ use seaworthy_servers::machine::countdown::Countdown;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// The most statements of a first start.
+/// The most statements of a first start that are listed.
 const STATEMENTS_MAX: usize = 240;
 
 /// A statement that a first start repeats usually loads data, so all but this many of its repetitions come after the other statements.
 const EARLY_REPETITIONS: usize = 2;
 
-/// A kill at a fixed time is likely to hit a gap of this length.
+/// The shortest gap that a kill at a fixed time is likely to hit.
 const GAP_MIN: Span = Span::millis(20);
 
 /// The first words of the statements that change a schema, or end a transaction that may have.
@@ -53,8 +54,8 @@ pub(super) fn moments_of_driver(
     moments
 }
 
-/// `events` are those of a start, whose setup ends when its first test begins. The latest writes come first, because the newest
-/// migration is the only one that has not run in production yet.
+/// Lists the writes among a start's `events` that come before its first test. The latest writes come first, because the
+/// newest migration is the only one that has not run in production yet.
 pub(super) fn first_start(run: &ServerRun<'_>, events: &[SurveyEvent]) -> FirstStart {
     let setup = &events[..events.iter().position(|it| it.kind == SurveyEventKind::TestBegan).unwrap_or(0)];
     let exchanges = Vec::from_iter(setup.iter().filter_map(exchange_in).filter(|it| it.is_decoded));
@@ -119,12 +120,14 @@ fn storing_nodes<'a>(events: impl IntoIterator<Item = &'a SurveyEvent>) -> BTree
 /// The number by which a `file_fault` finds a file operation, and its time.
 type FileOperation = (u32, Span);
 
-/// The end of the last write comes after all others, because a start that ends there has left nothing half done.
+/// Orders the result of `around_writes`, latest first. The end of the last write comes after all others, because a kill
+/// there leaves nothing half done.
 fn latest_first([ends, last_end, beginnings]: [Vec<FileOperation>; 3]) -> Vec<FileOperation> {
     ends.into_iter().rev().chain(beginnings.into_iter().rev()).chain(last_end).collect()
 }
 
-/// The ends of all writes of one node but the last, the end of the last one, and the beginnings of all.
+/// Returns three lists for one node: the ends of all its writes but the last, the end of the last write, and the
+/// beginnings of all writes.
 fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> [Vec<FileOperation>; 3] {
     let mut countdown = Countdown::new(FileFault::Kill, u32::MAX, true);
     let mut ends = Vec::new();

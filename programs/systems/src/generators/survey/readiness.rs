@@ -1,6 +1,6 @@
-//! The first part of a survey: when a cluster is ready, and which role each node then has.
+//! Finds out when a cluster is ready, and which role each node then has. This is the first part of a survey.
 //!
-//! It runs the start for longer and longer. Each of these runs goes on from the checkpoint that the one before has left, and so do the
+//! It runs the start for longer and longer. Each run resumes from the checkpoint of the previous one, and so do the
 //! runs of the sweep that share this start.
 
 use super::start::{stages, start_until};
@@ -16,18 +16,19 @@ use seaworthy_search::scenarios::surveyor::Surveyor;
 use seaworthy_wire::commands::READY;
 use std::cmp::Reverse;
 
-/// The survey waits for so long, or for [`TIMEOUTS_MAX`], if no node answers or the command `ready` fails.
+/// If no node answers or the `ready` command fails, the survey waits for this time or for [`TIMEOUTS_MAX`] election
+/// timeouts, whichever is longer.
 const TIME_MAX: Span = Span::seconds(120);
 const TIMEOUTS_MAX: u64 = 30;
 
-/// A node that has not answered so many election timeouts after the others counts as a standby.
+/// A node that has not answered this many election timeouts after the others counts as a standby.
 const STANDBY_TIMEOUTS: u64 = 6;
 
 pub(super) fn await_readiness(run: &ServerRun<'_>, surveyor: &Surveyor) -> ReadyCluster {
     for until in stages(run) {
         let start = surveyor.run(&start_until(run, until));
         if !start.is_whole {
-            // The runs of the sweep get as far, and report what has happened.
+            // The start was cut short. The runs of the sweep will get just as far, and report what happened.
             return cluster_at(run, until, &start.events);
         }
         let signs = signs_of_readiness(run, &start.events);
@@ -39,6 +40,7 @@ pub(super) fn await_readiness(run: &ServerRun<'_>, surveyor: &Surveyor) -> Ready
         };
         let may_be_ready = start.events.iter().any(|it| matches!(it.kind, SurveyEventKind::Answer { .. }))
             && node_ids(run).all(|node| start.events.iter().any(|it| it.node == node && has_begun(it)));
+        // How long the start must have run before the survey can conclude.
         let enough = match signs.contains(&None) {
             false => settled,
             true if may_be_ready => Span(last.0 + last.max(run.election_timeouts(STANDBY_TIMEOUTS)).0),
@@ -56,10 +58,11 @@ fn node_ids(run: &ServerRun<'_>) -> impl Iterator<Item = NodeId> {
     (1..=run.scenario.cluster.nodes).map(NodeId::new)
 }
 
-/// The time of each thing that a ready cluster has done; `None` if it has not happened.
+/// For each thing that a ready cluster should have done, the time when it first happened, or `None`.
 fn signs_of_readiness(run: &ServerRun<'_>, events: &[SurveyEvent]) -> Vec<Option<Time>> {
     let first = |is_sign: &dyn Fn(&SurveyEvent) -> bool| events.iter().find(|it| is_sign(it)).map(|it| it.at);
-    let (system, shows_readiness) = (&run.system.declaration, run.system.marks.contains(&READY));
+    let system = &run.system.declaration;
+    let shows_readiness = run.system.marks.contains(&READY);
     let mut signs = Vec::new();
     for node in node_ids(run) {
         let deployment = system.roles.deployment_of(node);
@@ -85,9 +88,11 @@ fn signs_of_readiness(run: &ServerRun<'_>, events: &[SurveyEvent]) -> Vec<Option
     signs
 }
 
+/// Describes the cluster as it is at the time `ready`.
 fn cluster_at(run: &ServerRun<'_>, ready: Span, events: &[SurveyEvent]) -> ReadyCluster {
     let until = |time: Span| events.partition_point(|it| it.at.since_start() <= time);
-    let (so_far, recent) = (&events[..until(ready)], &events[until(ready / 2)..until(ready)]);
+    let so_far = &events[..until(ready)];
+    let recent = &events[until(ready / 2)..until(ready)];
     let packets = |one: NodeId, other: Option<NodeId>| {
         let is_link =
             |ends: [NodeId; 2]| ends.contains(&one) && other.is_none_or(|other| ends.contains(&other));

@@ -1,4 +1,4 @@
-//! The scenario of a start, from which the runs of a survey and of a sweep go on.
+//! Builds the scenario of a start, from which the runs of a survey and of a sweep continue.
 
 use crate::generators::parts::load::STARTED_CLIENTS;
 use crate::generators::parts::{START, ServerRun};
@@ -11,14 +11,17 @@ use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_search::generators::language::schedule::Schedule;
 use seaworthy_terms::TestKind;
 
+/// The time at which the start is over, including its setup and any idle time.
 pub(crate) fn ready_time(run: &ServerRun<'_>) -> Span {
     let start = &run.survey.start;
     start.suite.as_ref().map_or(run.election_timeouts(START) + start.delay, |suite| suite.end) + start.age
 }
 
-/// The start alone, without faults and checks. Some clients read from each node once per stage, which also starts their programs.
+/// The start alone, without faults or checks. A few clients read from each node once per stage, which also starts their
+/// programs.
 pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
-    let (mut load, nodes) = (Schedule::new(&run.system.declaration), run.scenario.cluster.nodes);
+    let mut load = Schedule::new(&run.system.declaration);
+    let nodes = run.scenario.cluster.nodes;
     let first = run.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.first);
     for (stage, end) in stages(run).take_while(|end| *end <= until).enumerate() {
         load.now = end - run.election_timeouts(1);
@@ -46,7 +49,8 @@ pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
         old_nodes,
         ..Scenario::named("survey", "The cluster becomes ready.")
     };
-    (start.liveness.check, start.cluster.spares) = (false, 0);
+    start.liveness.check = false;
+    start.cluster.spares = 0;
     start.operations.skips_backlog = run.scenario.operations.skips_backlog;
     match run.system.declaration.workloads() {
         [] => run.system.adapt_commands(&mut start.timeline, &Operations::default(), run.seed),
@@ -58,8 +62,8 @@ pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
     start
 }
 
-/// The load of one stage while a start grows old. Each stage is a third longer than the one before, so a timer of any length has updates
-/// before and after it, and an hour takes only twice as many as a minute.
+/// Adds the load of one stage while a start grows old. Each stage is a third longer than the previous one. So a timer
+/// of any length has updates before and after it, and an hour needs only twice as many updates as a minute.
 fn add_light_load(run: &ServerRun<'_>, load: &mut Schedule<'_>, stage: usize) {
     let roles = run.system.declaration.roles;
     let asked = Vec::from_iter(
@@ -72,7 +76,7 @@ fn add_light_load(run: &ServerRun<'_>, load: &mut Schedule<'_>, stage: usize) {
         load.read_as(client, node);
     }
     let drivers = run.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.drivers);
-    // A singleton must be the only driver of its run, and an ordinary suite is no light load.
+    // A singleton must be the only driver of its run, and an ordinary suite is too heavy.
     if drivers.iter().all(|(it, _)| ![TestKind::SingletonDriver, TestKind::Suite].contains(&it.kind))
         && let Some((driver, _)) = drivers.iter().filter(|(_, pace)| pace.length.is_some()).cycle().nth(stage)
     {

@@ -1,4 +1,5 @@
-//! The survey of a system with tests of its own: a start that includes the setup and a `first_`, and the pace of each driver.
+//! Surveys a system that has its own tests. It runs a start that includes the setup and a `first_` command, and
+//! measures the pace of each driver.
 
 use super::exchanges::list_exchanges;
 use super::moments::first_start;
@@ -14,16 +15,16 @@ use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use seaworthy_search::scenarios::surveyor::Surveyor;
 use seaworthy_terms::TestKind;
 
-/// The survey waits so long for a `first_`, and for the trial of an ordinary suite.
+/// How long the survey waits for a `first_` command, or for the trial run of an ordinary suite.
 const FIRST_TIME_MAX: Span = Span::seconds(600);
 
 /// How many election timeouts the survey watches a driver for.
 pub(crate) const WATCHED_TIMEOUTS: u64 = 5;
 
-/// The commands that begin together, so that they compete.
+/// How many commands start together, so that they compete.
 pub(crate) const BURST: usize = 3;
 
-/// The ways in which a run can begin: a template, with one of its `first_` if it has any.
+/// The ways in which a run can begin. Each is a template, with one of its `first_` commands if it has any.
 pub(crate) fn openings(suite: &Suite) -> Vec<(&str, Option<&TestCommand>)> {
     let mut openings = Vec::new();
     let can_begin = |template: &&str| !suite.select(template, |kind| !kind.is_last()).is_empty();
@@ -35,11 +36,11 @@ pub(crate) fn openings(suite: &Suite) -> Vec<(&str, Option<&TestCommand>)> {
     openings
 }
 
-/// The starts go through the openings in turn.
+/// Surveys the suite for one start. Consecutive seeds cycle through the openings.
 pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: &Suite) {
     let openings = openings(suite);
-    let (count, ordinary) =
-        (openings.len().max(1) as u64, suite.select("", |kind| kind == TestKind::Suite).pop());
+    let count = openings.len().max(1) as u64;
+    let ordinary = suite.select("", |kind| kind == TestKind::Suite).pop();
     let (template, first) = openings.get((run.seed % count) as usize).copied().unwrap_or_default();
     let earliest = if run.system.declaration.has_clients { ready_time(run) } else { suite.earliest };
     let mut ready = ReadySuite {
@@ -60,11 +61,12 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
         true => await_first_command(run, surveyor, &ready),
         false => await_end_of_setup(run, surveyor, &ready),
     };
-    (ready.end, ready.suite.commands) = (end, TestCommand::all_in(&events));
+    ready.end = end;
+    ready.suite.commands = TestCommand::all_in(&events);
     if !has_load {
-        let (delays, turn) =
-            (delays_of_main_process(run, surveyor, &ready, run.seed % count), run.seed / count);
-        // Every second start has the period that leads to the first check.
+        let delays = delays_of_main_process(run, surveyor, &ready, run.seed % count);
+        let turn = run.seed / count;
+        // Every second start uses the main process's first period of work, which leads to its first check.
         let position = if turn.is_multiple_of(2) { 0 } else { (turn / 2 + 1) as usize % delays.len().max(1) };
         ready.end = earliest.max(end + delays.get(position).copied().unwrap_or_default());
     }
@@ -92,9 +94,9 @@ pub(crate) fn time_of_first_fault(run: &ServerRun<'_>) -> Span {
     let Some(ready) = &run.survey.start.suite else { return usual };
     let ordinary = ready.drivers.iter().find(|(it, _)| it.kind == TestKind::Suite);
     match ready.drivers.is_empty() {
-        // A main process that is the test is at work already.
+        // A main process that is itself the test is already at work.
         true => end_of_setup(run),
-        // A fault must be able to meet the last test of an ordinary suite too.
+        // A fault must also be able to hit the last test of an ordinary suite.
         false => usual + whole_millis(ordinary.and_then(|(_, pace)| pace.length).unwrap_or_default()),
     }
 }
@@ -107,7 +109,8 @@ fn end_of_setup_in(events: &[SurveyEvent]) -> Option<Span> {
     events.iter().find(|it| it.kind == SurveyEventKind::SetupEnded).map(|it| it.at.since_start())
 }
 
-/// A main process goes on with its test at once, so this start must end exactly.
+/// Returns the time at which the setup ends, and the start's events. A main process continues with its test at once, so
+/// this start must end exactly there.
 fn await_end_of_setup(
     run: &ServerRun<'_>,
     surveyor: &Surveyor,
@@ -134,7 +137,8 @@ fn delays_of_main_process(
     surveyor.once(("main process", opening), || {
         let calm =
             Scenario { timeline: ready.first.clone(), ..run.system.scenario_for_tests(ready.suite.setup) };
-        let (gap, mut more) = (calm.cluster.election_timeout_max, Span::seconds(1));
+        let gap = calm.cluster.election_timeout_max;
+        let mut more = Span::seconds(1);
         loop {
             let until = whole_millis(ready.suite.ready) + more;
             let shared_start = Some(SharedStart { seed: 0, until });
@@ -165,7 +169,7 @@ fn await_first_command(
         let until = Span(begin + more);
         let start = surveyor.run(&start_until(run, until));
         let has_ended = end_of_setup_in(&start.events).is_some();
-        // Without an end, the runs of the sweep report what has happened.
+        // If the setup never ends, the runs of the sweep report what happened.
         if has_ended || !start.is_whole || begin + timeout.0 < more {
             return (until, start.events);
         }
@@ -207,7 +211,7 @@ fn pace_since(begin: Span, events: &[SurveyEvent]) -> Pace {
     let later = events.iter().filter_map(|it| Some((Span(it.at.0.checked_sub(begin.0)?), it)));
     let length = later.clone().find(|(_, it)| it.kind == SurveyEventKind::TestEnded).map(|(at, _)| at);
     let packets = later.filter_map(|(at, it)| match it.kind {
-        // Some work follows the answer.
+        // Packets count for twice the driver's length, because some work follows the answer.
         SurveyEventKind::PacketTo(to) if length.is_none_or(|end| at.0 <= 2 * end.0) => {
             Some((at, [it.node.get(), to.get()]))
         }

@@ -56,12 +56,16 @@ fn growing_state(start: &ServerRun<'_>) -> Operations {
 fn plan<'a>(start: &ServerRun<'a>, candidates: &[Trigger], value_size: u64) -> Schedule<'a> {
     let timeout = start.election_timeouts(1);
     let ranking = &start.survey.start.ranking;
-    let nodes = [ranking[ranking.len() - 1], ranking[0]].map(Target::Node);
+    let follower = Target::Node(ranking[ranking.len() - 1]);
+    let leader = Target::Node(ranking[0]);
+    let nodes = [follower, leader];
     let mut schedule = Schedule::within(&start.system.declaration, &[], ready_time(start));
-    (0..KEYS).for_each(|number| schedule.write_cold_as(number % STARTED_CLIENTS, nodes[1]));
+    for number in 0..KEYS {
+        schedule.write_cold_as(number % STARTED_CLIENTS, leader);
+    }
     schedule.wait(timeout / 2);
     for trigger in candidates {
-        // A command may only move data if it goes to the right node.
+        // A command may move data only if it goes to the right node, so it is tried on both.
         for node in &nodes[..if *trigger == Trigger::LostDisk { 1 } else { 2 }] {
             schedule.act(match trigger {
                 Trigger::Command(position) => Action::Operate {

@@ -3,6 +3,22 @@
 use crate::generators::parts::ServerRun;
 use seaworthy_search::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 
+// Weights are pairs of a value and its relative frequency. Values without weights are equally likely.
+
+pub(super) const MOVES_PER_ROUND: [(usize, u32); 2] = [(1, 3), (2, 2)];
+pub(super) const UPDATES_BEFORE_MOVE: [(u64, u32); 3] = [(0, 2), (1, 4), (2, 2)];
+/// How often those updates go to the focus, to the quorum, and to any node.
+pub(super) const UPDATE_TARGET_WEIGHTS: [u32; 3] = [2, 1, 2];
+/// How often a command goes to the focus, to the leader, and to the running nodes.
+pub(super) const COMMAND_TARGET_WEIGHTS: [u32; 3] = [4, 1, 2];
+pub(super) const LONG_VALUE_BYTES: [u64; 2] = [1_500, 9_000];
+/// How many clients write a backlog, and how many of its updates begin within the time of one.
+pub(super) const BACKLOG_CLIENTS: [u32; 2] = [3, 6];
+pub(super) const BACKLOG_SPEEDS: [u64; 2] = [1, 16];
+/// How many updates a node receives just after it has left the quorum.
+pub(super) const UPDATES_OUTSIDE_QUORUM: [u32; 2] = [3, 9];
+
+/// The odds of the walk's yes-or-no choices, some of which depend on the system.
 #[derive(Clone, Copy)]
 pub(super) struct WalkOdds {
     /// The run writes values that a power loss can tear.
@@ -25,7 +41,7 @@ pub(super) struct WalkOdds {
     pub(super) rejoins_between_moves: Odds,
     /// The rest of a round targets another node.
     pub(super) new_focus_after_move: Odds,
-    /// The same after a command, which makes other nodes work too.
+    /// The rest of a round targets another node after a command, which makes other nodes work too.
     pub(super) new_focus_after_command: Odds,
     /// A round restarts its node, if the walk has restarts.
     pub(super) round_restarts: Odds,
@@ -39,7 +55,7 @@ pub(super) struct WalkOdds {
     pub(super) power_loss_after_bad_sync: Odds,
     /// A node stays down until the others have replaced it. A test has more to do than one operation, so it gets longer outages.
     pub(super) ending_outlasts_failover: Odds,
-    /// The same for an outage that doesn't end the process.
+    /// An outage that doesn't end the process lasts until the others have replaced the node.
     pub(super) outage_outlasts_failover: Odds,
     /// The next move comes while an outage is still in force.
     pub(super) outages_overlap: Odds,

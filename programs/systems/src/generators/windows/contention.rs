@@ -1,4 +1,4 @@
-//! Operations that overlap. Clients that think between their operations hardly ever meet within one.
+//! Windows in which many operations overlap. Ordinary clients pause between operations, so theirs hardly ever do.
 
 use crate::generators::parts::ServerRun;
 use crate::generators::parts::load::Load;
@@ -8,7 +8,20 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::Kind;
 use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 
-/// Operations overlap while threads stall, syncs are slow, or the operator gives commands.
+// An event with odds of N happens one time in N.
+
+/// The odds that the operator gives commands during the contention.
+const COMMAND_ODDS: u64 = 3;
+/// The odds that a run which is not only about transactions has bursts.
+const BURST_ODDS: u64 = 4;
+/// The odds that bursts of transactions have only a few clients. Otherwise they are wide.
+const NARROW_BURST_ODDS: u64 = 4;
+/// The odds that wide bursts don't prefer fresh keys. With fresh keys, their transactions overlap in a ring.
+const USUAL_KEYS_ODDS: u64 = 4;
+/// The time over which a wide burst begins, so that some operations start just as others end.
+const SPREAD_MILLIS_CHOICES: [u64; 5] = [5, 30, 60, 60, 120];
+
+/// Makes operations overlap while threads stall, syncs are slow, or the operator gives commands.
 pub(super) fn contention(run: &mut ServerRun<'_>) {
     let (has_stalls, has_slow_syncs) = run.draw.in_turn(&[(true, false), (true, true), (false, true)]);
     run.use_one_key();
@@ -17,12 +30,13 @@ pub(super) fn contention(run: &mut ServerRun<'_>) {
     if has_slow_syncs {
         run.begin(&SLOW_DISK, &[Target::All]);
     }
-    if let Some(stalls) =
-        run.allowed(&[&SHORT_STALLS, &STALLS]).first().filter(|_| has_stalls || !has_slow_syncs)
+    if (has_stalls || !has_slow_syncs)
+        && let Some(stalls) = run.allowed(&[&SHORT_STALLS, &STALLS]).first()
     {
         run.begin(stalls, &[Target::All]);
     }
-    let (length, operates) = (run.updates(if has_slow_syncs { 64 } else { 16 }), run.draw.one_in(3));
+    let length = run.updates(if has_slow_syncs { 64 } else { 16 });
+    let operates = run.draw.one_in(COMMAND_ODDS);
     for _ in 0..3 {
         if operates {
             run.give_any_command(&[Target::Any]);
@@ -30,7 +44,7 @@ pub(super) fn contention(run: &mut ServerRun<'_>) {
         // Most races need two updates.
         run.load(Load::of(&[Write, Write, Read], 60).at(&[Target::Any]).by_clients(6).over(length / 3));
     }
-    // The operations queue up at their clients.
+    // The operations queue up at their clients, so they need extra time to finish.
     run.wait(length * 3);
 }
 
@@ -44,25 +58,31 @@ pub(super) fn transactions(run: &mut ServerRun<'_>) {
     run.wait(Span::millis(4_200));
 }
 
-/// Adds bursts within `length`, in each of which several clients begin at nearly the same moment. A run that is not about
-/// transactions seldom has them. No time passes.
+/// Adds bursts within `length`, in each of which several clients begin at nearly the same moment. It does not advance
+/// the current time.
 pub(crate) fn add_bursts(run: &mut ServerRun<'_>, length: Span) {
-    let (declared, chosen) = (run.system.declaration.workloads(), &run.scenario.operations.workloads);
+    let declared = run.system.declaration.workloads();
+    let chosen = &run.scenario.operations.workloads;
     let mut used = declared.iter().filter(|workload| chosen.is_empty() || chosen.contains(&workload.kind()));
     let is_about_isolation = used.all(|workload| workload.kind() == Kind::Transactions);
-    if declared.is_empty() || !is_about_isolation && !run.draw.one_in(4) {
+    if declared.is_empty() || !is_about_isolation && !run.draw.one_in(BURST_ODDS) {
         return;
     }
-    // With fresh keys, the transactions of a wide burst are rings.
-    let is_wide = is_about_isolation && !run.draw.one_in(4);
-    let (bursts, clients, operations) =
-        if is_wide { (run.affordable(40), 8, 8) } else { (if is_about_isolation { 12 } else { 4 }, 3, 12) };
-    if is_wide && !run.draw.one_in(4) {
+    let is_wide = is_about_isolation && !run.draw.one_in(NARROW_BURST_ODDS);
+    let bursts = if is_wide {
+        run.affordable(40)
+    } else if is_about_isolation {
+        12
+    } else {
+        4
+    };
+    let clients = if is_wide { 8 } else { 3 };
+    let operations = if is_wide { 8 } else { 12 };
+    if is_wide && !run.draw.one_in(USUAL_KEYS_ODDS) {
         run.scenario.operations.fresh_keys = Ppm::new(900_000);
     }
     for _ in 0..bursts {
-        // Some operations also begin when others have just ended.
-        let spread = Span::millis(if is_wide { run.draw.any_of(&[5, 30, 60, 60, 120]) } else { 0 });
+        let spread = Span::millis(if is_wide { run.draw.any_of(&SPREAD_MILLIS_CHOICES) } else { 0 });
         let burst = Load::of(&[Write, Write, Write, Read], operations).at(&[Target::Any]).by_clients(clients);
         let time = run.schedule.now + run.any_span(Span::ZERO, length);
         run.starting_at(time, |run| run.load(burst.over(spread)));

@@ -1,7 +1,8 @@
-//! Faults of disks that aim at each kind of operation on each kind of file.
+//! Windows that aim disk faults at each kind of operation on each kind of file.
 //!
-//! A fault at a random time nearly always meets the log. Other files change during a command of the operator, a stop or a start,
-//! or once enough data has come. So a window brings that about, and lets a fault wait for one of the operations.
+//! A fault at a random time nearly always hits the log. Other files change only during an operator's command, a stop or
+//! a start, or once enough data has arrived. So each window causes such an occasion, and arms a fault that waits for
+//! one of its file operations.
 
 use crate::generators::audit::write_and_restart_sometimes;
 use crate::generators::parts::ServerRun;
@@ -14,7 +15,30 @@ use seaworthy_engine::scenarios::model::{Action, CrashPoint, FileFault};
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_search::generators::upgrades::HUNG_SYNC_TIME;
 
-/// A fault, and the outage after which only the files are left.
+// An event with odds of N happens one time in N.
+
+/// The odds that a file fault hits only one node. Usually it hits all, because healthy nodes would hide what one loses.
+const SINGLE_NODE_ODDS: u64 = 3;
+/// A short wait is an election timeout divided by one of these.
+const SHORT_WAIT_DIVISORS: [u64; 3] = [2, 4, 10];
+/// The odds that a disk is full at once, instead of from some operation on. A disk that fills up at an operation still
+/// lets the rest of that step succeed.
+const FULL_AT_ONCE_ODDS: u64 = 2;
+/// The odds that a command meets only one failed sync, instead of a series.
+const SINGLE_FAILED_SYNC_ODDS: u64 = 4;
+/// How many requests run beside a command. New writes can race with the command, but can also repair its damage.
+const REQUESTS_BESIDE_COMMAND: [u64; 3] = [0, 0, 6];
+/// The odds that a torn write hits the leader instead of the followers.
+const TORN_LEADER_ODDS: u64 = 3;
+/// The odds that a command, such as a compaction, comes before a file grows.
+const COMMAND_BEFORE_GROWTH_ODDS: u64 = 2;
+/// The odds that only one node loses unsynced data.
+const SINGLE_UNSYNCED_NODE_ODDS: u64 = 4;
+/// The odds that a node stops in an orderly way before its disk is damaged, which leaves different files than a power
+/// loss.
+const STOP_BEFORE_DAMAGE_ODDS: u64 = 2;
+
+/// A file fault, and the outage that then ends the process, so that only its files are left.
 pub(crate) type FaultAtFile = (FileFault, &'static Outage);
 
 static FAULTS: [(FaultAtFile, u32); 7] = [
@@ -41,15 +65,14 @@ pub(super) fn file_operation(run: &mut ServerRun<'_>) {
     write_and_restart_sometimes(run, 1);
 }
 
+/// Arms the fault, causes an occasion on which it can fire, and then restarts the affected nodes.
 pub(crate) fn fault_at_file(run: &mut ServerRun<'_>, (fault, ending): FaultAtFile) {
-    // The other nodes would hide what one of them loses.
-    let node = if run.draw.one_in(3) { run.any_node() } else { Target::All };
+    let node = if run.draw.one_in(SINGLE_NODE_ODDS) { run.any_node() } else { Target::All };
     let occasion = run.draw.of(&run.occasions(fault));
-    let short = run.election_timeouts(1) / run.draw.any_of(&[2, 4, 10]);
+    let short = run.election_timeouts(1) / run.draw.any_of(&SHORT_WAIT_DIVISORS);
     run.load(Load::burst(9).over(run.election_timeouts(1) / 4));
     let prepare = |run: &mut ServerRun<'_>| match fault {
-        // Otherwise all that the program does in the step of that operation would still succeed.
-        FileFault::FillDisk if occasion != Occasion::Writes && run.draw.one_in(2) => {
+        FileFault::FillDisk if occasion != Occasion::Writes && run.draw.one_in(FULL_AT_ONCE_ODDS) => {
             run.act(Action::FillDisk(node))
         }
         _ => run.await_file_operation(node, fault, occasion),
@@ -61,12 +84,13 @@ pub(crate) fn fault_at_file(run: &mut ServerRun<'_>, (fault, ending): FaultAtFil
     }
     match occasion {
         Occasion::Writes => run.load(Load::writes(24).over(run.updates(32))),
-        Occasion::Command(command) if fault == FileFault::FailSync && !run.draw.one_in(4) => {
+        Occasion::Command(command)
+            if fault == FileFault::FailSync && !run.draw.one_in(SINGLE_FAILED_SYNC_ODDS) =>
+        {
             commands_with_failing_syncs(run, command, node, short);
         }
         Occasion::Command(command) => {
-            // New writes meet the command, but they can also repair its damage.
-            let count = run.draw.any_of(&[0, 0, 6]);
+            let count = run.draw.any_of(&REQUESTS_BESIDE_COMMAND);
             command_beside(run, command, node, Load::burst(count).over(short));
         }
         Occasion::Stop => {
@@ -81,20 +105,24 @@ pub(crate) fn fault_at_file(run: &mut ServerRun<'_>, (fault, ending): FaultAtFil
     match fault {
         FileFault::HangSync => run.wait(HUNG_SYNC_TIME),
         // With a second load, whole records follow one that was cut short.
-        FileFault::FillDisk => (0..run.draw.between(1, 2)).for_each(|_| {
-            run.load(Load::burst(6).over(short));
-            run.act(Action::FreeDisk(node));
-        }),
+        FileFault::FillDisk => {
+            for _ in 0..run.draw.between(1, 2) {
+                run.load(Load::burst(6).over(short));
+                run.act(Action::FreeDisk(node));
+            }
+        }
         FileFault::Crash | FileFault::Kill | FileFault::FailSync | FileFault::FailRead => {}
     }
     run.during(ending, &[node], |run| run.wait(Span::millis(10)));
     run.read_on_return(&[]);
 }
 
-/// A second attempt may succeed, although the first one has lost data. That shows only if the power fails before another update
-/// writes the same page. Few of the syncs matter, so several fail in turn.
+/// Gives a command twice while one of its syncs fails. The second attempt may succeed although the first lost data,
+/// which shows only if the power fails before another update writes the same page. Few of the syncs matter, so this
+/// repeats with different ones.
 fn commands_with_failing_syncs(run: &mut ServerRun<'_>, command: usize, node: Target, short: Span) {
-    for turn in 0..if run.survey.calibration.starts_slowly() { 2 } else { 5 } {
+    let turns = if run.survey.calibration.starts_slowly() { 2 } else { 5 };
+    for turn in 0..turns {
         if turn != 0 {
             run.during(&POWER_LOSS, &[node], |run| run.wait(Span::millis(10)));
             run.wait(run.time_to_return());
@@ -102,7 +130,9 @@ fn commands_with_failing_syncs(run: &mut ServerRun<'_>, command: usize, node: Ta
             run.wait(run.updates(4));
             run.await_file_operation(node, FileFault::FailSync, Occasion::Command(command));
         }
-        (0..2).for_each(|_| command_beside(run, command, node, Load::burst(0).over(short)));
+        for _ in 0..2 {
+            command_beside(run, command, node, Load::burst(0).over(short));
+        }
         // After an error, a server often waits before it tries again.
         run.wait(run.election_timeouts(2));
     }
@@ -113,24 +143,26 @@ fn command_beside(run: &mut ServerRun<'_>, command: usize, node: Target, load: L
     run.load(load);
 }
 
-/// Repeats `body` so many times if the server is a single node that starts quickly. Otherwise it comes once.
+/// Runs `body` the given number of `times` if the server is a single node that starts quickly, and otherwise once.
 fn several_times_if_cheap(run: &mut ServerRun<'_>, times: u64, body: impl Fn(&mut ServerRun<'_>)) {
     let is_cheap = run.scenario.cluster.nodes == 1 && !run.survey.calibration.starts_slowly();
     body(run);
-    for _ in 1..if is_cheap { times } else { 1 } {
+    let times = if is_cheap { times } else { 1 };
+    for _ in 1..times {
         run.act(Action::Restart(vec![Target::All]));
         run.wait(run.time_to_return());
         body(run);
     }
 }
 
-/// With short values, the end of a sector can fall into any part of a record.
+/// Tears a write. The values are short, so that the end of a sector can fall into any part of a record.
 pub(super) fn torn_record(run: &mut ServerRun<'_>) {
     let bytes = run.draw.in_turn(&[0, 300, 0]);
     run.use_values_of(bytes);
-    // Followers get writes for as long as their leader is there.
+    // Followers are the usual target, because they keep receiving writes as long as their leader is up.
     let followers = run.nodes_but(&[run.leader]);
-    let nodes = if followers.is_empty() || run.draw.one_in(3) { vec![run.leader] } else { followers };
+    let nodes =
+        if followers.is_empty() || run.draw.one_in(TORN_LEADER_ODDS) { vec![run.leader] } else { followers };
     // Each workload may have its own kind of record.
     run.scenario.operations.workloads.clear();
     several_times_if_cheap(run, 5, |run| {
@@ -142,25 +174,28 @@ pub(super) fn torn_record(run: &mut ServerRun<'_>) {
     write_and_restart_sometimes(run, 1);
 }
 
-/// Large values lead to the rare update that makes a file larger, and sooner after a compaction.
+/// Cuts the power just after a file has grown. Few updates do that, but large values and a compaction make them
+/// likelier.
 pub(super) fn growing_file(run: &mut ServerRun<'_>) {
     run.use_growing_state();
     run.use_values_of(60_000);
     several_times_if_cheap(run, 3, |run| {
-        if let Some(command) = run.any_command().filter(|_| run.draw.one_in(2)) {
+        if let Some(command) = run.any_command().filter(|_| run.draw.one_in(COMMAND_BEFORE_GROWTH_ODDS)) {
             command_beside(run, command, Target::All, Load::burst(0).over(run.election_timeouts(1) / 4));
         }
-        let (node, fault) = (Target::All, FileFault::Crash);
+        let node = Target::All;
+        let fault = FileFault::Crash;
         run.act(Action::FileFault { node, fault, nth: 1, counts_all: false, after_growth: true });
         run.load(Load::writes(20).over(run.updates(32)));
         run.wait(run.updates(4));
     });
 }
 
-/// What a killed process has not synced, the next one can read, and show to clients. Then the power fails before another sync.
+/// Kills a process before a sync, so that its successor can read the unsynced data and show it to clients. Then the
+/// power fails before the next sync.
 pub(crate) fn unsynced_data(run: &mut ServerRun<'_>) {
-    let (node, point) =
-        (if run.draw.one_in(4) { run.any_node() } else { Target::All }, CrashPoint::BeforeSync);
+    let node = if run.draw.one_in(SINGLE_UNSYNCED_NODE_ODDS) { run.any_node() } else { Target::All };
+    let point = CrashPoint::BeforeSync;
     run.act(Action::KillAt { node, point });
     run.load(Load::writes(1).at(&[Target::Leader]));
     for ending in [&KILL, &POWER_LOSS] {
@@ -184,16 +219,17 @@ pub(crate) fn may_damage_a_disk(run: &ServerRun<'_>) -> bool {
 
 /// Damages the files of one node, and gives it a chance to become the leader.
 pub(crate) fn damaged_disk(run: &mut ServerRun<'_>) {
-    // A node that refuses its disk stays down, so that the cluster need not converge.
+    // A node that refuses its damaged disk stays down, so the cluster can't be required to recover.
     run.scenario.liveness.check = false;
     let node = run.node_with_bad_disk();
     run.load(Load::writes(16).over(run.updates(16)));
-    // An orderly stop leaves other files than a power loss.
-    if run.draw.one_in(2) {
+    if run.draw.one_in(STOP_BEFORE_DAMAGE_ODDS) {
         run.act(Action::Stop(node));
         run.wait(run.election_timeouts(1) / 4);
     }
-    (0..run.draw.between(1, 3)).for_each(|_| run.act(Action::CorruptDisk(node)));
+    for _ in 0..run.draw.between(1, 3) {
+        run.act(Action::CorruptDisk(node));
+    }
     run.wait(run.election_timeouts(1));
     if let Some(absence) = run.any_allowed(&ABSENCES) {
         run.during(absence, &[Target::Leader], |run| run.wait(run.election_timeouts(1)));

@@ -1,4 +1,5 @@
-//! A request that changes two things can be interrupted between them. So each fault meets each exchange of the drivers in turn.
+//! The window that interrupts exchanges between services. A request that changes two things can be interrupted between
+//! them, so each kind of fault is tried on each exchange that the drivers cause.
 
 use crate::generators::parts::ServerRun;
 use crate::generators::parts::aimed_faults::{AimedFault, share_starts};
@@ -10,6 +11,8 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::ExchangeFault;
 use seaworthy_terms::TestKind;
 
+/// A reply is late by three election timeouts this many times as often as it outlasts leases.
+const SHORT_DELAY_WEIGHT: u32 = 2;
 /// Several interruptions share the cost of one run and its final check.
 const INTERRUPTIONS_PER_RUN: usize = 16;
 
@@ -21,7 +24,7 @@ const SUITE_PACKETS_MAX: usize = 2_000;
 
 pub(crate) type Interruption = (ExchangePoint, ExchangeFault);
 
-/// The interruptions that one run tries together, from the most promising to the least.
+/// How promising an interruption is, from most to least. A run tries interruptions of the same tier together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Tier {
     /// The interruption falls between two writes of the same request.
@@ -65,7 +68,7 @@ pub(super) fn some_exchanges(run: &mut ServerRun<'_>) {
     let mut groups = groups(run);
     let turn = run.draw.in_turn(&Vec::from_iter(0..groups.len()));
     let longest = run.election_timeouts(3);
-    let delay = run.draw.of(&[(longest, 2), (BEYOND_LEASES.max(longest), 1)]);
+    let delay = run.draw.of(&[(longest, SHORT_DELAY_WEIGHT), (BEYOND_LEASES.max(longest), 1)]);
     interrupt(run, groups.swap_remove(turn), delay);
 }
 
@@ -91,7 +94,7 @@ fn groups(run: &ServerRun<'_>) -> Vec<Vec<Interruption>> {
     groups
 }
 
-/// At most this interruption, and no other fault.
+/// Writes a run with only this interruption, or with no fault if it is `None`.
 pub(crate) fn one_exchange(run: &mut ServerRun<'_>, interruption: Option<Interruption>) {
     interrupt(run, Vec::from_iter(interruption), BEYOND_LEASES.max(run.election_timeouts(3)));
 }

@@ -11,7 +11,9 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, ExchangeFault};
 use seaworthy_engine::scenarios::scalar::Target;
 
-/// The delayed reply is one of the first so many after the load begins.
+/// One run in this many keeps its keys. The others use a single key.
+const SEVERAL_KEYS_ODDS: u64 = 4;
+/// The delayed reply is among this many first replies after the load begins.
 const REPLIES_MAX: u64 = 8;
 
 #[derive(Clone, Copy)]
@@ -35,7 +37,7 @@ pub(super) fn late_replies(run: &mut ServerRun<'_>) {
         PastTimeouts => (3, run.election_timeouts(2)),
         PastLeases => (1, BEYOND_LEASES.max(run.election_timeouts(3))),
     };
-    if !run.draw.one_in(4) {
+    if !run.draw.one_in(SEVERAL_KEYS_ODDS) {
         run.use_one_key();
     }
     for _ in 0..rounds {
@@ -59,7 +61,8 @@ fn delay_one_reply(run: &mut ServerRun<'_>, duration: Span) {
         duration,
     });
     run.load(Load::mixed(REPLIES_MAX).over(run.updates(4)));
-    // These change the state while the reply is on its way, and the last ones see what the caller has made of it.
+    // These requests change the state while the reply is on its way. The final reads see what the caller did with the
+    // reply.
     run.load(Load::mixed(8).over(duration));
     run.load(Load::reads(4).over(run.updates(6)));
 }

@@ -1,4 +1,5 @@
-//! The table of windows. A window is a fixed series of parts, for a sequence that the walk makes too seldom.
+//! The table of windows. A window is a fixed series of faults and load, for a sequence that the random walk produces
+//! too seldom.
 
 pub(super) mod contention;
 pub(crate) mod disks;
@@ -19,13 +20,14 @@ pub(crate) struct Window {
     pub(crate) name: &'static str,
     /// The window's share of the `windows` generator's runs, relative to the other windows that apply to the system.
     pub(crate) weight: u64,
-    /// The same for a cluster, where `situations` already does the work of some windows.
+    /// The window's share for a cluster, where `situations` already does the work of some windows.
     pub(crate) cluster_weight: u64,
+    /// Whether the window applies to a system.
     pub(super) needs: fn(&ServerRun<'_>) -> bool,
     pub(super) write: fn(&mut ServerRun<'_>),
 }
 
-/// Each also has a generator of its own in [`SINGLE_WINDOWS`](seaworthy_search::generators::SINGLE_WINDOWS).
+/// All windows. Each also has its own generator in [`SINGLE_WINDOWS`](seaworthy_search::generators::SINGLE_WINDOWS).
 pub(crate) static WINDOWS: [Window; 15] = [
     Window {
         name: "windows/service-outage",

@@ -1,6 +1,7 @@
-//! Updates of one key at two nodes at once, for a cluster that needs no leader.
+//! The window in which two nodes, the rivals, update the same key at once. It is for clusters that need no leader.
 //!
-//! There each operation is a little election. So slow links stretch its phases, and the faults fall between them.
+//! In such a cluster each operation is a little election. So slow links stretch its phases, and the faults fall between
+//! them.
 
 use crate::generators::parts::ServerRun;
 use crate::generators::parts::load::Load;
@@ -13,6 +14,13 @@ use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_search::generators::language::schedule::{Impairment, Messages};
 
+// These times are multiples of the time that one packet takes.
+/// How much later than the first update the second may begin.
+const HEAD_START_CHOICES: [u64; 2] = [1, 5];
+/// How long further requests follow while only the middle node connects the rivals.
+const BRIDGE_TIME_CHOICES: [u64; 3] = [6, 10, 18];
+/// How long a link loses its messages.
+const LOSS_TIME_CHOICES: [u64; 2] = [3, 24];
 #[derive(Clone, Copy)]
 enum FaultDuringUpdates {
     LateMessages,
@@ -23,7 +31,7 @@ enum FaultDuringUpdates {
     RestartOfRival,
 }
 
-/// A run has one row.
+/// The combinations of faults. Each run uses one.
 const FAULTS: [&[FaultDuringUpdates]; 4] = [
     &[RestartInTheMiddle],
     &[LostMessages, RestartInTheMiddle],
@@ -40,20 +48,24 @@ pub(super) fn rival_updates(run: &mut ServerRun<'_>) {
         min: whole_micros(packet * 2 / 3),
         max: whole_micros(packet),
     }));
-    for _ in 0..if run.survey.calibration.starts_slowly() { 3 } else { 12 } {
-        let (nodes, start) = (run.shuffled(run.all_nodes()), run.schedule.now);
-        let (middle, rivals) = (nodes[0], [nodes[1], nodes[2]]);
+    let rounds = if run.survey.calibration.starts_slowly() { 3 } else { 12 };
+    for _ in 0..rounds {
+        let nodes = run.shuffled(run.all_nodes());
+        let start = run.schedule.now;
+        let middle = nodes[0];
+        let rivals = [nodes[1], nodes[2]];
         run.during(&BRIDGE, &[middle], |run| {
-            for (rival, latest) in rivals.into_iter().zip([0, run.draw.any_of(&[1, 5])]) {
+            let head_start = run.draw.any_of(&HEAD_START_CHOICES);
+            for (rival, latest) in rivals.into_iter().zip([0, head_start]) {
                 run.starting_at(start, |run| {
                     run.load(Load::of(&[Write], 1).at(&[rival]).over(packet * latest))
                 });
             }
-            faults.iter().for_each(|fault| {
-                run.starting_at(start, |run| add_fault(run, *fault, [rivals[0], middle], packet))
-            });
+            for fault in faults {
+                run.starting_at(start, |run| add_fault(run, *fault, [rivals[0], middle], packet));
+            }
             run.wait(packet * 2);
-            let length = packet * run.draw.any_of(&[6, 10, 18]) + run.survey.calibration.restart;
+            let length = packet * run.draw.any_of(&BRIDGE_TIME_CHOICES) + run.survey.calibration.restart;
             run.load(Load::mixed(2).over(length));
         });
         for _ in 0..2 {
@@ -63,7 +75,7 @@ pub(super) fn rival_updates(run: &mut ServerRun<'_>) {
                 run.wait(packet * 6);
             });
         }
-        // Operations that wait for a retry end, so that their clients are in time for the next round.
+        // Operations that wait for a retry get time to finish, so that their clients are free for the next round.
         run.wait(run.scenario.cluster.heartbeat_interval + packet * 6);
     }
 }
@@ -81,7 +93,7 @@ fn add_fault(run: &mut ServerRun<'_>, fault: FaultDuringUpdates, ends: [Target; 
             );
         }
         LostMessages => {
-            let length = whole_micros(packet * run.draw.any_of(&[3, 24]));
+            let length = whole_micros(packet * run.draw.any_of(&LOSS_TIME_CHOICES));
             run.schedule.impair_for(&[Impairment::Drop(link)], length);
         }
         RestartInTheMiddle => {
@@ -92,7 +104,7 @@ fn add_fault(run: &mut ServerRun<'_>, fault: FaultDuringUpdates, ends: [Target; 
     }
 }
 
-/// What is sent to the old process from now on reaches the new one.
+/// Restarts a node while messages to it are held, so that those sent to the old process reach the new one.
 fn restart_amid_messages(run: &mut ServerRun<'_>, node: u64, packet: Span) {
     let delay = whole_micros(packet * 3 + run.survey.calibration.restart);
     run.schedule.impair_for(&[Impairment::Hold(Messages::to(node))], delay);
