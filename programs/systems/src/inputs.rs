@@ -1,4 +1,5 @@
-//! What a run of Linux programs has taken from the real machine: programs, other files, and the model of the processor.
+//! Records what a run of Linux programs took from the real machine: programs, other files, and the processor model.
+//! When a saved run is repeated, this tells the user what has changed since.
 
 use crate::tested::hash;
 use seaworthy_engine::base::shared_sort::tree_of;
@@ -23,9 +24,10 @@ pub(crate) struct Inputs {
     processor: String,
     /// A hash of each real file that the run read, or of the names in a folder; `None` if it cannot be read.
     files: BTreeMap<String, Option<String>>,
-    /// What the run found at each path that it looked up. This and the next two are missing in the files of 0.1.4.
+    /// What the run found at each path that it looked up. Files saved by version 0.1.4 lack this field and the next
+    /// two.
     system: Option<SystemInputs>,
-    /// The same for the old version in an upgrade.
+    /// What the old version in an upgrade found at each path.
     old_system: Option<SystemInputs>,
     /// The places at which the run stalled a thread.
     #[serde(default)]
@@ -36,7 +38,7 @@ pub(crate) struct Inputs {
 #[derive(Serialize, Deserialize)]
 struct SystemInputs {
     file: String,
-    /// What was at each path. A relative one begins at the folder of `file`.
+    /// What was at each path. A relative path begins at the folder of `file`.
     entries: BTreeMap<String, Entry>,
 }
 
@@ -53,13 +55,13 @@ impl Inputs {
         }
     }
 
-    /// The systems that the repetition has too, each with the present path of its file.
+    /// The saved systems that the `repetition` also uses, each with the current path of its system file.
     fn systems<'a>(&'a self, repetition: &'a Recording) -> impl Iterator<Item = (&'a SystemInputs, &'a str)> {
         let systems = [(&self.system, Version::New), (&self.old_system, Version::Old)].into_iter();
         systems.filter_map(|(system, version)| system.as_ref().zip(system_file(repetition, version)))
     }
 
-    /// The present path of each saved one that moves with its system file.
+    /// Maps saved paths to their current location, for files that have moved together with their system file or image.
     fn moves(&self, repetition: &Recording) -> BTreeMap<String, String> {
         let mut moves = BTreeMap::new();
         for (saved, file) in self.systems(repetition) {
@@ -75,9 +77,10 @@ impl Inputs {
             let (_, id, name) = in_image(path)?;
             Some((path.clone(), format!("{}/{id}/{name}", caches.get(id)?)))
         }));
-        // 0.1.4 has saved the system file as one of the files.
+        // Version 0.1.4 saved the system file as one of the ordinary files.
         if let Some(file) = system_file(repetition, Version::New)
-            .filter(|file| self.system.is_none() && !self.files.contains_key(*file))
+            && self.system.is_none()
+            && !self.files.contains_key(file)
             && let Some(saved) =
                 self.files.keys().find(|path| Path::new(path).file_name() == Path::new(file).file_name())
         {
@@ -89,18 +92,23 @@ impl Inputs {
         moves
     }
 
+    /// A sentence each for the files that have changed, gone or appeared. `is_other_run` says that the repetition took
+    /// a different course.
     fn changed_files(&self, repetition: &Recording, is_other_run: bool) -> Vec<String> {
         let moves = self.moves(repetition);
         let files: BTreeMap<_, _> =
             tree_of(self.files.iter().map(|(path, hash)| (moves.get(path).unwrap_or(path).clone(), hash)));
-        let [mut changed, mut gone, mut new] = [const { BTreeSet::new() }; 3];
+        let mut changed = BTreeSet::new();
+        let mut gone = BTreeSet::new();
+        let mut new = BTreeSet::new();
         for (path, saved) in &files {
             let now = hash(Path::new(path)).ok();
             if now != **saved {
-                if now.is_some() { &mut changed } else { &mut gone }.insert(path.clone());
+                let list = if now.is_some() { &mut changed } else { &mut gone };
+                list.insert(path.clone());
             }
         }
-        // A listing looks at all its entries, whose sizes rarely matter.
+        // Listing a folder looks at all its entries, whose sizes rarely matter. So these count only if the run differs.
         for (saved, file) in self.systems(repetition).filter(|_| is_other_run) {
             for (path, before) in saved.entries.iter().map(|(path, before)| (beside(file, path), before)) {
                 match stored_entry(moves.get(&path).filter(|_| in_image(&path).is_some()).unwrap_or(&path)) {
@@ -116,7 +124,7 @@ impl Inputs {
             listed(&format!("{what} since the run was saved"), paths.iter())
         };
         let mut sentences = Vec::from_iter(lists.iter().filter_map(sentence));
-        // After any other change, it is no news that a run reads other files.
+        // If anything else has changed, it is no surprise that the run reads other files.
         if is_other_run && sentences.is_empty() {
             let read = repetition.inputs.iter();
             sentences.extend(listed("read only by this run", read.filter(|path| !files.contains_key(*path))));
@@ -146,8 +154,8 @@ impl SystemInputs {
     }
 }
 
-/// A sentence for each way in which the machine differs from that of the saved run. `repetition` is `None` if a pack has
-/// taken the place of the machine's files.
+/// A sentence for each way in which this machine differs from the one that saved the run. `repetition` is `None` if a
+/// pack replaces the machine's files.
 pub fn changed_inputs(
     artifact: &Artifact,
     fingerprint: u64,
@@ -156,12 +164,12 @@ pub fn changed_inputs(
     let Some(saved) = saved_inputs(artifact)? else { return Ok(Vec::new()) };
     let is_other_run = fingerprint != artifact.result.run.fingerprint.0;
     let [before, now] = [&saved.processor, &processor()].map(|name| printable(name, 100));
-    let of_processor = (is_other_run && before != now).then(|| {
+    let processor_change = (is_other_run && before != now).then(|| {
             format!("the processor was {before}, and is now {now}; programs may run different code depending on the processor")
         });
-    let of_files =
+    let file_changes =
         repetition.into_iter().flat_map(|repetition| saved.changed_files(repetition, is_other_run));
-    Ok(of_processor.into_iter().chain(of_files).collect())
+    Ok(processor_change.into_iter().chain(file_changes).collect())
 }
 
 /// Where the saved run stalled a thread.
@@ -179,7 +187,7 @@ fn saved_inputs(artifact: &Artifact) -> Result<Option<Inputs>, ArtifactError> {
     )
 }
 
-/// What is at a path. JSON has no form for the target of a link that is not UTF-8.
+/// What is at a path, in a form that can be saved. JSON can't represent a link whose target is not UTF-8.
 fn stored_entry(path: &str) -> Entry {
     match Entry::at(Path::new(path)) {
         Entry::Link(target) => Entry::Link(target.to_string_lossy().into_owned().into()),

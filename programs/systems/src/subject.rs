@@ -1,4 +1,5 @@
-//! How a server is searched.
+//! Plugs servers into the search, by implementing its [`Subject`] trait with this crate's runs, generators, shrinker
+//! and explanations.
 
 use crate::generators::table;
 use crate::inputs::Inputs;
@@ -16,14 +17,15 @@ use seaworthy_search::simulator::{RunRequest, Simulator};
 use seaworthy_search::subject::{StateMachines, Subject};
 use seaworthy_search::sweep::Controls;
 
-/// Programs with sockets and files. They are shrunk by few slow runs, and explained by the path of their data.
+/// The subject for programs with sockets and files.
 pub(crate) struct Servers {
+    /// Whether a failed run is followed by control runs that may change its verdict.
     makes_controls: bool,
 }
 
 pub(crate) static SERVERS: Servers = Servers { makes_controls: true };
 
-/// For a caller that only wants to know whether variants of a failed run fail too.
+/// The subject for a caller that only wants to know whether variants of a failed run fail too.
 static WITHOUT_CONTROLS: Servers = Servers { makes_controls: false };
 
 /// Returns the subject for a system that may be either a server or a state machine.

@@ -1,7 +1,8 @@
 //! Finds out which of its scenario's faults a failure needs.
 //!
-//! A run without its later faults is the same up to the first of these. So a bisection finds the fault from which on the run fails,
-//! and the recording of the whole run can describe that fault. This takes at most [`BISECTIONS_MAX`] runs, and seven others.
+//! A run without its later faults is identical up to the first of them. So a bisection finds the earliest fault after
+//! which the run fails, and the recording of the whole run can describe that fault. This takes at most
+//! [`BISECTIONS_MAX`] runs, plus seven others.
 
 use super::needed_faults::has_passed;
 use super::scheduled_faults::{ScheduledFault, is_fault, scheduled_faults};
@@ -15,7 +16,7 @@ use seaworthy_engine::scenarios::model::Purpose;
 use seaworthy_search::simulator::{RunRequest, Simulator};
 use seaworthy_servers::recording::{NeededFaults, Needs};
 
-/// Enough for 64 faults. With more, the search is left to `shrink`.
+/// This is enough for 64 faults. With more, the search is left to `shrink`.
 const BISECTIONS_MAX: u32 = 6;
 
 /// The most earlier faults that are left out, one at a time.
@@ -30,6 +31,7 @@ enum Outcome {
     Differs,
 }
 
+/// Repeats a failed run with parts of its scenario left out.
 struct ControlRuns<'a> {
     simulator: &'a Simulator,
     scenario: &'a Scenario,
@@ -59,7 +61,7 @@ pub(super) fn needs(
     runs.needs(&scheduled_faults(&scenario, recording, found.at)).unwrap_or_default()
 }
 
-/// `None` if the scenario has only the faults in its timeline.
+/// The scenario with only the faults in its timeline, or `None` if it has no others anyway.
 fn without_random_faults(scenario: &Scenario) -> Option<Scenario> {
     let whole = Scenario { expect: Vec::new(), ..scenario.clone() };
     let calm =
@@ -95,7 +97,7 @@ impl ControlRuns<'_> {
         Needs::RandomFaults { lost_writes: has_losses && self.passes_without_losses(failing) }
     }
 
-    /// A number of the first faults with which the run fails, although it passes with one fewer.
+    /// Bisects for a count such that the run fails with that many of the first faults, but passes with one fewer.
     fn fewest_that_fail(&self, faults: &[ScheduledFault]) -> Option<usize> {
         if !(1..=1 << BISECTIONS_MAX).contains(&faults.len()) {
             return None;
@@ -107,17 +109,22 @@ impl ControlRuns<'_> {
             let count = passing.midpoint(failing);
             match self.outcome(&self.with_only(&faults[..count])) {
                 Outcome::Passes => passing = count,
-                outcome => (failing, how) = (count, outcome),
+                outcome => {
+                    failing = count;
+                    how = outcome;
+                }
             }
         }
         (how == Outcome::Fails).then_some(failing)
     }
 
-    /// The run fails with all of these faults, and passes without the last one.
+    /// Narrows down which of the `faults` matter, given that the run fails with all of them and passes without the
+    /// last.
     fn needed_among(&self, faults: &[ScheduledFault]) -> NeededFaults {
         let (last, before) = faults.split_last().expect("the run passes without any");
         let failing = self.with_only(faults);
-        // Any fault shifts all later events, which can trigger a race by chance. Then it fails in no other run.
+        // Any fault shifts all later events, which can trigger a race by chance. To rule that out, the last fault must
+        // also cause the failure in a different run: alone, or with another seed if it is already alone.
         let seed = self.failed.seed.wrapping_add(u64::from(before.is_empty()));
         let alone = self.with_only(std::slice::from_ref(last));
         let is_confirmed = self.outcome_of(RunRequest::new(&alone, seed)) == Outcome::Fails;
@@ -149,7 +156,7 @@ impl ControlRuns<'_> {
         self.outcome_of(request.adjusted(|it| it.keeps_unsynced_writes = true)) == Outcome::Passes
     }
 
-    /// The scenario with no other fault in its timeline.
+    /// The scenario with only these faults in its timeline.
     fn with_only<'f>(&self, faults: impl IntoIterator<Item = &'f ScheduledFault<'f>>) -> Scenario {
         let kept = Vec::from_iter(faults.into_iter().flat_map(|fault| fault.events.iter().copied()));
         self.scenario.with_faults_where(|event| !is_fault(event, self.scenario) || kept.contains(&event))

@@ -1,4 +1,5 @@
-//! Repeats the failing run of a server without one fault or setting, so that its report can say what it needs.
+//! Control runs repeat a server's failing run without one fault or setting, so that the report can say what the failure
+//! needs.
 
 mod needed_faults;
 mod scheduled_faults;
@@ -13,7 +14,7 @@ use seaworthy_engine::scenarios::Scenario;
 use seaworthy_search::simulator::Simulator;
 use seaworthy_servers::recording::ServerRecording;
 
-/// Whether a run has controls, each of which is another whole run of the server.
+/// Whether a failure gets any control runs. They are slow, because each is another whole run of the server.
 pub(crate) fn are_slow(simulator: &Simulator, scenario: &Scenario, report: &RunReport) -> bool {
     let has_variants = !alternatives(simulator, scenario).is_empty()
         || scenario.has_old_version()

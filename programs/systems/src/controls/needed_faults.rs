@@ -8,10 +8,10 @@ use seaworthy_engine::engine::report::{RunReport, Verdict};
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_search::simulator::{RunRequest, Simulator};
 
-/// The faults of hosts and clocks that a program can have met in a run with a violation.
+/// The faults of hosts and clocks that can have affected a program in a run with a violation.
 pub(super) fn suspects(failed: &RunReport) -> Vec<FaultKind> {
     let has_happened = |kind: FaultKind| failed.faults.contains_key(kind.name());
-    // A sync that has covered less shows only if a power loss has undone the rest.
+    // An incomplete sync matters only if a power loss has undone what it left out.
     let has_shown = |kind| match kind {
         FaultKind::SyncWithoutNames => {
             has_happened(FaultKind::LostName) || has_happened(FaultKind::LostWrites)
@@ -59,25 +59,26 @@ pub(super) fn has_passed(report: &RunReport) -> bool {
     report.violation.is_none() && report.verdict != Verdict::Cutoff
 }
 
-/// A run in which no program meets these faults. If none has met them anyway, it must stay the same run.
+/// Repeats the run without these kinds of faults. If no program had encountered them anyway, it must be the same run.
 fn run_without(simulator: &Simulator, scenario: &Scenario, kinds: &[FaultKind], seed: u64) -> RunReport {
-    let mut kinder = scenario.clone();
+    let mut milder = scenario.clone();
     for fault in scenario.host_faults.iter().filter(|fault| **fault != HostFault::RefusedDatagram) {
         if kinds.contains(&fault.kind()) {
-            kinder.disable_host_fault(*fault);
+            milder.disable_host_fault(*fault);
         }
     }
-    kinder.timeline.retain(|event| event.action.fault_kind().is_none_or(|kind| !kinds.contains(&kind)));
+    milder.timeline.retain(|event| event.action.fault_kind().is_none_or(|kind| !kinds.contains(&kind)));
     if kinds.contains(&FaultKind::ClockDrift) {
-        kinder.clocks.iter_mut().for_each(|clock| clock.drift_ppm = 0);
+        milder.clocks.iter_mut().for_each(|clock| clock.drift_ppm = 0);
     }
     match kinds.contains(&FaultKind::RefusedDatagram) {
-        true => simulator.execute(RunRequest::new(&kinder, seed).adjusted(|it| it.hides_refusals = true)).0,
-        false => simulator.execute(RunRequest::new(&kinder, seed)).0,
+        true => simulator.execute(RunRequest::new(&milder, seed).adjusted(|it| it.hides_refusals = true)).0,
+        false => simulator.execute(RunRequest::new(&milder, seed)).0,
     }
 }
 
-/// A failure may go away without a fault that it does not need. So the note has a doubt, unless a second seed has confirmed it.
+/// Words the note about a needed fault. Removing any fault can make a failure go away by chance, so the note warns of
+/// that unless a second seed has confirmed it.
 fn note(kind: FaultKind, is_confirmed: bool) -> String {
     let words = match HostFault::ALL.iter().find(|fault| fault.kind() == kind) {
         Some(fault) => fault.words(),

@@ -20,7 +20,7 @@ pub(super) fn is_fault(event: &TimelineEvent, scenario: &Scenario) -> bool {
         && !event.action.is_repair(scenario)
 }
 
-/// The faults that struck until `end`. The scenario must have no waits, so that its times are the run's.
+/// The faults that struck up to `end`. The scenario must have no waits, so that its times match the run's.
 pub(super) fn scheduled_faults<'a>(
     scenario: &'a Scenario,
     recording: &Recording,
@@ -44,7 +44,8 @@ pub(super) fn scheduled_faults<'a>(
     struck.chunk_by(|one, next| one.0 == next.0).map(fault).collect()
 }
 
-/// When an `interrupt_exchange` met its exchange, which no other event can then claim. `None` if it never did.
+/// Returns the time at which an `interrupt_exchange` hit its exchange, or `None` if it never did. The exchange is
+/// removed from `unclaimed`.
 fn claim_interruption(event: &TimelineEvent, unclaimed: &mut Vec<&Exchange>) -> Option<Time> {
     let Action::InterruptExchange { callers, callees, fault, request, previous, text, .. } = &event.action
     else {
@@ -59,7 +60,7 @@ fn claim_interruption(event: &TimelineEvent, unclaimed: &mut Vec<&Exchange>) -> 
     unclaimed.remove(position).interruption.map(|(at, _)| at)
 }
 
-/// When a fault struck that waits for a call of its node. `None` for any other fault.
+/// For a fault that waits for a call of its node, the time at which it struck. It is `None` for any other fault.
 fn delayed_strike(event: &TimelineEvent, trace: &[TraceLine]) -> Option<Time> {
     use FaultKind::*;
     let kind = event.action.fault_kind()?;

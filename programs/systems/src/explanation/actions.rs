@@ -1,4 +1,5 @@
-//! The steps for actions on links and on the speed of disks, whose lines in the trace say too little or too much.
+//! Adds a step to the explanation for each action that changes the links or the speed of a disk. The trace's own lines
+//! about these actions say too little or too much.
 
 use seaworthy_engine::engine::trace::{Detail, Recording};
 use seaworthy_engine::scenarios::model::Action;
@@ -6,7 +7,7 @@ use seaworthy_search::output::explanation::{ShownStep, with_names};
 
 const ACTIONS_MAX: usize = 12;
 
-/// The last of these actions.
+/// The steps for the last `ACTIONS_MAX` such actions.
 pub(super) fn actions(recording: &Recording) -> Vec<ShownStep> {
     let places = recording.details.iter().filter(|placed| matches!(placed.detail, Detail::Action));
     let steps = places.zip(&recording.applied).filter_map(|(placed, applied)| {

@@ -1,4 +1,4 @@
-//! Which faults a report could name, and what it says about the control runs that have tested them.
+//! Lists the faults that a report could blame, and words what the control runs have shown about them.
 
 use super::lines::{is_lossy_crash, seconds};
 use super::stalls::cut_short_at;
@@ -8,16 +8,16 @@ use seaworthy_servers::recording::{NeededFaults, Needs};
 
 /// The times of the faults that a report names if control runs show that the failure needs them.
 pub(crate) struct Candidates {
-    /// The power losses that undid something.
+    /// The power losses that undid some writes.
     pub(crate) lossy_crashes: Vec<Time>,
-    /// Those, and the failed syncs and the damage to disks.
+    /// Those power losses, together with failed syncs and damage to disks.
     pub(crate) disk_faults: Vec<Time>,
     /// A stall that lasted until the decisive fault ended its process.
     pub(crate) stall: Option<Time>,
 }
 
 impl Candidates {
-    /// `end` is the time of the decisive fault.
+    /// Finds the candidates up to `end`, which is the time of the decisive fault.
     pub(crate) fn until(end: Time, recording: &Recording) -> Self {
         let trace = &recording.trace;
         let times = |is_wanted: &dyn Fn(usize) -> bool| {

@@ -1,4 +1,4 @@
-//! A wrong answer, and the updates that it lacks.
+//! Locates a wrong answer in the trace, and finds the updates that it should have reflected.
 
 use super::lines::time;
 use super::operations::Operation;
@@ -16,12 +16,13 @@ pub(super) struct Case<'a> {
     pub(super) recording: &'a Recording,
     pub(super) trace: &'a [TraceLine],
     pub(super) line: usize,
-    /// The first line after it has left its node.
+    /// The first trace line after the answer left its node.
     pub(super) left: usize,
     pub(super) node: NodeId,
 }
 
-/// An update that the wrong answer lacks, and the answer by which a client knew of it.
+/// An update that the wrong answer lacks. `proof` is the operation through which a client knew of it, which `node`
+/// answered at `line`.
 pub(super) struct Missed<'a, 'o> {
     pub(super) trail: Trail<'a>,
     pub(super) proof: &'o Operation,
@@ -30,13 +31,14 @@ pub(super) struct Missed<'a, 'o> {
 }
 
 impl<'a> Case<'a> {
-    /// `None` if no node has answered.
+    /// Returns `None` if no node answered the operation.
     pub(super) fn new(recording: &'a Recording, wrong: &Operation) -> Option<Self> {
         let (line, node) = wrong.answered()?;
         Some(Self { recording, trace: &recording.trace, line, left: wrong.answer_left?, node })
     }
 
-    /// The trails of those `values` that one of the `others` has shown earlier, and then those of the others without a value.
+    /// Follows each of the missing `values` that one of the `others` had already sent or returned. It then adds the
+    /// trails of the other operations that have no value to follow.
     pub(super) fn missed_updates<'o>(&self, values: &[u64], others: &'o [Operation]) -> Vec<Missed<'a, 'o>> {
         let mut missed = Vec::new();
         let earlier =
@@ -44,12 +46,16 @@ impl<'a> Case<'a> {
         for value in values.iter().take(TRIED_MAX) {
             let knows = |it: &Operation| it.returned.contains(value) || it.sent.contains(value);
             let trail = Trail::of_value(self.recording, *value, self.line);
-            if let Some((proof, (line, node))) =
+            let Some((proof, (line, node))) =
                 earlier().filter(|(it, _)| knows(it)).min_by_key(|(_, at)| at.0)
-                && (!trail.copies.is_empty() || self.shows_values_in_files())
-                && (self.recording.omitted.until.is_none()
-                    || trail.packets.iter().any(|hop| hop.from.node().is_none()))
-            {
+            else {
+                continue;
+            };
+            let is_traceable = !trail.copies.is_empty() || self.shows_values_in_files();
+            // If the recording omits the start of the run, the trail must still include a client's packet.
+            let is_recorded = self.recording.omitted.until.is_none()
+                || trail.packets.iter().any(|hop| hop.from.node().is_none());
+            if is_traceable && is_recorded {
                 missed.push(Missed { trail, proof, line, node });
             }
         }
@@ -72,12 +78,15 @@ impl<'a> Case<'a> {
         flows.find(|(_, flow)| matches!(flow, DataFlow::Packet { from, to, .. } if are_nodes(*from, *to)))?;
         let trail = Trail::of_value(self.recording, value, end);
         let arrivals = trail.packets.iter().filter(|hop| hop.has_arrived).filter_map(|hop| hop.to.node());
-        // A node that has written it has got it, if only in a form that cannot be seen.
+        // A node that wrote the value must have received it, if only in a form that can't be recognized.
         Some(arrivals.chain(trail.nodes()).collect())
     }
 
     fn shows_values_in_files(&self) -> bool {
-        let has_value = |flow: &DataFlow| matches!(flow, DataFlow::File { copies, .. } if copies.iter().any(|copy| copy.value.is_some()));
+        let has_value = |flow: &DataFlow| match flow {
+            DataFlow::File { copies, .. } => copies.iter().any(|copy| copy.value.is_some()),
+            _ => false,
+        };
         self.recording.flows(usize::MAX).any(|(_, flow)| has_value(flow))
     }
 

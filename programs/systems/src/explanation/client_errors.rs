@@ -1,4 +1,5 @@
-//! What the client of a server says about an operation that is never answered. Without that, a broken client looks like a dead server.
+//! Quotes what a server's client printed about an operation that was never answered. Without this, a broken client
+//! looks like a dead server.
 
 use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent, command_name};
 use seaworthy_engine::base::property::rule;
@@ -12,14 +13,17 @@ use std::collections::BTreeSet;
 const LINES_MAX: usize = 4;
 const LENGTH_MAX: usize = 200;
 
-/// `None` unless operations have stayed without an answer, and a client has printed something about them.
+/// Returns the note, if operations went unanswered and a client printed something about them.
 pub(super) fn note(report: &RunReport, recording: &Recording) -> Option<String> {
-    report.evidence().rule.filter(|broken| *broken == rule::OPERATIONS_END)?;
-    let (mut waiting, mut answered) = (SortedMap::new(), BTreeSet::new());
+    if report.evidence().rule != Some(rule::OPERATIONS_END) {
+        return None;
+    }
+    let mut waiting = SortedMap::new();
+    let mut answered = BTreeSet::new();
     for event in &recording.history {
         match event {
             HistoryEvent::Invoked { client, command, .. } => {
-                drop(waiting.insert(*client, command_name(&command.text)))
+                waiting.insert(*client, command_name(&command.text));
             }
             HistoryEvent::Completed { client, completion: Completion::Ok(_), .. } => {
                 answered.extend(waiting.remove(client));

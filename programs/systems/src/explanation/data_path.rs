@@ -1,4 +1,5 @@
-//! The way of the values that a failure is about, for the report's lines and for the page's picture.
+//! Builds the path that a failure's values took through packets, files and answers. The report lists it, and the HTML
+//! page draws it.
 
 use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
@@ -7,13 +8,15 @@ use seaworthy_engine::engine::trace::{TraceEvent, TraceLine};
 use seaworthy_search::output::explanation::{Part, PathItem};
 use seaworthy_terms::HostId;
 
-/// The items in the order of the run, and the lines of the trace that show the packets, writes, syncs and losses.
+/// Returns the path's items in chronological order, and the trace lines that show its packets, writes, syncs and
+/// losses.
 pub(super) fn data_path(
     trace: &[TraceLine],
     trails: &[Trail],
     operations: &[Operation],
 ) -> (Vec<PathItem>, Vec<usize>) {
-    let (mut items, mut lines) = (Vec::new(), Vec::new());
+    let mut items = Vec::new();
+    let mut lines = Vec::new();
     let mut add = |line: usize, value: &str, text: String, part| {
         items.push(PathItem { at: trace[line].at.0, line, value: value.to_owned(), text, part });
         lines.push(line);
@@ -26,7 +29,7 @@ pub(super) fn data_path(
             let is_during = |it: &Operation| {
                 hop.to.client() == Some(it.client.0) && it.began < hop.line && Some(hop.line) < it.ended
             };
-            // Later requests and other answers may have the value too.
+            // Later requests and other answers may contain the value too, but are not part of its path.
             let matters = match (hop.from.node(), hop.to.node()) {
                 (None, _) => stored_request.map_or(reached.is_empty(), |line| line == hop.line),
                 (_, None) => operations.iter().any(is_during),
@@ -38,8 +41,9 @@ pub(super) fn data_path(
             reached.push(hop.to);
             let mut earlier = trail.packets[..position].iter().rev();
             let sending = earlier.find(|it| (it.from, it.to, it.has_arrived) == (hop.from, hop.to, false));
-            let (from, to, sent) =
-                (hop.from.to_string(), hop.to.to_string(), trace[sending.unwrap_or(hop).line].at.0);
+            let from = hop.from.to_string();
+            let to = hop.to.to_string();
+            let sent = trace[sending.unwrap_or(hop).line].at.0;
             let text = match trace[hop.line].event() {
                 Some(TraceEvent::Packet { content, .. } | TraceEvent::ClientPacket { content, .. }) => {
                     content.clone()
@@ -49,14 +53,16 @@ pub(super) fn data_path(
             add(hop.line, &trail.name, text, Part::Packet { from, to, sent });
         }
         for node in trail.nodes() {
-            let (first, loss) = (trail.at(node).next(), trail.loss_at(node));
+            let first = trail.at(node).next();
+            let loss = trail.loss_at(node);
             let mut shown = Vec::from_iter(first.into_iter().chain(loss.or(trail.at(node).next_back())));
             shown.dedup_by_key(|copy| copy.written);
             for copy in shown {
                 let (until, end) = end_of_risk(copy).unzip();
                 syncs.extend(copy.synced);
-                let (node, file, until) =
-                    (node.to_string(), copy.path.to_owned(), until.map(|line| trace[line].at.0));
+                let node = node.to_string();
+                let file = copy.path.to_owned();
+                let until = until.map(|line| trace[line].at.0);
                 add(
                     copy.written,
                     &trail.name,
@@ -72,8 +78,8 @@ pub(super) fn data_path(
     }
     for (position, operation) in operations.iter().enumerate() {
         let Some((line, answer)) = operation.ended.zip(operation.answer.as_ref()) else { continue };
-        let (node, client) =
-            (operation.node.map(|node| node.to_string()), format!("c{}", operation.client.0));
+        let node = operation.node.map(|node| node.to_string());
+        let client = format!("c{}", operation.client.0);
         let part = Part::Answer { node, client, is_wrong: position == 0 };
         add(line, answer, format!("{} ⇨ {answer}", operation.command), part);
     }
@@ -89,7 +95,8 @@ fn stored_request(trail: &Trail) -> Option<usize> {
     requests.find(|hop| hop.to.node() == Some(copy.node) && hop.line < copy.written).map(|hop| hop.line)
 }
 
-/// The line at which a copy was synced, or else spared by a power loss, or else destroyed.
+/// The trace line at which a copy was synced, or else spared by a power loss, or else destroyed, with a word for that
+/// outcome.
 fn end_of_risk(copy: &CopyLife) -> Option<(usize, &'static str)> {
     let ends = [(copy.synced, "synced"), (copy.spared, "spared"), (copy.gone, "lost")];
     ends.into_iter().find_map(|(line, end)| Some((line?, end)))

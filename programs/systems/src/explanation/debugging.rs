@@ -8,7 +8,7 @@ use seaworthy_engine::engine::trace::Recording;
 use seaworthy_search::output::explanation::{ShownStep, break_options, subjects_of, telling_step};
 use seaworthy_servers::recording::ServerRecording;
 
-/// A Linux program is debugged with `--gdb`, and any other server with `--break`.
+/// The options that stop a debugger near the failure: `--gdb` for a Linux program, and `--break` for any other server.
 pub(super) fn debug_options(
     steps: &[ShownStep],
     report: &RunReport,
@@ -21,7 +21,8 @@ pub(super) fn debug_options(
     let step = telling_step(steps);
     let found = report.violation.as_ref();
     let place = match (found.map(|found| found.property), found.and_then(|found| found.node)) {
-        // No node runs the command of a client.
+        // A panic without a node comes from a client's command, which can't be debugged this way. A node's panic stops
+        // the debugger by itself.
         (Some(Property::NoPanic), node) => node.map(|_| None)?,
         (Some(property), Some(node)) if property.custom_name().is_some() => Some((report.steps, node)),
         _ => place_of_wrong_answer(report, recording).or_else(|| Some((step?.number, step?.node?))),
@@ -30,7 +31,7 @@ pub(super) fn debug_options(
     Some(format!("--gdb{options}"))
 }
 
-/// The node that has given the wrong answer, and a step shortly before that left it.
+/// The node that gave the wrong answer, and a step shortly before the answer left it.
 fn place_of_wrong_answer(report: &RunReport, recording: &Recording) -> Option<(u64, NodeId)> {
     let wrong = operations(recording, subjects_of(report, recording).operations.get(..1)?).pop()?;
     let (_, node) = wrong.answered()?;

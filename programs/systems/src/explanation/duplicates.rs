@@ -23,7 +23,7 @@ const TIME_TO_PASS_ON: Span = Span::millis(200);
 pub(super) struct Duplicate {
     pub(super) sentences: Vec<String>,
     pub(super) lines: Vec<usize>,
-    /// If not, the sentence says that the request was seen only once.
+    /// If this is false, the only sentence says that the request was seen just once.
     pub(super) has_two_copies: bool,
 }
 
@@ -53,7 +53,8 @@ enum Repetition {
     Resent,
 }
 
-/// `conflict` contains the operations that contradict each other, starting with the wrong answer.
+/// Looks for a repeated request that explains a conflict. `conflict` contains the operations that contradict each
+/// other, starting with the wrong answer.
 pub(super) fn duplicate(
     evidence: &Evidence,
     recording: &Recording,
@@ -103,7 +104,8 @@ pub(super) fn duplicate(
     }
 }
 
-/// Equal additions look the same. So each one gets the packets from its beginning until its node receives the next equal one.
+/// Lists the additions to the counter that `wrong` reads. Equal additions look the same in packets, so each gets the
+/// packets from its beginning until its node receives the next equal one.
 fn additions<'a>(recording: &'a Recording, wrong: &Operation, end: usize) -> Vec<Request<'a>> {
     let commands = recording.history.iter().filter_map(|event| match event {
         HistoryEvent::Invoked { operation, command, .. } => {
@@ -166,7 +168,7 @@ fn deliveries(hops: &[Hop]) -> Vec<Delivery> {
 }
 
 impl<'a> Request<'a> {
-    /// `None` unless exactly one operation has stored the value.
+    /// The request that stored `value`, or `None` unless exactly one operation did.
     fn of_value(recording: &'a Recording, value: u64, end: usize) -> Option<Self> {
         let stores_value = |event: &HistoryEvent<_, _>| match event {
             HistoryEvent::Invoked { operation, command, .. } => {
@@ -206,7 +208,8 @@ impl<'a> Request<'a> {
             (Repetition::Resent, onward),
         ];
         candidates.into_iter().find_map(|(how, copies)| {
-            let (first, last) = (*copies.first()?, *copies.last()?);
+            let first = *copies.first()?;
+            let last = *copies.last()?;
             (self.at(first.sent) < self.at(last.sent)).then_some((how, [first, last]))
         })
     }

@@ -1,4 +1,4 @@
-//! Finds the request that a fault has interrupted, and puts exchanges into words.
+//! Finds the request that a fault interrupted, and describes exchanges between services in words.
 
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::{Span, Time};
@@ -14,13 +14,13 @@ const REPLY_MAX: usize = 24;
 /// Long names of services leave at least this many characters for a request.
 const REQUEST_MIN: usize = 30;
 
-/// An exchange that is further away belongs to other work.
+/// An exchange that began longer ago than this belongs to other work.
 const NEAR: Span = Span::seconds(40);
 
-/// A service counts as busy for so long after it has sent a request or got a reply.
+/// A service counts as busy for this long after it has sent a request or received a reply.
 const BUSY: Span = Span::millis(100);
 
-/// Calls in the background count as one piece of work for so long before and after a fault.
+/// Background calls within this time before or after a fault count as one piece of work.
 const BACKGROUND_WORK: Span = Span::seconds(2);
 
 /// The exchanges of an application. Any other system has none.
@@ -29,13 +29,13 @@ pub(super) struct Exchanges<'a> {
     names: &'a [String],
 }
 
-/// What a service was doing when a fault met it.
+/// What a service was doing when a fault hit it.
 #[derive(Clone, Copy)]
 pub(super) struct Work<'a> {
     pub(super) node: NodeId,
     /// The request that it was handling. `None` for background work.
     pub(super) request: Option<&'a Exchange>,
-    /// Its own call that the fault met.
+    /// The service's own call that the fault hit.
     pub(super) call: Option<&'a Exchange>,
 }
 
@@ -50,11 +50,12 @@ impl<'a> Exchanges<'a> {
         let aimed = self.all.iter().find(|it| it.interruption.is_some_and(|(time, _)| time == at));
         aimed
             .map(|call| self.work_of(call))
-            .or_else(|| lines.iter().find_map(|line| self.met_by_chance(line)))
+            .or_else(|| lines.iter().find_map(|line| self.hit_by_chance(line)))
     }
 
-    /// The work of a service that a fault has met, or the call whose reply was due on a link.
-    fn met_by_chance(&self, line: &TraceLine) -> Option<Work<'a>> {
+    /// For a fault that was not aimed at an exchange, finds the work of the service that it hit, or the call whose
+    /// reply was due on a link that it cut.
+    fn hit_by_chance(&self, line: &TraceLine) -> Option<Work<'a>> {
         let at = line.at;
         let node = line.node?;
         if let Some(Record::Cut { from, to, .. }) = line.record {
@@ -87,7 +88,8 @@ impl<'a> Exchanges<'a> {
         Some(&self.all[self.all.binary_search_by_key(&number, |it| it.number).ok()?])
     }
 
-    /// The calls that belong to the work, apart from those that execute nothing. Background work ends near the time `at`.
+    /// The calls that belong to `work`, except those that only prepare a statement. Background work is limited to the
+    /// time around `at`.
     pub(super) fn calls_of(&self, work: Work<'_>, at: Time) -> Vec<&'a Exchange> {
         let belongs = |it: &&Exchange| match (work.request, &it.cause) {
             (Some(request), Some(cause)) => cause.exchange == request.number,
@@ -98,7 +100,7 @@ impl<'a> Exchanges<'a> {
         calls.filter(belongs).collect()
     }
 
-    /// `api → db  INSERT INTO orders VALUES (7) ⇨ INSERT 0 1`
+    /// Describes a call, such as `api → db  INSERT INTO orders VALUES (7) ⇨ INSERT 0 1`.
     pub(super) fn call_text(&self, call: &Exchange) -> String {
         let way = format!("{} → {}  ", self.name(call.caller), self.name(call.callee));
         let reply = match readable(&call.reply, REPLY_MAX) {
@@ -109,13 +111,13 @@ impl<'a> Exchanges<'a> {
         format!("{way}{}{reply}", request_text(call, room))
     }
 
-    /// `api handles POST /orders`
+    /// Describes the arrival of a request, such as `api handles POST /orders`.
     pub(super) fn arrival_text(&self, request: &Exchange) -> String {
         let start = format!("{} handles ", self.name(request.callee));
         format!("{start}{}", request_text(request, CALL_MAX.saturating_sub(start.chars().count())))
     }
 
-    /// `api answers 409 Conflict`
+    /// Describes the answer to a request, such as `api answers 409 Conflict`.
     pub(super) fn answer_text(&self, request: &Exchange) -> String {
         let start = format!("{} answers ", self.name(request.callee));
         format!("{start}{}", readable(&request.reply, CALL_MAX.saturating_sub(start.chars().count())))

@@ -1,5 +1,5 @@
-//! For a node that fails after a restart: what had happened to its files when it went down. It names only the faults that
-//! control runs have shown the failure to need.
+//! Explains why a node fails after a restart, by saying what happened to its files when it went down. It names only
+//! faults that the control runs have shown to be necessary.
 
 use super::exit_loops::ExitLoop;
 use super::lead::Lead;
@@ -19,6 +19,7 @@ use std::ops::Range;
 /// The most losses that are named.
 const NAMED_MAX: usize = 3;
 
+/// The opening sentences for such a failure, or `None` if no fault explains it.
 pub(super) fn lead(
     found: &FoundViolation,
     recording: &Recording,
@@ -37,7 +38,8 @@ pub(super) fn lead(
     let own = |line: &usize| trace[*line].node == Some(node);
     let is_start = |line: &usize| matches!(trace[*line].record, Some(Record::Booted { .. }));
     let mut starts = (0..trace.len()).rev().filter(own).filter(is_start);
-    let (start, earlier) = (starts.next()?, starts.next()?);
+    let start = starts.next()?;
+    let earlier = starts.next()?;
     let before = Vec::from_iter((earlier..start).rev().filter(own));
     let mut lead = Lead::default();
     let needs = &ServerRecording::of(recording).needs;
@@ -48,13 +50,15 @@ pub(super) fn lead(
         Needs::Faults(needed) => (trace[earlier].at..=trace[start].at).contains(&needed.last),
         Needs::Unknown | Needs::RandomFaults { .. } => failed_at == trace[start].at,
     };
-    // An end that has harmed no file explains nothing about a node that has worked since.
+    // If the process's end harmed no file, it explains nothing about a node that has served clients since.
     if faults.is_empty() && needs_end && !has_served(recording, trace, node, start) {
         faults.extend(last_call(trace, &before, node, &mut lead.lines));
     }
     let old_failed_sync = failed_sync_of_earlier_process(trace, node, earlier..start)
         .filter(|(line, _)| needs.fault_at(trace[*line].at));
-    faults.first().or(old_failed_sync.as_ref())?;
+    if faults.is_empty() && old_failed_sync.is_none() {
+        return None;
+    }
     lead.sentences.push(match failed_at - trace[start].at {
         Span::ZERO => format!("{node} failed while restarting."),
         time => format!("{node} failed {} after restarting.", rounded(time)),
@@ -78,7 +82,8 @@ pub(super) fn lead(
     Some(lead)
 }
 
-/// What has harmed the files of a node at these lines, which are in reverse order. Each clause comes with its line.
+/// Describes the faults that harmed a node's files at these `lines`, which are in reverse order. Each clause comes with
+/// its line.
 fn faults_of_files(
     trace: &[TraceLine],
     lines: &[usize],
@@ -91,7 +96,7 @@ fn faults_of_files(
         _ => None,
     });
     let failed_sync = needed().rev().find_map(|line| failed_sync(trace, line));
-    // Damage comes with a power loss.
+    // Damaging a disk includes a power loss, which need not be mentioned separately.
     let is_cause = |line: &&usize| {
         damage.is_none() && is_lossy_crash(trace, **line) && needs.losses_at(trace[**line].at)
     };
@@ -109,7 +114,8 @@ fn failed_sync(trace: &[TraceLine], line: usize) -> Option<(usize, String)> {
     Some((line, format!("its sync of {target} failed")))
 }
 
-/// A failed sync whose data outlived restarts in the page cache, if the process at the lines `life` was the first to lose power since.
+/// Finds an earlier failed sync whose data survived restarts in the page cache, until the process at the lines `life`
+/// lost power.
 fn failed_sync_of_earlier_process(
     trace: &[TraceLine],
     node: NodeId,
@@ -122,7 +128,8 @@ fn failed_sync_of_earlier_process(
     older.take_while(keeps_cache).find_map(|line| failed_sync(trace, line))
 }
 
-/// The end of the process at these lines, which are in reverse order, with its last call on a file. That call is added to `shown`.
+/// Describes how the process at these `lines` ended, and its last file operation. The lines are in reverse order. That
+/// operation's line is added to `shown`.
 fn last_call(
     trace: &[TraceLine],
     lines: &[usize],
@@ -145,9 +152,10 @@ fn last_call(
     Some((end, format!("its process ended ({how}). Its last file operation: {last}")))
 }
 
-/// Whether an operation has succeeded that was last tried at `node`, after the line `start`.
+/// Whether `node` has successfully answered an operation since the line `start`.
 fn has_served(recording: &Recording, trace: &[TraceLine], node: NodeId, start: usize) -> bool {
-    let (mut asks_node, mut history) = (BTreeMap::new(), recording.history.iter());
+    let mut asks_node = BTreeMap::new();
+    let mut history = recording.history.iter();
     trace.iter().enumerate().any(|(position, line)| match line.event() {
         Some(TraceEvent::Asked(client)) => {
             asks_node.insert(client.client(), start < position && line.node == Some(node));

@@ -1,4 +1,5 @@
-//! Answers that no node has given. A client that hides its errors reports one, and the server would get the blame for it.
+//! Detects answers that no node gave. A client that hides its errors can report such an answer, and the server would
+//! get the blame.
 
 use super::lead::Lead;
 use super::lines::ends_process;
@@ -13,16 +14,17 @@ use std::ops::Range;
 const LINES_MAX: usize = 2;
 const LENGTH_MAX: usize = 200;
 
-/// Tells of the first of the `operations` whose client has received nothing during it. None of these keeps its node.
+/// Describes the first of the `operations` whose client reported an answer without receiving anything. It also clears
+/// the `node` of all such operations.
 pub(super) fn lead(
     found: &FoundViolation,
     recording: &Recording,
     operations: &mut [Operation],
 ) -> Option<Lead<'static>> {
     let trace = &recording.trace;
-    // Otherwise the clients get their answers in a way that the trace does not show.
+    // If no client ever receives data, the clients get their answers in a way that the trace does not show.
     trace.iter().find(|line| brings_data(line))?;
-    // A subscriber or a consumer may have got its entries before the operation.
+    // A subscriber or a consumer may have received its entries before the operation began.
     let may_be_ahead = Kind::of(found.property).is_some_and(|kind| kind.row().delivers);
     let mut first = None;
     for operation in operations {
@@ -30,7 +32,7 @@ pub(super) fn lead(
         let is_ahead =
             may_be_ahead && (!operation.is_update || operation.is_take && !operation.returned.is_empty());
         if operation.answer.is_some() && !is_ahead && is_silent(trace, operation, during.clone()) {
-            first = first.or_else(|| tell(trace, operation, during));
+            first = first.or_else(|| describe(trace, operation, during));
             operation.node = None;
         }
     }
@@ -44,27 +46,30 @@ fn brings_data(line: &TraceLine) -> bool {
     )
 }
 
-fn is_of(operation: &Operation, line: &TraceLine) -> bool {
+fn is_about_client(operation: &Operation, line: &TraceLine) -> bool {
     line.event().is_some_and(|event| event.client() == Some(operation.client.0))
 }
 
 fn is_silent(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -> bool {
     // A trace that has reached its limit of lines says so in a note.
     let may_be_data = |line: &TraceLine| {
-        is_of(operation, line) && brings_data(line)
+        is_about_client(operation, line) && brings_data(line)
             || matches!(line.event(), Some(TraceEvent::Note(Note::Other(_))))
     };
     operation.asked.is_some() && !trace[during].iter().any(may_be_data)
 }
 
-fn tell(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -> Option<Lead<'static>> {
-    let ((asked, node), client) = (operation.asked?, operation.client.0);
+fn describe(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -> Option<Lead<'static>> {
+    let (asked, node) = operation.asked?;
+    let client = operation.client.0;
     let starts =
         |line: &TraceLine| matches!(line.record, Some(Record::Booted { node: at, .. }) if at == node);
     let end = trace[..asked].iter().rposition(|line| ends_process(line, node));
     let was_down = end.is_some_and(|end| !trace[end..during.end].iter().any(starts));
     let prints = during.rev().filter_map(|line| match trace[line].event()? {
-        TraceEvent::ClientPrint { text, .. } if is_of(operation, &trace[line]) && !text.is_empty() => {
+        TraceEvent::ClientPrint { text, .. }
+            if is_about_client(operation, &trace[line]) && !text.is_empty() =>
+        {
             Some((line, text))
         }
         _ => None,

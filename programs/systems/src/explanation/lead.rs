@@ -1,7 +1,7 @@
-//! The sentences with which the report of a server begins: what became of the update that an answer lacks.
+//! Writes the sentences that open a server's report. They say what became of the update that a wrong answer lacks.
 //!
-//! Each says only what the recording shows, and without evidence there is none. That a value is absent from packets or files is
-//! said only if others were found there, because a server may compress or encrypt them.
+//! Each sentence says only what the recording shows, and without evidence there is none. A value is said to be absent
+//! from packets or files only if other values were found there, because a server may compress or encrypt them.
 
 use super::case::{Case, Missed};
 use super::duplicates::{Duplicate, duplicate};
@@ -16,7 +16,7 @@ use seaworthy_history::workloads::Rule;
 use seaworthy_servers::data_flow::long_values::long_value;
 use seaworthy_servers::recording::{Needs, ServerRecording};
 
-/// The sentences, and what they rest on.
+/// The opening sentences, and the evidence for them.
 #[derive(Default)]
 pub(super) struct Lead<'a> {
     pub(super) sentences: Vec<String>,
@@ -57,34 +57,38 @@ impl Mistake {
     }
 }
 
-/// The first of `operations` is the wrong one. `None` if no node has answered it.
+/// Explains the first of `operations`, which is the wrong one. Returns `None` if no node answered it.
 pub(super) fn lead<'a>(
     report: &RunReport,
     recording: &'a Recording,
     operations: &[Operation],
 ) -> Option<Lead<'a>> {
     let (wrong, others) = operations.split_first()?;
-    let (case, mut lead) = (Case::new(recording, wrong)?, Lead::default());
-    let (evidence, rule) = (report.evidence(), report.evidence().anomaly);
+    let case = Case::new(recording, wrong)?;
+    let mut lead = Lead::default();
+    let evidence = report.evidence();
+    let rule = report.evidence().anomaly;
     let mistake = Mistake::of(report.violated()?, rule, wrong);
-    let of_others = others.iter().flat_map(|other| other.sent.iter().chain(&other.returned)).copied();
+    let values_of_others = others.iter().flat_map(|other| other.sent.iter().chain(&other.returned)).copied();
     // A transaction or a part of a log has other values besides the one that the checker names.
     let is_meant =
         |value: &u64| evidence.value.as_deref().is_none_or(|meant| long_value(meant) == Some(*value));
     let (shown, absent): (Vec<_>, Vec<_>) =
-        of_others.filter(is_meant).partition(|value| wrong.returned.contains(value));
+        values_of_others.filter(is_meant).partition(|value| wrong.returned.contains(value));
     let mut missed = case.missed_updates(&absent, others);
     let loss = missed.iter().enumerate().find_map(|(position, missed)| Some((position, case.loss(missed)?)));
     let needs_no_fault = ServerRecording::of(recording).needs == Needs::NoFault;
     let loss = loss.filter(|(_, told)| !(told.is_by_fault && needs_no_fault));
     let lacks_update = matches!(mistake, Mistake::Lacks { .. }) && !missed.is_empty();
-    let missed = loss
-        .as_ref()
-        .map(|(position, _)| *position)
-        .or(lacks_update.then_some(0))
-        .map(|at| missed.swap_remove(at));
+    let position = match &loss {
+        Some((position, _)) => Some(*position),
+        None => lacks_update.then_some(0),
+    };
+    let missed = position.map(|position| missed.swap_remove(position));
     if let Some((_, told)) = loss {
-        (lead.sentences, lead.lines, lead.tells_loss) = (told.sentences, told.lines, true);
+        lead.sentences = told.sentences;
+        lead.lines = told.lines;
+        lead.tells_loss = true;
         lead.shows_destroying_fault = told.is_by_fault;
     }
     let returned = match &missed {
@@ -130,16 +134,18 @@ impl Lead<'_> {
 }
 
 impl Case<'_> {
-    /// How the older value that was returned has come to lie after the update.
+    /// Explains how the older value that was returned came to replace the update.
     fn older_value(&self, older: &Trail, missed: &Missed, lines: &mut Vec<usize>) -> Option<String> {
-        let (node, name) = (self.node, &older.name);
+        let node = self.node;
+        let name = &older.name;
         let newer = match missed.trail.value {
             Some(value) => value.to_string(),
             None => format!("`{}`", missed.trail.name),
         };
         if let Some(copy) = older.at(node).find(|copy| copy.back.is_some_and(|back| missed.line < back)) {
             lines.extend(copy.back);
-            let (at, path) = (self.time(copy.back?), copy.last_path);
+            let at = self.time(copy.back?);
+            let path = copy.last_path;
             return Some(format!(
                 "{node} had removed {name} from {path}, but the power loss at {at} brought it back."
             ));
@@ -152,27 +158,32 @@ impl Case<'_> {
         if missed.trail.at(node).any(|copy| step(again) <= step(copy)) {
             return None;
         }
-        let (at, path) = (self.time(again.written), again.path);
+        let at = self.time(again.written);
+        let path = again.path;
         Some(format!(
             "After storing {newer}, {node} wrote the older value {name} again, to {path} at {at}. It later returned the older value."
         ))
     }
 
-    /// The rule names a take that got the message only if the queue had to deliver it again.
+    /// Describes a message that was taken but never redelivered. The checker names such a take only if the queue
+    /// promised to redeliver.
     fn unconfirmed_take(&self, others: &[Operation]) -> Option<String> {
         let take = others.iter().find(|it| it.is_take)?;
-        let (client, message, at) = (take.client.0, take.answer.as_ref()?, self.time(take.ended?));
+        let client = take.client.0;
+        let message = take.answer.as_ref()?;
+        let at = self.time(take.ended?);
         Some(format!(
             "c{client} took {message} at {at}, but did not confirm it. It was not redelivered during the final \
              reads, although the server declares `redelivers`."
         ))
     }
 
-    /// Where the update was, if it was not destroyed.
+    /// Says where the update was at the time of the wrong answer, if it was not destroyed.
     fn whereabouts(&self, missed: &Missed, lines: &mut Vec<usize>) -> Option<String> {
-        let (trail, node) = (&missed.trail, self.node);
+        let trail = &missed.trail;
+        let node = self.node;
         let value = trail.value?;
-        // The answer may have been under way while the update arrived.
+        // The update may have arrived while the answer was already on its way.
         let before = |line: usize| line < self.left;
         let copies = trail.at(node).rev().filter(|copy| before(copy.written) && copy.gone.is_none());
         let is_synced = |copy: &CopyLife| copy.synced.is_some_and(before);
@@ -185,7 +196,7 @@ impl Case<'_> {
                 copy.last_path
             ));
         }
-        // What an earlier process has received, this one need not know.
+        // A restarted process need not know what its predecessor received.
         let start = self.trace[..self.left].iter().rposition(|line| ends_process(line, node)).unwrap_or(0);
         let mut arrivals =
             trail.packets.iter().filter(|hop| hop.has_arrived && hop.to == node.into() && start <= hop.line);
@@ -205,9 +216,10 @@ impl Case<'_> {
         Some(format!("{} confirmed {value} to a client, but {way} answered without it.", missed.node))
     }
 
-    /// The nodes that have stored the update, if the one with the wrong answer never has.
+    /// Names the nodes that stored the update, if the node with the wrong answer never did.
     fn other_copies(&self, Missed { trail, .. }: &Missed) -> Option<String> {
-        let (value, nodes) = (trail.value?, trail.nodes());
+        let value = trail.value?;
+        let nodes = trail.nodes();
         (!nodes.is_empty() && !nodes.contains(&self.node)).then(|| {
             format!(
                 "When {} gave the wrong answer, only {} had written {value} to a file.",
@@ -217,11 +229,13 @@ impl Case<'_> {
         })
     }
 
-    /// Who has shown the update after the wrong answer. Another node proves nothing about the data of this one.
+    /// Says which node returned the update after the wrong answer. Another node's answer proves nothing about this
+    /// node's data.
     fn later_answer(&self, others: &[Operation]) -> Option<String> {
         let (line, node) =
             others.iter().filter_map(Operation::answered).filter(|(line, _)| self.line < *line).min()?;
-        let (at, own) = (self.time(line), self.node);
+        let at = self.time(line);
+        let own = self.node;
         Some(match node == own {
             true => {
                 format!("{own} itself answered with the update at {at}, so its earlier answer was stale.")
@@ -233,7 +247,7 @@ impl Case<'_> {
     }
 }
 
-/// Whether a client has repeated a request that was applied twice.
+/// Says how often the client sent a request that was applied twice.
 fn requests(trail: &Trail) -> Option<String> {
     let requests = trail.packets.iter().filter(|hop| hop.has_arrived && hop.from.client().is_some());
     let name = &trail.name;

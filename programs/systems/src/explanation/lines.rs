@@ -1,4 +1,4 @@
-//! What the lines in the trace of a server say about its faults and files.
+//! Small queries on the lines of a server's trace, about its faults and files.
 
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::shared_sort::tree_of;
@@ -10,7 +10,8 @@ use seaworthy_engine::engine::trace::{
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// A run goes on after a crash that its server survives, but the rest of the run does not explain that crash.
+/// The trace up to the failure. A run may continue after a crash of the server, but the rest does not explain that
+/// crash.
 pub(super) fn lines_until_failure<'a>(report: &RunReport, recording: &'a Recording) -> &'a [TraceLine] {
     let earlier_step = report.violation.as_ref().map(|found| found.step).filter(|step| *step < report.steps);
     let end = recording.trace.iter().position(|line| earlier_step.is_some_and(|step| step < line.step));
@@ -21,7 +22,7 @@ pub(super) fn nodes_in(trace: &[TraceLine]) -> BTreeSet<NodeId> {
     tree_of(trace.iter().filter_map(|line| line.node))
 }
 
-/// What the power loss at this line has destroyed, each with its line.
+/// The changes that the power loss at the line `crash` undid, each with its own line.
 pub(super) fn losses(trace: &[TraceLine], crash: usize) -> impl Iterator<Item = (usize, &Loss)> + Clone {
     (crash + 1..trace.len()).map_while(|line| match trace[line].event() {
         Some(TraceEvent::Loss(loss)) => Some((line, loss)),
@@ -53,7 +54,7 @@ pub(super) fn is_power_loss(line: &TraceLine) -> bool {
     matches!(line.event(), Some(TraceEvent::Ended(Ending::PowerLoss)))
 }
 
-/// How the process of `node` has ended, if it has at this line.
+/// How the process of `node` ended, if this line records its end.
 pub(super) fn ending(line: &TraceLine, node: NodeId) -> Option<&Ending> {
     match line.event() {
         Some(TraceEvent::Ended(ending)) if line.node == Some(node) && line.record.is_some() => Some(ending),
@@ -74,7 +75,7 @@ pub(super) fn is_of_files(line: &TraceLine) -> bool {
     matches!(line.event(), Some(TraceEvent::File(_) | TraceEvent::Synced(_)))
 }
 
-/// `3.900s`
+/// Formats the time of a line, such as `3.900s`.
 pub(super) fn time(line: &TraceLine) -> String {
     seconds(line.at)
 }

@@ -1,4 +1,4 @@
-//! Chooses from the log of a server the lines that are rare in its run. Those that repeat say little about one failure.
+//! Picks the lines of a server's log that are rare in its run, because lines that repeat say little about one failure.
 
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::shared_sort::SharedSort;
@@ -14,16 +14,21 @@ const WITH_VALUE_MAX: usize = 4;
 /// The most characters that are shown of a line.
 const LENGTH_MAX: usize = 180;
 
-/// A line is not rare if its node has printed more like it.
+/// A line is not rare if its node has printed more than this many like it.
 const REPETITIONS_MAX: usize = 3;
 
-/// The most lines of one step. The last ones say what it has achieved.
+/// The most lines from one step. The last ones are kept, because they say what the step achieved.
 const LINES_PER_STEP: usize = 5;
 
 const MONTHS: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
 
-/// The fields of a line in JSON that say nothing about its event.
+/// The fields of a JSON log line that say nothing about its event.
 const PLAIN_FIELDS: [&str; 7] = ["ts", "t", "time", "timestamp", "@timestamp", "caller", "logger"];
+
+// Lines with a lower rank are shown first. These are added to a line's rank.
+const RANK_PER_OCCURRENCE: usize = 2;
+const RANK_OF_OTHER_NODE: usize = 3;
+const RANK_BEFORE_CONFLICT: usize = 6;
 
 /// The lines of one node that have the same template.
 #[derive(Default)]
@@ -32,10 +37,11 @@ struct Pattern {
     last: usize,
 }
 
-/// The rare lines, the most telling first.
+/// The positions of the rare lines, the most informative first.
 ///
-/// `texts` has the positions and texts of all lines of the log. What the servers print before the line `serving` is their usual start.
-/// The conflicting operations begin at the line `conflict`. `nodes` are those that the failure is about, and `values` its values.
+/// `texts` holds the position and text of every log line. Whatever the servers print before the line `serving` is their
+/// usual startup output. The conflicting operations begin at the line `conflict`. `nodes` and `values` are what the
+/// failure is about.
 pub(super) fn rare_lines(
     trace: &[TraceLine],
     texts: &[(usize, &str)],
@@ -43,7 +49,8 @@ pub(super) fn rare_lines(
     nodes: &BTreeSet<NodeId>,
     values: &[&str],
 ) -> Vec<usize> {
-    let (mut patterns, mut usual) = (BTreeMap::<_, Pattern>::new(), BTreeSet::new());
+    let mut patterns = BTreeMap::<_, Pattern>::new();
+    let mut usual = BTreeSet::new();
     let mut in_all = BTreeMap::<String, usize>::new();
     for (line, text) in texts {
         let words = template(text);
@@ -59,14 +66,18 @@ pub(super) fn rare_lines(
     let mut ranked = Vec::from_iter(rare.map(|((words, node), pattern)| {
         let is_elsewhere = !nodes.is_empty() && !node.is_some_and(|node| nodes.contains(&node));
         let text = texts[texts.partition_point(|(line, _)| *line < pattern.last)].1;
-        let rank = 2 * in_all[words] + 3 * usize::from(is_elsewhere) + usize::from(!is_alarm(text));
-        let rank = rank + 6 * usize::from(pattern.last < conflict);
+        let rank = RANK_PER_OCCURRENCE * in_all[words]
+            + RANK_OF_OTHER_NODE * usize::from(is_elsewhere)
+            + usize::from(!is_alarm(text))
+            + RANK_BEFORE_CONFLICT * usize::from(pattern.last < conflict);
+        // Among lines of equal rank, the latest comes first.
         (rank, usize::MAX - pattern.last)
     }));
     let with_value = texts.iter().rev().filter(|(_, text)| values.iter().any(|value| text.contains(value)));
     ranked.extend(with_value.take(WITH_VALUE_MAX).map(|(line, _)| (0, usize::MAX - line)));
     ranked.sort_shared();
-    let (mut seen, mut steps) = (BTreeSet::new(), BTreeMap::<u64, usize>::new());
+    let mut seen = BTreeSet::new();
+    let mut steps = BTreeMap::<u64, usize>::new();
     let is_new = |line: &usize| {
         let text = texts[texts.partition_point(|(other, _)| other < line)].1;
         let count = steps.entry(trace[*line].step).or_default();
@@ -92,7 +103,7 @@ pub(super) fn shown_text(line: &TraceLine) -> String {
         (Some(TraceEvent::Print(text)), Some(node)) => {
             TraceEvent::Print(printable(&without_time(text), LENGTH_MAX)).line_text(node)
         }
-        // The line of an exit quotes the log.
+        // The line of an exit quotes the log, so it needs the same limit.
         _ if line.record.is_some() => printable(&line.text, LENGTH_MAX),
         _ => line.text.clone(),
     }

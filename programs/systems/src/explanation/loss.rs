@@ -1,4 +1,5 @@
-//! The sentences about an update that was destroyed: how safe it was when a client learned of it, and what destroyed it.
+//! Writes the sentences about an update that was destroyed. They say how durable it was when a client learned of it,
+//! and what destroyed it.
 
 use super::case::{Case, Missed};
 use super::lines::{ending, file_call, is_loss_of_disk, losses, lossy_crashes};
@@ -14,7 +15,7 @@ const LOSSES_MAX: usize = 3;
 
 /// The sentences, and further lines of the trace that they mention.
 #[derive(Default)]
-pub(super) struct ToldLoss {
+pub(super) struct LossAccount {
     pub(super) sentences: Vec<String>,
     pub(super) lines: Vec<usize>,
     /// Whether a fault itself destroyed the update, and not the server.
@@ -22,10 +23,12 @@ pub(super) struct ToldLoss {
 }
 
 impl Case<'_> {
-    /// How the node with the wrong answer, or else each node, has lost the update. `None` unless the recording shows that.
-    pub(super) fn loss(&self, missed: &Missed) -> Option<ToldLoss> {
-        let (trail, mut told) = (&missed.trail, ToldLoss::default());
-        // The server may have written the value in a form that cannot be seen.
+    /// Explains how the node with the wrong answer, or else every node, lost the update. Returns `None` unless the
+    /// recording shows that.
+    pub(super) fn loss(&self, missed: &Missed) -> Option<LossAccount> {
+        let trail = &missed.trail;
+        let mut told = LossAccount::default();
+        // The server may also have written the value in a form that can't be recognized, so its other writes count too.
         let others = match trail.value.is_some() && missed.proof.is_update {
             true => {
                 Trail::of_writes(self.recording, missed.proof, missed.node, missed.line, self.line).copies
@@ -44,7 +47,7 @@ impl Case<'_> {
                 && trail.copies.iter().all(|seen| seen.path != other.path)
         };
         let gone = copy.gone.expect("it is lost");
-        // Bytes without a value may be obsolete when the server discards them, unless it has nothing newer.
+        // A server may have moved unrecognized bytes elsewhere before it discarded them, unless it kept no later write.
         let may_have_moved = trail.value.is_none()
             && file_call(&self.trace[gone]).is_some()
             && keeps_writes(self.recording, copy.node, missed.line..=gone, self.line);
@@ -66,21 +69,23 @@ impl Case<'_> {
         Some(told)
     }
 
-    /// For a value that no file has ever had.
-    fn loss_from_memory(&self, Missed { trail, node, line, .. }: &Missed) -> Option<ToldLoss> {
+    /// Explains the loss of a value that was never written to any file.
+    fn loss_from_memory(&self, Missed { trail, node, line, .. }: &Missed) -> Option<LossAccount> {
         let (ends, how) =
             (*line..self.line).find_map(|line| Some((line, ending(&self.trace[line], *node)?)))?;
         let sentences = vec![
             format!("{node} answered before any node had written {} to a file.", trail.name),
             format!("At {}, its process ended ({how}).", self.time(ends)),
         ];
-        Some(ToldLoss { sentences, lines: Vec::new(), is_by_fault: true })
+        Some(LossAccount { sentences, lines: Vec::new(), is_by_fault: true })
     }
 
-    /// How safe the update was when a client learned of it.
+    /// Says how durable the update was when a client learned of it.
     fn acknowledgement(&self, missed: &Missed, lost: &CopyLife, lines: &mut Vec<usize>) -> String {
         let Missed { trail, proof, node, .. } = missed;
-        let (name, path, answer) = (&trail.name, lost.path, proof.answer_left.unwrap_or(missed.line));
+        let name = &trail.name;
+        let path = lost.path;
+        let answer = proof.answer_left.unwrap_or(missed.line);
         let gone = lost.gone.unwrap_or(self.line);
         let wrote = match (trail.value, proof.is_update) {
             (Some(_), _) => format!("{} wrote {name} to {path}", lost.node),
@@ -116,7 +121,8 @@ impl Case<'_> {
                     lost.node
                 )
             }
-            // Later syncs change nothing about such a copy, so the recording does not show whether it has had one.
+            // Later syncs change nothing about a copy that has survived a power loss, so the recording does not show
+            // whether it was synced.
             (_, Some(spared)) => {
                 format!("{wrote}, and still had it after the power loss at {}.", self.time(spared))
             }
@@ -136,18 +142,24 @@ impl Case<'_> {
         }
     }
 
-    /// The line at which a sync has failed that should have put this copy on the disk.
+    /// The line of the failed sync that should have put this copy on the disk, if there is one.
     fn failed_sync(&self, copy: &CopyLife, gone: usize) -> Option<usize> {
-        let is_own = |target: &SyncTarget| matches!(target, SyncTarget::Path(path) if path == copy.path || path == copy.last_path);
+        let is_own = |target: &SyncTarget| match target {
+            SyncTarget::Path(path) => path == copy.path || path == copy.last_path,
+            _ => false,
+        };
         let lines = (copy.written..gone).filter(|line| self.trace[*line].node == Some(copy.node));
         let mut since_sync = lines.skip_while(
             |line| !matches!(file_call(&self.trace[*line]), Some(FileCall::Sync(target)) if is_own(target)),
         );
-        let fails = |line: &usize| matches!(self.trace[*line].event(), Some(TraceEvent::Fault(HostFaultEvent::SyncFails(target))) if is_own(target));
+        let fails = |line: &usize| match self.trace[*line].event() {
+            Some(TraceEvent::Fault(HostFaultEvent::SyncFails(target))) => is_own(target),
+            _ => false,
+        };
         since_sync.find(fails).filter(|_| copy.on_disk().is_none())
     }
 
-    /// What happened at the line at which the last copy of a node was `gone`. `None` if that line does not explain it.
+    /// Says what destroyed a node's last copy at the line `gone`. Returns `None` if that line does not explain it.
     fn destruction(
         &self,
         trail: &Trail,
@@ -186,7 +198,8 @@ impl Case<'_> {
         })
     }
 
-    /// When a node destroyed its own copy, and the power loss without whose losses it would not have done so.
+    /// Begins the sentence about a node that destroyed its own copy. It gives the time, and any power loss that made
+    /// the node do so.
     fn time_of_own_destruction(&self, copy: &CopyLife, gone: usize, lines: &mut Vec<usize>) -> String {
         let at = self.time(gone);
         // A server is right to discard a temporary file. Its mistake is the rename that it never synced.

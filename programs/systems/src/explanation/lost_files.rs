@@ -1,15 +1,17 @@
-//! Chooses which of the changes that a power loss undid a report names. A server may lose many, and one of them matters.
+//! Chooses which of the changes that a power loss undid are named in a report. A server may lose many, of which only
+//! one matters.
 
 use super::lines::losses;
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::engine::trace::{Loss, TraceEvent, TraceLine};
 use seaworthy_printed::is_alarm;
 
-/// How the names of files end that a server makes anew at each start.
+/// The suffixes of files that a server creates afresh at each start.
 const TRANSIENT_ENDINGS: [&str; 5] = ["pid", "lock", "LOCK", ".sock", "-shm"];
 
-/// What the power loss at the line `crash` undid, each with its line. The files that `failure` or a later error of the node
-/// mentions come first, and files such as pid files come last. Each file has its turn before any has a second one.
+/// Ranks the changes that the power loss at the line `crash` undid, each with its line. Files that `failure` or a later
+/// error of the node mentions come first, and transient ones such as pid files come last. Every file appears once
+/// before any appears twice.
 pub(super) fn telling_losses<'a>(
     trace: &'a [TraceLine],
     crash: usize,

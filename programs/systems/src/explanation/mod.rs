@@ -1,8 +1,9 @@
-//! The lines of the trace that explain the failure of a server.
+//! Explains the failure of a server, by choosing the trace lines that matter and writing the opening sentences.
 //!
-//! The report follows the data. `operations` has those that contradict each other, `trail` finds their values in packets and files,
-//! `lead` and `loss` say what became of them, and `data_path` lists their way. To that come the faults, the stalls, and from the server's
-//! `logs` the rare lines. If the data tells no cause, `narrative` tells the fault that the control runs have found to be decisive.
+//! The report follows the data. `operations` finds the operations that contradict each other, and `trail` finds their
+//! values in packets and files. `lead` and `loss` say what became of those values, and `data_path` lists their path.
+//! The report adds the faults, the stalls, and the rare lines from the server's `logs`. If the data reveals no cause,
+//! `narrative` describes the fault that the control runs found to be decisive.
 
 mod lines;
 mod operations;
@@ -71,13 +72,12 @@ const RARE_LINES_MAX: usize = 18;
 const PRINTS_PER_NODE: usize = 4;
 const PRINTS_OF_CLIENTS: usize = 2;
 
-/// The last power losses that destroyed something: their number, the most lines about what each destroyed, and the calls on files
-/// before it.
+/// How many of the last destructive power losses are shown, with how many lost changes and preceding file calls each.
 const LOSSES_MAX: usize = 3;
 const LINES_PER_LOSS: usize = 5;
 const CALLS_PER_LOSS: usize = 4;
 
-/// The lines that were chosen, each with whether it is one of the facts.
+/// The trace lines chosen so far, each with whether it is one of the failure's key facts.
 struct Story<'a> {
     trace: &'a [TraceLine],
     chosen: SortedMap<usize, bool>,
@@ -94,9 +94,9 @@ fn follow<'a>(
 ) -> (Vec<Operation>, Option<Lead<'a>>) {
     let mut operations =
         operations(recording, &subjects.operations[..subjects.operations.len().min(OPERATIONS_MAX)]);
-    let of_client =
+    let client_lead =
         report.violation.as_ref().and_then(|found| hidden_errors::lead(found, recording, &mut operations));
-    let lead = of_client.or_else(|| lead::lead(report, recording, &operations));
+    let lead = client_lead.or_else(|| lead::lead(report, recording, &operations));
     (operations, lead)
 }
 
@@ -113,7 +113,8 @@ fn end_of_causes(report: &RunReport, recording: &Recording) -> usize {
     last_answer.filter(|_| !recording.is_shrunk).unwrap_or(recording.trace.len())
 }
 
-/// The explanation of a server's run. It has the `statement` and the `notes` that any system gets.
+/// Explains a server's failed run. It keeps the `statement` and the `notes` of the general explanation that every
+/// system gets.
 pub(super) fn explain(
     Explanation { statement, mut notes, .. }: Explanation,
     report: &RunReport,
@@ -131,8 +132,8 @@ pub(super) fn explain(
     let (operations, lead) = follow(report, recording, subjects);
     let trails = lead.as_ref().map_or(&[][..], |lead| &lead.trails);
     let (path, _) = data_path::data_path(&recording.trace, trails, &operations);
-    let of_failed_start = || failed_start::lead(report.violation.as_ref()?, recording, trace, &story.loops);
-    let mut lead = lead.or_else(of_failed_start).unwrap_or_default();
+    let failed_start_lead = || failed_start::lead(report.violation.as_ref()?, recording, trace, &story.loops);
+    let mut lead = lead.or_else(failed_start_lead).unwrap_or_default();
     story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
     story.add_operations(&operations);
     story.add_disagreement(recording);
@@ -143,7 +144,7 @@ pub(super) fn explain(
     let needs = &ServerRecording::of(recording).needs;
     lead.sentences.extend(stalls::cut_short(trace, needs).filter(|_| !lead.tells_loss));
     notes.splice(..0, opening::notes(&lead.sentences, report, recording, trace));
-    // What came before an update is no cause of its loss, unless shrinking has kept it, or it has harmed the disk.
+    // A fault before an update did not cause its loss, unless shrinking kept that fault or it harmed the disk.
     let since = if lead.tells_loss && !recording.is_shrunk { trace[first].at } else { Time::ZERO };
     let end = end_of_causes(report, recording).min(trace.len());
     story.last(end, FAULTS_MAX, &|line| since <= line.at && is_fault(line));
@@ -197,14 +198,14 @@ fn final_states(trace: &[TraceLine], names: &[String]) -> Vec<String> {
     trace.iter().filter_map(state).collect()
 }
 
-/// A sentence with the node of each service; `None` if they have no names.
+/// A sentence that gives each service's node number, or `None` if the nodes have no names.
 fn note_of_names(names: &[String]) -> Option<String> {
     use seaworthy_search::output::explanation::NODES_OF_SERVICES;
     let named = Vec::from_iter(names.iter().zip(1..).map(|(name, node)| format!("{name} is n{node}")));
     (!named.is_empty()).then(|| format!("{NODES_OF_SERVICES}{}.", named.join(", ")))
 }
 
-/// A newcomer may have given an ordinary test the name of a driver.
+/// Advice for a driver that failed during a fault, because a newcomer may have named an ordinary test like a driver.
 fn advice_on_driver(command: &str, before_end: &[TraceLine]) -> Option<String> {
     let advice =
         "If this driver expects an answer even during a fault, make it a `suite` (see `explain suites`).";
@@ -233,7 +234,7 @@ impl<'a> Story<'a> {
         lines.into_iter().for_each(|line| _ = self.chosen.insert(line, true));
     }
 
-    /// The beginning and the end of each operation, and the node that was asked last.
+    /// Adds the beginning and the end of each operation, and its last request to a node.
     fn add_operations(&mut self, operations: &[Operation]) {
         for operation in operations {
             self.add_facts([operation.began].into_iter().chain(operation.ended));
@@ -242,8 +243,8 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// The start and the end of a test command that has just failed. Returns that command and the line of its end. A suite runs
-    /// many times, so its starts and ends say nothing.
+    /// Adds the start and the end of a test command that has just failed. Returns that command and the line of its end.
+    /// A suite is left out, because it runs many times.
     fn add_failed_command(&mut self) -> Option<(&'a str, usize)> {
         let trace = self.trace;
         let end = trace.iter().rposition(|line| matches!(line.event(), Some(TraceEvent::Test(_))))?;
@@ -270,8 +271,8 @@ impl<'a> Story<'a> {
             return;
         };
         for statement in &found.statements {
-            let (place, event) =
-                ((statement.step, Some(statement.node)), TraceEvent::of_statement(&found.key, statement));
+            let place = (statement.step, Some(statement.node));
+            let event = TraceEvent::of_statement(&found.key, statement);
             let line = self
                 .trace
                 .iter()
@@ -281,7 +282,7 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// The stalls and yields of threads. In a shrunk run, each of them matters.
+    /// Adds the stalls and yields of threads. In a shrunk run, every one of them matters.
     fn add_scheduling(&mut self, is_shrunk: bool, lead: &Lead, operations: &[Operation]) {
         if is_shrunk || !lead.tells_loss {
             self.add_stalls(if is_shrunk || operations.is_empty() { STALLS_MAX } else { STALLS_MAX / 2 });
@@ -291,8 +292,8 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// The last stalls, and those before the last crash of a node that the failure is about: a stall does its harm
-    /// if the node never goes on from there.
+    /// Adds the last stalls, and those before the last crash of each node that the failure is about. A stall does harm
+    /// if the node crashes before the thread resumes.
     fn add_stalls(&mut self, count: usize) {
         self.last(self.trace.len(), count / 2, &is_stall);
         for node in self.nodes.clone() {
@@ -310,24 +311,24 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// The yields that shrinking has left: the first of each step, for the last steps that have any.
+    /// Adds the yields that shrinking has kept: the first of each step, for the last steps that have any.
     fn add_yields(&mut self) {
         let mut yields = Vec::from_iter((0..self.trace.len()).filter(|line| is_yield(&self.trace[*line])));
         yields.dedup_by_key(|line| self.trace[*line].step);
         self.add(yields.into_iter().rev().take(YIELDS_MAX));
     }
 
-    /// What a node did with its files before a power loss shows which sync was missing or late. If the update's own loss is known, the
-    /// other files do not matter.
+    /// Adds what power losses destroyed, and the file calls before them, which show which sync was missing or late. If
+    /// the loss of the update itself is known, other files are left out.
     fn add_losses(&mut self, lead: &Lead, failure: &str) {
         let trace = self.trace;
         let is_crash = |line: &usize| is_lossy_crash(trace, *line);
         if lead.tells_loss {
-            for copy in lead
+            let lost_copies = lead
                 .trails
                 .iter()
-                .flat_map(|trail| trail.nodes().into_iter().filter_map(|node| trail.loss_at(node)))
-            {
+                .flat_map(|trail| trail.nodes().into_iter().filter_map(|node| trail.loss_at(node)));
+            for copy in lost_copies {
                 let crash = (copy.written..=copy.gone.unwrap_or(0))
                     .rfind(|line| trace[*line].node == Some(copy.node) && is_crash(line));
                 let lost = crash.into_iter().flat_map(|crash| losses(trace, crash));
@@ -360,7 +361,7 @@ impl<'a> Story<'a> {
         ));
     }
 
-    /// New and removed files show a compaction or a snapshot, of which a server may log nothing.
+    /// Adds created and removed files. They reveal a compaction or a snapshot, which a server may not log.
     fn add_changes_of_names(&mut self, node: NodeId, lines: Range<usize>) {
         let trace = self.trace;
         let changes_name = |line: &usize| {
@@ -369,16 +370,18 @@ impl<'a> Story<'a> {
         self.add(lines.rev().filter(changes_name).take(NAMES_MAX));
     }
 
-    /// The rare lines up to the end of the `conflict`, which is a wrong answer. Without one, also the last lines of the nodes that the failure is about, and of the clients.
+    /// Adds the rare log lines up to the end of the `conflict`, which is a wrong answer. Without a conflict, it also
+    /// adds the last lines of the clients and of the nodes that the failure is about.
     fn add_logs(&mut self, recording: &Recording, lead: &Lead, conflict: Option<Range<usize>>) {
-        let (trace, lines) = (self.trace, conflict.clone().unwrap_or(0..self.trace.len()));
+        let trace = self.trace;
+        let lines = conflict.clone().unwrap_or(0..self.trace.len());
         let texts = Vec::from_iter(trace[..lines.end].iter().enumerate().filter_map(|(position, line)| {
             let (TraceEvent::Print(text) | TraceEvent::Note(Note::Other(text))) = line.event()? else {
                 return None;
             };
             (!self.is_repetition(position)).then_some((position, text.as_str()))
         }));
-        // Single frames say nothing, and a violation quotes the whole stack that matters.
+        // Single stack frames say nothing, and a violation already quotes the stack that matters.
         let texts = without_stacks(&texts);
         let first_answer = recording.history.iter().find_map(|event| match event {
             HistoryEvent::Completed { completion: Completion::Ok(_), at, .. } => Some(*at),
@@ -411,23 +414,20 @@ impl<'a> Story<'a> {
         });
     }
 
-    /// The first start of an application is the same in the runs that pass.
+    /// Removes the lines of an application's first start, which is the same in the runs that pass.
     fn leave_out_setup(&mut self, recording: &Recording) {
         let Some(end) = recording.end_of_setup else { return };
         let is_early = |line: &usize| self.trace[*line].at <= end;
         // Without a fault, the cause may well lie in the setup.
-        if self
-            .trace
-            .iter()
-            .any(|line| end < line.at && is_fault(line) && line.record != Some(Record::Healed))
-            || !actions(recording).is_empty()
-        {
+        let is_later_fault =
+            |line: &TraceLine| end < line.at && is_fault(line) && line.record != Some(Record::Healed);
+        if self.trace.iter().any(is_later_fault) || !actions(recording).is_empty() {
             let early = self.chosen.iter().filter(|(line, is_fact)| is_early(line) && !**is_fact);
             Vec::from_iter(early.map(|(line, _)| *line)).iter().for_each(|line| _ = self.chosen.remove(line));
         }
     }
 
-    /// The notes quote what a failed test has printed, and its earlier attempts add nothing to that.
+    /// Removes a failed test's output. The notes already quote it, and the test's earlier attempts add nothing.
     fn leave_out_quoted_output(&mut self, report: &RunReport) {
         let Some(found) = report.violation.as_ref().filter(|found| !found.evidence.output.is_empty()) else {
             return;
@@ -457,7 +457,7 @@ impl<'a> Story<'a> {
     }
 }
 
-/// Whether a line tells of a fault of a host, or of its repair.
+/// Whether a line records a fault of a host, or its repair.
 fn is_fault(line: &TraceLine) -> bool {
     match line.record {
         Some(Record::Booted { .. }) => 0 < line.at.0,

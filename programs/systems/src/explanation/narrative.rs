@@ -1,4 +1,5 @@
-//! Tells the decisive fault in a few steps: the work that it interrupted, what it destroyed, and the request that failed in the end.
+//! Describes the decisive fault in a few steps: the work that it interrupted, what it destroyed, and the request that
+//! finally failed.
 
 use super::exchanges::{Exchanges, Work};
 use super::lines::{is_lossy_crash, seconds};
@@ -16,7 +17,7 @@ use seaworthy_search::output::explanation::{line_with_names, with_names};
 use seaworthy_servers::is_error_reply;
 use seaworthy_servers::recording::NeededFaults;
 
-/// With its heading and its conclusion, the whole story then takes eleven lines.
+/// With its heading and its conclusion, the whole story takes at most eleven lines.
 const STEPS_MAX: usize = 9;
 const TEXT_MAX: usize = 84;
 
@@ -25,7 +26,7 @@ const FAULT_STEPS_MAX: usize = 2;
 const LOSSES_MAX: usize = 2;
 const CALLS_MAX: usize = 2;
 
-/// If there are too many steps, the last rank goes first.
+/// How important a step is. If there are too many steps, those of the last rank are dropped first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     Essential,
@@ -41,7 +42,8 @@ struct Narrative<'a> {
     steps: Vec<(Time, Rank, String)>,
 }
 
-/// One line per step. `None` if the fault may be a coincidence: no other run confirms it, and it met no work and no file.
+/// Returns one line per step, or `None` if the fault may be a coincidence because no other run confirms it and it hit
+/// no work or file.
 pub(super) fn steps(
     found: &FoundViolation,
     recording: &Recording,
@@ -55,7 +57,9 @@ pub(super) fn steps(
         return None;
     }
     let mut story = Narrative { recording, trace, exchanges, found, steps: Vec::new() };
-    work.inspect(|work| story.add_work(*work, faults.last));
+    if let Some(work) = work {
+        story.add_work(work, faults.last);
+    }
     for at in &faults.earlier {
         story.add_fault(*at, faults.lost_writes);
     }
@@ -118,7 +122,8 @@ impl Narrative<'_> {
         }
     }
 
-    /// The request, the call that the fault met, and the writes before and after it, which show what is missing or repeated.
+    /// Adds the request, the call that the fault hit, and the writes before and after it, which show what is missing or
+    /// repeated.
     fn add_work(&mut self, work: Work<'_>, at: Time) {
         if let Some(request) = work.request {
             self.add(request.at, Rank::Essential, &self.exchanges.arrival_text(request));
@@ -133,7 +138,9 @@ impl Narrative<'_> {
         for call in &before[before.len().saturating_sub(CALLS_MAX)..] {
             self.add_call(call, Rank::Consequence);
         }
-        central.inspect(|call| self.add_call(call, Rank::Essential));
+        if let Some(call) = central {
+            self.add_call(call, Rank::Essential);
+        }
         for (call, rank) in after.iter().zip([Rank::Consequence, Rank::Context]) {
             self.add_call(call, rank);
         }
@@ -174,9 +181,8 @@ impl Narrative<'_> {
         if FAULT_STEPS_MAX < texts.len() {
             texts = vec![texts.join("; ")];
         }
-        for line in
-            lines.first().map(|line| last_file_calls(&trace[..*line], &trace[*line])).unwrap_or_default()
-        {
+        let file_calls = lines.first().map(|line| last_file_calls(&trace[..*line], &trace[*line]));
+        for line in file_calls.unwrap_or_default() {
             self.add(line.at, Rank::Consequence, &line_with_names(line, &line.text, names));
         }
         texts.iter().for_each(|text| self.add(at, Rank::Essential, text));
@@ -203,7 +209,7 @@ impl Narrative<'_> {
         }
     }
 
-    /// The next start of a node that the fault has ended.
+    /// Adds the next start of a node whose process the fault ended.
     fn add_restart(&mut self, at: Time, lines: &[&TraceLine]) {
         let ends_process = |line: &&&TraceLine| {
             matches!(line.event(), Some(TraceEvent::Ended(_) | TraceEvent::Fault(HostFaultEvent::Sigterm)))
@@ -218,7 +224,8 @@ impl Narrative<'_> {
         }
     }
 
-    /// The last request of a failed test command that got an error, with the last calls that the service made for it.
+    /// Adds the failed test command's last request that got an error, with the last calls that the service made for it.
+    /// The request `told` is already in the story.
     fn add_failed_request(&mut self, fault_at: Time, told: Option<&Exchange>) {
         let is_of_tester = |line: &&TraceLine| line.node.is_some() && line.node == self.found.node;
         let is_start =

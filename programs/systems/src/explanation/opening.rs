@@ -1,4 +1,5 @@
-//! The notes with which the explanation of a server begins: what happened, what the control runs show, and what a test printed.
+//! Writes the notes that open the explanation of a server's failure: what happened, what the control runs show, and
+//! what a test printed.
 
 use super::{blame, client_errors, lasting_errors, narrative};
 use seaworthy_engine::engine::report::RunReport;
@@ -7,7 +8,8 @@ use seaworthy_search::output::explanation::{LEAD, omission, with_names};
 use seaworthy_servers::recording::{Needs, ServerRecording};
 use seaworthy_terms::ADVICE_ON_MARKS;
 
-/// `sentences` say what became of the server's data. Without any, the decisive fault is told in steps.
+/// The opening notes. `sentences` say what became of the server's data. If there are none, the notes describe the
+/// decisive fault in steps.
 pub(super) fn notes(
     sentences: &[String],
     report: &RunReport,

@@ -1,4 +1,4 @@
-//! The operations that contradict each other, with their lines in the trace of a server.
+//! Looks up the operations that a failure is about in a server's history, and locates them in its trace.
 
 use seaworthy_core::kv;
 use seaworthy_core::types::NodeId;
@@ -13,30 +13,33 @@ use std::collections::BTreeSet;
 pub(super) struct Operation {
     pub(super) id: OperationId,
     pub(super) client: ClientId,
-    /// The command in words. The matching answer is `None` unless the operation succeeded.
+    /// The command in words.
     pub(super) command: String,
+    /// The answer in words, or `None` unless the operation succeeded.
     pub(super) answer: Option<String>,
     pub(super) is_update: bool,
-    /// Whether the answer is the value of a single key. The next field says whether the operation is a take from a
-    /// queue.
+    /// Whether the answer is the value of a single key.
     pub(super) reads_register: bool,
+    /// Whether the operation takes a message from a queue.
     pub(super) is_take: bool,
-    /// The values that it stores, and those in its answer, as far as they can be followed.
+    /// The values that the operation stores, and those in its answer. Only values that identify one update are
+    /// included.
     pub(super) sent: Vec<u64>,
     pub(super) returned: Vec<u64>,
-    /// The lines of its beginning and its end.
+    /// The trace lines of the operation's beginning and end.
     pub(super) began: usize,
     pub(super) ended: Option<usize>,
-    /// The first line after its answer has left the node, or else that of its end. Much may happen while an answer travels.
+    /// The first line after the answer left the node, or else the operation's last line. Much may happen while an
+    /// answer travels.
     pub(super) answer_left: Option<usize>,
-    /// The line and the node of its last attempt.
+    /// The trace line and the node of the last attempt.
     pub(super) asked: Option<(usize, NodeId)>,
-    /// The node that has served it. A client may turn to another node than the one that it was given.
+    /// The node that served the operation. A client may turn to a different node than the one that it was given.
     pub(super) node: Option<NodeId>,
 }
 
 impl Operation {
-    /// The line and the node of its answer.
+    /// The trace line and the node of the answer, if there was one.
     pub(super) fn answered(&self) -> Option<(usize, NodeId)> {
         self.answer.as_ref().and(self.ended).zip(self.node)
     }
@@ -106,9 +109,10 @@ fn last_attempt(recording: &Recording, operation: &Operation, end: usize) -> Opt
     Some((line, recording.trace[line].node?))
 }
 
-/// The values whose digits do not tell one update: several operations store them, or they are a key too.
+/// The values that don't identify one update, because several operations store them or because they are also a key.
 fn ambiguous_values(recording: &Recording) -> BTreeSet<u64> {
-    let (mut seen, mut ambiguous) = (BTreeSet::new(), BTreeSet::new());
+    let mut seen = BTreeSet::new();
+    let mut ambiguous = BTreeSet::new();
     for event in &recording.history {
         let HistoryEvent::Invoked { command, .. } = event else { continue };
         let CommandValues { stored, keys } = CommandValues::of(command);
@@ -141,7 +145,7 @@ fn reads_register(command: &str) -> bool {
         || matches!(kv::Command::parse(command), Ok(kv::Command::Get { .. }))
 }
 
-/// False for a command of an unknown application.
+/// Whether a command changes data. This is false for the commands of an unknown application.
 fn is_update(command: &str) -> bool {
     match serde_json::from_str::<Command>(command) {
         Ok(known) => !known.is_read() && known.kind().is_some(),

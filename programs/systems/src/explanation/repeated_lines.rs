@@ -10,7 +10,8 @@ use std::collections::BTreeMap;
 const LINES_PER_NODE: usize = 3;
 const CHARACTERS_MAX: usize = 300;
 
-/// A line that appears less than once in this many repetitions has another cause. A long recording may have left out some of the lines.
+/// A line that appears less than once per this many repetitions has another cause. The bar is low because a long
+/// recording may omit some lines.
 const SHARE_MIN: u64 = 4;
 
 pub(super) fn notes(evidence: &Evidence, trace: &[TraceLine], names: &[String]) -> Vec<String> {
@@ -20,9 +21,8 @@ pub(super) fn notes(evidence: &Evidence, trace: &[TraceLine], names: &[String]) 
         let name = with_names(&node.to_string(), names);
         // For each template, how often it appeared, and the position and the text of its last line.
         let mut found = BTreeMap::<String, (u64, usize, &str)>::new();
-        for (position, line) in
-            trace.iter().enumerate().filter(|(_, it)| repeats.since <= it.at && it.node == Some(*node))
-        {
+        let is_during_repeats = |line: &TraceLine| repeats.since <= line.at && line.node == Some(*node);
+        for (position, line) in trace.iter().enumerate().filter(|(_, line)| is_during_repeats(line)) {
             if let Some(TraceEvent::Print(text)) = line.event() {
                 let known = found.entry(template(text)).or_default();
                 *known = (known.0 + 1, position, text);

@@ -1,11 +1,12 @@
-//! The notes of a runtime about the threads that it holds up.
+//! Finds the stalls and yields of threads in a trace, from the notes that the runtime left there.
 
 use super::lines::{ending, ends_process, time};
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::trace::{Note, Stall, TraceEvent, TraceLine};
 use seaworthy_servers::recording::Needs;
 
-/// The lines of the last stall that a process had not outlived when it ended at this time, and of that end.
+/// If a process ended at the time `at` while a thread was still stalled, returns the trace lines of the last such stall
+/// and of that end.
 pub(super) fn cut_short_at(trace: &[TraceLine], at: Time) -> Option<(usize, usize)> {
     (0..trace.len()).rev().filter(|end| trace[*end].at == at).find_map(|end| {
         let node = trace[end].node.filter(|node| ends_process(&trace[end], *node))?;
@@ -18,7 +19,8 @@ pub(super) fn cut_short_at(trace: &[TraceLine], at: Time) -> Option<(usize, usiz
     })
 }
 
-/// That stall in words, if the failure needs both it and the end of its process. What the thread had begun was never finished.
+/// Describes a stall that was cut short by the end of its process, if the failure needs both. The thread never finished
+/// what it had begun.
 pub(super) fn cut_short(trace: &[TraceLine], needs: &Needs) -> Option<String> {
     let Needs::Faults(faults) = needs else { return None };
     let (stall, end) = cut_short_at(trace, faults.last)?;
@@ -47,14 +49,16 @@ pub(super) fn is_yield(line: &TraceLine) -> bool {
     matches!(line.event(), Some(TraceEvent::Note(Note::Reordering(_))))
 }
 
-/// Removes the notes of the beginning and the end of each stall that has both.
+/// Removes each stall that has ended from `notes`, together with the note of its end.
 pub(super) fn remove_ended_stalls(trace: &[TraceLine], notes: &mut Vec<usize>) {
     for line in std::mem::take(notes) {
         let Some(TraceEvent::Note(Note::StallEnds(stall))) = trace[line].event() else {
             notes.push(line);
             continue;
         };
-        notes.iter().rposition(|start| begun(&trace[*start]) == Some(stall)).map(|start| notes.remove(start));
+        if let Some(start) = notes.iter().rposition(|start| begun(&trace[*start]) == Some(stall)) {
+            notes.remove(start);
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! The packets and the copies in files by which one update can be followed through a run.
+//! Follows one update through a run, by the packets that carried it and its copies in files.
 //!
 //! Clients normally write a different value each time, so an update is found by its value, as decimal digits or as a 32-bit
 //! integer. The same digits in a key don't count. That fails for a value that is compressed, encrypted, shorter than six digits
@@ -12,13 +12,13 @@ use seaworthy_engine::engine::trace::{DataFlow, FileCopy, Recording};
 use seaworthy_terms::HostId;
 use std::ops::RangeInclusive;
 
-/// All of it is before the wrong answer. A time is the position of a line in the trace.
+/// What happened to one update before the wrong answer. In this file, a point in time is the index of a trace line.
 pub(super) struct Trail<'a> {
-    /// The value, or else the command.
+    /// How the report names the update: by its value, or else by its command.
     pub(super) name: String,
     pub(super) value: Option<u64>,
     pub(super) packets: Vec<Hop>,
-    /// In the order of their writes.
+    /// The copies in files, in the order in which they were written.
     pub(super) copies: Vec<CopyLife<'a>>,
 }
 
@@ -30,25 +30,25 @@ pub(super) struct Hop {
     pub(super) line: usize,
 }
 
-/// What became of one copy.
+/// What became of one copy of the update in a file.
 pub(super) struct CopyLife<'a> {
     pub(super) node: NodeId,
-    /// The path when it was written, and the last one.
+    /// The file's path when the copy was written, and its latest path.
     pub(super) path: &'a str,
     pub(super) last_path: &'a str,
     pub(super) written: usize,
-    /// When a sync has put it on the disk.
+    /// When a sync put the copy on the disk.
     pub(super) synced: Option<usize>,
-    /// When a power loss has spared it, although no sync had covered it.
+    /// When the copy survived a power loss, although no sync had covered it.
     pub(super) spared: Option<usize>,
-    /// Since when it cannot be read.
+    /// When the copy became unreadable.
     pub(super) gone: Option<usize>,
-    /// When a power loss has undone its removal.
+    /// When a power loss undid the copy's removal.
     pub(super) back: Option<usize>,
 }
 
 impl CopyLife<'_> {
-    /// Since when it is known to be on the disk.
+    /// Since when the copy is known to be on the disk.
     pub(super) fn on_disk(&self) -> Option<usize> {
         self.synced.or(self.spared)
     }
@@ -67,8 +67,8 @@ impl<'a> Trail<'a> {
         Self { name: value.to_string(), value: Some(value), packets: hops.collect(), copies }
     }
 
-    /// For an operation without such a value, which `node` has `answered` at a line: what the node has written during an update,
-    /// or had not synced at the end of a read.
+    /// The trail of an operation that has no unique value, and that `node` answered at the line `answered`. For an
+    /// update, it follows what the node wrote meanwhile. For a read, it follows what the node had not yet synced.
     pub(super) fn of_writes(
         recording: &'a Recording,
         operation: &Operation,
@@ -81,10 +81,11 @@ impl<'a> Trail<'a> {
             at == node && (first..answered).contains(&line) && copy.value.is_none()
         };
         let mut copies = lives(recording, end, &is_wanted);
-        // Such a line may also be the sync of an earlier write.
+        // A copy that is synced as soon as it appears may stem from the sync of an earlier write.
         copies.retain(|copy| copy.synced != Some(copy.written) || !operation.is_update);
         if !operation.is_update {
-            // Beside files that are synced while clients work, one that never is holds no data, but such as a log for people.
+            // If some files are synced while clients work, then a file that is never synced holds no data. It may be a
+            // text log, for example.
             let first = recording.trace.iter().position(|line| line.node.is_none() && line.record.is_none());
             let synced = copies.iter().filter(|copy| copy.synced.is_some() && first < Some(copy.written));
             let with_syncs = SortedSet::from_iter(synced.map(|copy| copy.last_path));
@@ -101,13 +102,13 @@ impl<'a> Trail<'a> {
         self.copies.iter().filter(move |copy| copy.node == node)
     }
 
-    /// The copy that was gone last, if a node had some and has none left.
+    /// If `node` had copies and has none left, returns the one that it lost last.
     pub(super) fn loss_at(&self, node: NodeId) -> Option<&CopyLife<'a>> {
         let last = self.at(node).rev().max_by_key(|copy| copy.gone.unwrap_or(usize::MAX));
         last.filter(|copy| copy.gone.is_some())
     }
 
-    /// The nodes that have had a copy, in the order of their first ones.
+    /// The nodes that have had a copy, in the order in which they first wrote one.
     pub(super) fn nodes(&self) -> Vec<NodeId> {
         let mut nodes = Vec::new();
         for copy in &self.copies {
@@ -131,7 +132,7 @@ pub(super) fn keeps_writes(
         .any(|copy| copy.gone.is_none())
 }
 
-/// The lives of the copies that are wanted when they first appear.
+/// Follows each copy that `is_wanted` accepts when it first appears, up to the line `end`.
 fn lives<'a>(
     recording: &'a Recording,
     end: usize,
@@ -151,23 +152,26 @@ fn lives<'a>(
         let loses_power = is_power_loss(&recording.trace[line]);
         for copy in copies {
             if copy.is_readable && is_wanted(line, *node, copy) {
-                let (synced, spared, gone, back) = (None, None, None, None);
                 let life = CopyLife {
                     node: *node,
                     path,
                     last_path: path,
                     written: line,
-                    synced,
-                    spared,
-                    gone,
-                    back,
+                    synced: None,
+                    spared: None,
+                    gone: None,
+                    back: None,
                 };
                 lives.get_or_insert_with(copy.id, || life);
             }
             let Some(life) = lives.get_mut(&copy.id) else { continue };
             life.last_path = path;
             if copy.is_synced && life.on_disk().is_none() {
-                *if loses_power { &mut life.spared } else { &mut life.synced } = Some(line);
+                if loses_power {
+                    life.spared = Some(line);
+                } else {
+                    life.synced = Some(line);
+                }
             }
             if !copy.is_readable {
                 life.gone.get_or_insert(line);

@@ -1,4 +1,5 @@
-//! Lets the hosts of a system file report the blocks of their programs, and asks one of them what these blocks are.
+//! Connects code coverage to the hosts of a system file. It tells them to run the programs' marked copies, which report
+//! each block of code that they reach, and asks a host to describe those blocks.
 
 use super::Pool;
 use seaworthy_wire::blocks::{DescribeCode, ProgramCode};
@@ -22,7 +23,7 @@ impl HostObserver {
         self.folder.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The runs of a sweep from now on use the marked copies in this folder, or none.
+    /// Makes the sweep's later runs use the marked copies in `folder`, or the original programs if it is `None`.
     pub(super) fn use_copies_in(&self, folder: Option<&Path>) {
         *self.folder.lock().unwrap_or_else(PoisonError::into_inner) = folder.map(Path::to_owned);
     }
@@ -37,7 +38,7 @@ impl HostObserver {
         &self.dependencies
     }
 
-    /// The error says why a program cannot be described.
+    /// Asks a host for the blocks of one program. The error says why the program cannot be described.
     pub(super) fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String> {
         let mut input = serde_json::to_value(request).map_err(|error| error.to_string())?;
         input["type"] = json!("describe_code");

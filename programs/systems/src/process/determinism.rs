@@ -1,4 +1,5 @@
-//! Finds where a process is not deterministic: gives it the inputs of a run again, in other ways, and compares the outputs.
+//! Finds where a process is not deterministic. It replays the inputs of a run in different arrangements, and compares
+//! the outputs.
 
 use super::batch::exchange_batch;
 use super::child::Child;
@@ -28,6 +29,8 @@ const SHARED_STATE: &str = "a process that serves only this node produces differ
 const BATCHES: &str = "the process produces different output in a batch. Does it keep the nodes of each `run` \
                        separate, including on `reset`?";
 
+/// A difference is blamed on `reset` only if this many new processes agree with each other.
+const AGREEING_PROCESSES: usize = 8;
 /// The number of bytes that a report quotes before the first difference.
 const CONTEXT_BYTES: usize = 80;
 
@@ -65,11 +68,9 @@ impl DeterminismCheck for ProcessSystem {
 
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String> {
         self.programs().zip([Version::New, Version::Old]).find_map(|(program, version)| {
-            let failure = program
-                .compare(&answered(
-                    self.run_with_transcript((version, TRANSCRIPT_BYTES_MAX), scenario, seed, settings).2,
-                ))
-                .err()?;
+            let (_, _, transcript) =
+                self.run_with_transcript((version, TRANSCRIPT_BYTES_MAX), scenario, seed, settings);
+            let failure = program.compare(&answered(transcript)).err()?;
             Some(self.naming(program, failure).into_text())
         })
     }
@@ -87,7 +88,7 @@ impl ProcessSystem {
         self.compare_in_place(transcript).and_then(|()| self.compare_with_new_process(transcript))
     }
 
-    /// Gives the inputs of a transcript to the process that has made it. Only a difference makes it start another.
+    /// Replays a transcript in the process that produced it. Another process is started only if there is a difference.
     pub fn compare_in_place(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
         if self.hello.server.is_some() {
             return self.compare_starts(transcript);
@@ -99,7 +100,8 @@ impl ProcessSystem {
         self.unless_random(self.compare_placements(used, transcript), transcript)
     }
 
-    /// Finds what a process decides only once, such as the order of its hash maps, or something that its first node sets up.
+    /// Replays each node alone in a new process. This finds what a process decides only once, such as the order of its
+    /// hash maps or something that its first node sets up.
     pub fn compare_with_new_process(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
         if self.hello.server.is_some() {
             return Ok(());
@@ -119,9 +121,10 @@ impl ProcessSystem {
         result.or_else(|failure| self.compare_second_process(transcript)?.map_or(Ok(()), |_| Err(failure)))
     }
 
-    /// Gives the inputs of each start of a server's host to a further process.
+    /// Replays a server's transcript, with a new process for each start of a host.
     fn compare_starts(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
-        let (mut children, mut reset) = (SortedMap::new(), None);
+        let mut children = SortedMap::new();
+        let mut reset = None;
         for (position, exchange) in transcript.iter().enumerate() {
             let failure = |violation| DeterminismFailure::no_output("a second process", position, &violation);
             let input: Value = serde_json::from_str(&exchange.input).unwrap_or_default();
@@ -137,7 +140,8 @@ impl ProcessSystem {
             let child = children.get_mut(&exchange.node).expect("the first input of a host is `start`");
             let output = match child.exchange(&exchange.input) {
                 Ok(output) => output,
-                // The first process has only just kept the limit.
+                // The first process only just stayed within the time limit that this one exceeded, which proves
+                // nothing.
                 Err(_) if child.overrun.is_some() => return Ok(()),
                 Err(violation) => return Err(failure(child.with_stderr(violation))),
             };
@@ -148,26 +152,29 @@ impl ProcessSystem {
         Ok(())
     }
 
-    /// Gives all inputs to a new process, and returns it after `reset`. `None` if that fails, which each run reports as a
-    /// violation: after a surplus line, the outputs of the transcript do not belong to its inputs.
+    /// Replays all inputs in a new process, and returns that process after a `reset`. Returns `None` if the reset
+    /// fails, which every run reports as a violation anyway. After a surplus line, the transcript's outputs don't match
+    /// its inputs.
     fn compare_second_process(&self, transcript: &[Exchange]) -> Result<Option<Child>, DeterminismFailure> {
         let mut child = self.start_further_child()?;
         let Some((position, output)) = replay(&mut child, transcript, "a second process", |_| true)? else {
             return Ok(child.reset().is_ok().then_some(child));
         };
-        // The transcript may be that of a used process. Then new ones agree with each other.
-        let mut of_new = transcript[..=position].to_vec();
-        of_new[position].output = Some(output.clone());
+        // The transcript may come from a process that had been used before. In that case, new processes agree with each
+        // other.
+        let mut new_transcript = transcript[..=position].to_vec();
+        new_transcript[position].output = Some(output.clone());
         let agrees = |_| {
             self.pool.start_child().is_ok_and(|mut child| {
-                matches!(replay(&mut child, &of_new, "a new process", |_| true), Ok(None))
+                matches!(replay(&mut child, &new_transcript, "a new process", |_| true), Ok(None))
             })
         };
-        let cause = if (0..8).all(agrees) { SURVIVES_RESET } else { RANDOMNESS };
+        let cause = if (0..AGREEING_PROCESSES).all(agrees) { SURVIVES_RESET } else { RANDOMNESS };
         Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
     }
 
-    /// Compares a process that has served the run before: with all nodes, with each alone, and in batches.
+    /// Replays the transcript in a process that has already served the run: with all nodes together, with each node
+    /// alone, and in batches.
     fn compare_placements(&self, mut used: Child, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
         let again = replay(&mut used, transcript, "a second run after `reset`", |_| true)?;
         blame(SURVIVES_RESET, transcript, again)?;
@@ -231,7 +238,8 @@ impl ProcessSystem {
             ],
             ..Scenario::named("sample", "Outputs depend on the inputs alone.")
         };
-        (sample.cluster.snapshot_interval, sample.cluster.trailing_entries) = (10, 0);
+        sample.cluster.snapshot_interval = 10;
+        sample.cluster.trailing_entries = 0;
         sample.cluster.nodes = self.description.declaration.voters_near(sample.cluster.nodes);
         sample.liveness.check = false;
         self.description.declaration.design.scale(&mut sample);
@@ -239,7 +247,8 @@ impl ProcessSystem {
     }
 }
 
-/// The transcript without a last input that got no output, for which each replay would wait again, or an internal error.
+/// Drops the transcript's last input if it caused an internal error, or got no output. Each replay would wait for that
+/// output again.
 fn answered(mut transcript: Vec<Exchange>) -> Vec<Exchange> {
     transcript.pop_if(|last| last.output.as_ref().is_none_or(|line| internal_error_in(line).is_some()));
     transcript
@@ -265,7 +274,7 @@ fn blame(cause: &str, transcript: &[Exchange], difference: Difference) -> Result
     })
 }
 
-/// Sends the selected inputs, in this `part` of the check.
+/// Sends the selected inputs, and returns the first difference. `part` names this part of the check in errors.
 fn replay(
     child: &mut Child,
     transcript: &[Exchange],
@@ -305,7 +314,8 @@ fn replay_in_batches(child: &mut Child, transcript: &[Exchange]) -> Result<Diffe
     Ok(None)
 }
 
-/// The order of keys does not matter, and text that is no JSON is a violation of its own.
+/// Whether two outputs differ as JSON. The order of keys does not matter, and invalid JSON is reported as a separate
+/// violation.
 fn differs(output: &str, first: &Exchange) -> bool {
     let json = |line: &str| serde_json::from_str::<Value>(line).ok();
     first.output.as_deref().is_some_and(|first| output != first && json(output) != json(first))

@@ -65,7 +65,7 @@ use time_spent::TimeSpent;
 /// The default time limit for a process to produce each output.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The bytes after which a transcript ends early.
+/// A transcript is cut off after this many bytes.
 const TRANSCRIPT_BYTES_MAX: usize = 256 << 20;
 
 /// Like `TRANSCRIPT_BYTES_MAX`, for the short runs that check a program.
@@ -77,18 +77,19 @@ const SAMPLE_BYTES_MAX: usize = 32 << 20;
 pub struct ProcessSystem {
     pool: Arc<Pool>,
     hello: Arc<Hello>,
-    /// With an old program, these two are those of both together.
+    /// In an upgrade, this field and the next describe both programs together.
     description: SystemDescription,
     kind: Kind,
     /// The real files of this program, and of the old one if there is one.
     files: Vec<Arc<ProgramFiles>>,
+    /// The old program, in an upgrade.
     old: Option<Arc<Self>>,
-    /// `None` unless it is the system of a file.
+    /// The system file, if the system was started from one.
     file: Option<SystemFile>,
-    /// What is probably a mistake in that file.
+    /// Probable mistakes in the system file.
     pub warnings: Option<Diagnostics>,
     time_spent: Arc<TimeSpent>,
-    /// `None` unless it is the system of a file that allows it.
+    /// Measures code coverage. It is `None` unless a system file allows that.
     code_observer: Option<Arc<HostObserver>>,
 }
 
@@ -162,12 +163,13 @@ impl ProcessSystem {
         Ok(Self { description, kind, files, old: Some(Arc::new(old)), ..self })
     }
 
-    /// This program and the old one, if any. A check of one uses only the new version, which is the program itself.
+    /// This program, and the old one if there is one. When either is checked on its own, it counts as the new version.
     pub fn programs(&self) -> impl Iterator<Item = &Self> {
         [self].into_iter().chain(self.old.as_deref())
     }
 
-    /// The system as scenarios see it. Its few lists are leaked, because those of all other systems are constants.
+    /// Describes the system as scenarios see it. A few small lists are leaked, because for all other systems they are
+    /// constants.
     fn describe(hello: &Hello) -> (SystemDescription, Kind) {
         let kind = Kind::of(hello);
         let leaked =
@@ -213,7 +215,8 @@ impl ProcessSystem {
         self.run_with_transcript((Version::New, TRANSCRIPT_BYTES_MAX), scenario, seed, settings).2
     }
 
-    /// An internal error ends such a run as a violation.
+    /// Makes a run and returns the lines that were exchanged with one version of the program. An internal error ends
+    /// such a run as a violation.
     fn run_with_transcript(
         &self,
         (version, bytes_max): (Version, usize),
@@ -231,7 +234,8 @@ impl ProcessSystem {
         (report, recording, connection.borrow_mut().take_transcript())
     }
 
-    /// The repetition of a failed run without a process, if it is asked for and the outputs were kept.
+    /// Repeats a failed run from its kept outputs, without a process. Returns `None` unless that was requested and
+    /// reproduces the run.
     fn run_on_kept_outputs(
         &self,
         scenario: &Scenario,
@@ -245,15 +249,15 @@ impl ProcessSystem {
         (report.fingerprint == fingerprint).then_some((report, recording))
     }
 
-    /// A run whose inputs are sent together with those of others. `None` if that is not possible, or if the process has
-    /// failed: only a run alone shows whether this one is the cause.
+    /// Makes a run whose inputs are sent together with those of other runs. Returns `None` if that is not possible, or
+    /// if the process failed, because only a run on its own shows whether it was the cause.
     fn run_in_batches(
         &self,
         scenario: &Scenario,
         random: &Randomness,
         settings: Settings<'_>,
     ) -> Option<(RunReport, Recording)> {
-        // A trace has the lines of stderr at their steps.
+        // A recorded run can't be batched, because its trace needs each line of stderr at the right step.
         if self.programs().any(|program| !program.hello.batches)
             || self.hello.server.is_some()
             || settings.options.record
@@ -282,24 +286,26 @@ impl ProcessSystem {
         }
         let unused_random = random.clone();
         let marked = self.run_with_copies(copies, scenario, random, settings);
-        if !marked.0.fails() {
+        let (marked_report, _) = &marked;
+        if !marked_report.fails() {
             return marked;
         }
         let plain = self.run_with_copies(None, scenario, &mut unused_random.clone(), settings);
-        if plain.0.fingerprint == marked.0.fingerprint || plain.0.cutoff.is_some() {
+        let (plain_report, _) = &plain;
+        if plain_report.fingerprint == marked_report.fingerprint || plain_report.cutoff.is_some() {
             return marked;
         }
         // If two runs without breakpoints differ too, the program is not deterministic, and the sweep must get to see that.
         let connection = self.connect(scenario, Placement::OneProcess);
         let (again, _) = self.run(connection, scenario, &mut unused_random.clone(), settings);
-        if again.fingerprint != plain.0.fingerprint {
+        if again.fingerprint != plain_report.fingerprint {
             return marked;
         }
         self.code_observer.iter().for_each(|observer| observer.use_copies_in(None));
         plain
     }
 
-    /// `copies` is the folder with the marked copies of the programs.
+    /// Makes a run, from checkpoints if possible. `copies` is the folder with the programs' marked copies.
     fn run_with_copies(
         &self,
         copies: Option<PathBuf>,
@@ -307,7 +313,8 @@ impl ProcessSystem {
         random: &mut Randomness,
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
-        // A failure is recorded as `replay` will run it. If it needs state of earlier runs, the two runs differ.
+        // A failure is recorded in a new process, as `replay` would run it. If it depends on state from earlier runs,
+        // the two runs then differ.
         let is_new = settings.options.record
             && settings.options.details
             && matches!(settings.process_use, ProcessUse::NewToRecord);
@@ -321,8 +328,8 @@ impl ProcessSystem {
         })
     }
 
-    /// A run that skips the steps which it has in common with earlier ones. `None` if the hosts cannot be copied, or if one
-    /// has not repeated its steps: only a run from nothing shows why.
+    /// Makes a run that skips the steps which it has in common with earlier ones. Returns `None` if the hosts cannot be
+    /// copied, or if one did not repeat its steps, because only a run from the beginning shows why.
     fn run_with_checkpoints(
         &self,
         copies: Option<PathBuf>,
@@ -335,7 +342,7 @@ impl ProcessSystem {
         }
         let shared_start = scenario.shared_start.map(|start| start.seed);
         let mut connection = self.connect(scenario, Placement::OneProcess).with_checkpoints(shared_start);
-        // Also for a survey, from whose checkpoints the runs of a sweep go on.
+        // A survey uses the marked copies too, because the runs of a sweep resume from its checkpoints.
         connection.marked_copies = copies;
         let connection = Rc::new(RefCell::new(connection));
         let result = self.run_on(&connection, scenario, &mut random.clone(), settings);
@@ -362,7 +369,7 @@ impl ProcessSystem {
         random: &mut Randomness,
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
-        // The outputs of a server lack its log, unless the run is recorded.
+        // A server's outputs are not kept, because they lack its log unless the run is recorded.
         let keeps =
             matches!(settings.process_use, ProcessUse::KeepOutputs { .. }) && self.hello.server.is_none();
         connection.log = keeps.then(Default::default);
@@ -374,7 +381,7 @@ impl ProcessSystem {
         result
     }
 
-    /// A pack answers all lookups itself.
+    /// Notes which real files a run looked up. A pack needs no such notes, because it answers all lookups itself.
     fn note_lookups(&self, lookups: &BTreeSet<(Version, Lookup)>, start: RealTime) {
         if self.file.as_ref().is_some_and(|file| file.packed.is_some()) || lookups.is_empty() {
             return;
@@ -410,7 +417,8 @@ impl ProcessSystem {
         recording.inputs = std::mem::take(&mut connection.inputs);
         ServerRecording::of_mut(&mut recording).lookups = std::mem::take(&mut connection.lookups);
         recording.stalls = std::mem::take(&mut connection.stalls);
-        // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
+        // After a surplus line, each output was mistaken for the answer to a later input, so no other verdict can be
+        // trusted.
         if let Err(violation) = connection.finish() {
             let found = FoundViolation::new(violation, Time::ZERO + report.virtual_time, report.steps);
             let verdict =
@@ -425,7 +433,10 @@ impl ProcessSystem {
         if report.violated() == Some(Property::ProcessProtocol) {
             report.reached.overrun = connection.overrun.take();
         }
-        // A step of a server may be any amount of work, so a long one need not be endless.
-        (if self.hello.server.is_some() { report.undecided_after_overrun() } else { report }, recording)
+        // A step of a server may involve any amount of work, so a long step is not proof of a hang.
+        if self.hello.server.is_some() {
+            report = report.undecided_after_overrun();
+        }
+        (report, recording)
     }
 }

@@ -1,16 +1,17 @@
-//! The declaration of a cluster that has two programs: what both support and promise, and what either needs.
+//! Combines the declarations of the old and the new program in an upgrade. The pair supports and promises only what
+//! both do, and needs whatever either needs.
 
 use super::hello::Hello;
 use serde_json::{Value, json};
 
-/// How a field of the two answers to `hello` is combined. A field without a row is that of the new program.
+/// How a field of the two answers to `hello` is combined. A field without a rule takes the new program's value.
 #[derive(Clone, Copy)]
 enum Rule {
-    /// Programs that differ in it cannot be one cluster. The text is its default.
+    /// Both programs must have the same value to form a cluster. The text is the default value, as JSON.
     Equal(&'static str),
-    /// The elements of both lists.
+    /// The elements that are in both lists.
     Common,
-    /// The elements of either list.
+    /// The elements that are in either list.
     Joined,
     /// True if both say so.
     Both,
@@ -73,8 +74,8 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
     for (path, rule) in RULES {
         let (parent, name) = path.rsplit_once('/').expect("a path begins with a slash");
         if let Some(fields) = json.pointer_mut(parent).filter(|fields| fields.is_object()) {
-            let of_old = old_json.pointer(path).unwrap_or(&Value::Null);
-            fields[name] = rule.apply(of_old, &fields[name]).map_err(|how| format!("`{name}` {how}"))?;
+            let old_value = old_json.pointer(path).unwrap_or(&Value::Null);
+            fields[name] = rule.apply(old_value, &fields[name]).map_err(|how| format!("`{name}` {how}"))?;
         }
     }
     let features = list(&json["features"]).to_vec();
@@ -126,9 +127,10 @@ impl Rule {
         Ok(match self {
             Self::Equal(default) => {
                 let default: Value = serde_json::from_str(default).expect("the table has JSON");
-                let [of_old, of_new] = [old, new].map(|value| if value.is_null() { &default } else { value });
-                if of_old != of_new {
-                    return Err(format!("is {of_old} in the old program, and {of_new} in the new one"));
+                let [old_value, new_value] =
+                    [old, new].map(|value| if value.is_null() { &default } else { value });
+                if old_value != new_value {
+                    return Err(format!("is {old_value} in the old program, and {new_value} in the new one"));
                 }
                 new.clone()
             }
@@ -153,7 +155,7 @@ fn fields_of(hello: &Hello) -> Value {
     json
 }
 
-/// Empty if both work with any number of voters.
+/// The declared cluster sizes that both programs support. The list is empty if both work with any number of voters.
 fn cluster_sizes(old: &Hello, new: &Hello) -> Result<Vec<u64>, String> {
     let declared = [&new.design.cluster_sizes[..], &old.design.cluster_sizes].concat();
     let mut sizes = Vec::new();

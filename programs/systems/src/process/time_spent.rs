@@ -1,11 +1,11 @@
-//! The time that the runs of a system file have taken, by its purpose.
+//! Accounts for the time that the runs of a system file have taken, split by what it was spent on.
 
 use seaworthy_process::time_meter::StepTimes;
 use seaworthy_process::usage::cpu_time_with_children;
 use seaworthy_search::simulator::cpu_part::{CpuPart, CpuSeconds};
 use std::sync::{Mutex, MutexGuard};
 
-/// Real seconds.
+/// The real time so far, in seconds.
 #[derive(Default)]
 pub(super) struct TimeSpent(Mutex<CpuSeconds>);
 
@@ -25,7 +25,8 @@ impl TimeSpent {
         }
     }
 
-    /// The CPU time of all processes so far, divided like the real time. Only one process of a run works at a time.
+    /// The CPU time of all processes so far, split in the same proportions as the real time. That works because only
+    /// one process of a run is active at a time.
     pub(super) fn cpu_seconds(&self, operations_start_processes: bool) -> CpuSeconds {
         let real = self.seconds().clone();
         let factor = cpu_time_with_children().as_secs_f64() / real.values().sum::<f64>().max(1e-9);

@@ -1,4 +1,5 @@
-//! Gets the logs that tell apart a server's standstills, failed tests and wrong answers.
+//! Fetches the logs that a failure's id depends on. They distinguish between standstills, failed tests and wrong
+//! answers that otherwise look the same.
 //!
 //! Hosts send their logs only in a recorded run, which is slower. So a failed run is repeated if its id can depend on them.
 
@@ -9,14 +10,14 @@ use seaworthy_engine::scenarios::Scenario;
 use seaworthy_search::simulator::RunRequest;
 
 impl ServerRuns<'_> {
-    /// `report` is that of a run of `scenario` that was not recorded.
+    /// Adds the evidence from logs to the `report` of an unrecorded run of `scenario`.
     pub(super) fn with_evidence_from_logs(&self, scenario: &Scenario, mut report: RunReport) -> RunReport {
         if report.fails() && report.evidence().depends_on_logs {
             let options = Options { details: false, ..Options::default() };
             let (recorded, _) = self.execute(
                 RunRequest::new(scenario, report.seed).with_options(options).recorded_in_any_process(),
             );
-            // The comparison leaves out the evidence that comes from logs.
+            // Comparing reports ignores the evidence that comes from logs.
             if recorded == report {
                 report.violation = recorded.violation;
                 report.missed = recorded.missed;

@@ -1,4 +1,4 @@
-//! Tells a server that is stuck from one that is only slow: a run that has missed its time to recover is repeated with a longer one.
+//! Distinguishes a stuck server from a slow one, by repeating a run that missed its time to recover with a longer time.
 
 use super::ServerRuns;
 use super::second_run::Interrupted;
@@ -14,12 +14,12 @@ use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::scalar::MAX_SPAN;
 use seaworthy_servers::checking::judge_with_longer_wait;
 
-/// The longer wait lasts an hour, or so many times the time to recover.
+/// The longer wait lasts an hour, or `WAIT_FACTOR` times the time to recover if that is longer.
 const LONGER_WAIT: Span = Span::seconds(3_600);
 const WAIT_FACTOR: u64 = 10;
 
-/// A server that is busy while it waits gets less: the steps of the failed run times this factor, and some more. That is less than
-/// for a suite, because clients keep a cluster busy, and every candidate of a shrinker pays for it.
+/// The longer run is also limited to the failed run's steps times this factor, plus `MORE_STEPS`. That is less than a
+/// suite gets, because clients keep a cluster busy, and every candidate of the shrinker pays for it.
 const STEPS_FACTOR: u64 = 4;
 const MORE_STEPS: u64 = 20_000;
 
@@ -28,7 +28,8 @@ pub(super) fn longer_wait(scenario: &Scenario) -> Span {
 }
 
 impl ServerRuns<'_> {
-    /// `report` is that of the run of `scenario` with `random`.
+    /// If the `report` shows a missed deadline, judges it again after a longer wait. It comes from the run of
+    /// `scenario` with `random`.
     pub(super) fn with_longer_wait(
         &self,
         scenario: &Scenario,
@@ -79,7 +80,8 @@ impl ServerRuns<'_> {
     }
 }
 
-/// Whether the run has failed for something that was still missing after the time to recover. A suite has its own control runs.
+/// Whether the run failed because something was still missing after the time to recover. A suite doesn't count, because
+/// it has its own control runs.
 fn has_missed_deadline(scenario: &Scenario, report: &RunReport) -> bool {
     let Some(found) = &report.violation else { return false };
     let is_awaited = [Property::Liveness, Property::CONVERGENCE].contains(&found.property)

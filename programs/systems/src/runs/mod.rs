@@ -1,8 +1,13 @@
-//! Makes the run of a server, and repeats it where its verdict rests on an assumption that has turned out wrong.
+//! Runs a server's scenario, and repeats the run if its verdict rests on an assumption that turns out to be wrong.
 //!
-//! From the outside in, `suite_controls` doubts a failed suite, `longer_waits` a missed deadline, `one_shots` a service that has ended,
-//! `standbys` a silent node, and `skipped_starts` the starts that were left out. At the end, `logs_of_failures` fetches the logs that the
-//! id of a failure needs.
+//! Each module questions one kind of verdict, and they wrap each other in this order:
+//! - `suite_controls` checks whether a failed suite would also fail without faults.
+//! - `longer_waits` checks whether a missed deadline was only slowness.
+//! - `one_shots` checks whether a service that exited is meant to.
+//! - `standbys` checks whether a silent node is meant to be silent.
+//! - `skipped_starts` checks whether a start that was skipped could have succeeded.
+//!
+//! Finally, `logs_of_failures` fetches the logs that a failure's id depends on.
 
 mod second_run;
 pub(crate) mod skipped_starts;

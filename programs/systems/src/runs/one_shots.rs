@@ -1,4 +1,5 @@
-//! Finds out whether a service that has ended with 0 is meant to end, as [`standbys`](super::standbys) does for a silent node.
+//! Finds out whether a service that exited with code 0 is meant to exit, by watching it in a run without faults.
+//! [`standbys`](super::standbys) does the same for a silent node.
 
 use super::ServerRuns;
 use super::second_run::{Interrupted, first_or_second};
@@ -17,6 +18,7 @@ use seaworthy_engine::scenarios::Scenario;
 const USUAL_TIME: Span = Span::seconds(30);
 
 impl ServerRuns<'_> {
+    /// Makes a run, and repeats it if it misjudged whether a service was allowed to exit.
     pub(super) fn run_knowing_one_shots(
         &self,
         scenario: &Scenario,
@@ -28,7 +30,8 @@ impl ServerRuns<'_> {
             return run();
         }
         let is_blame_wrong = |first: &RunReport| {
-            let (known, mut first_demanded) = (&settings.declaration.calm_ends, None);
+            let known = &settings.declaration.calm_ends;
+            let mut first_demanded = None;
             for node in &first.reached.doubted_ends {
                 let question = (scenario.calm_cluster(), *node);
                 let ends = known.of(&question).map_or_else(|| self.is_meant_to_end(&question), Ok)?;
@@ -50,11 +53,12 @@ impl ServerRuns<'_> {
         scenario.workload = None;
         scenario.read_back = Some(false);
         scenario.last_updates = Some(false);
-        (scenario.liveness.check, scenario.injected) = (false, injected.clone());
+        scenario.liveness.check = false;
+        scenario.injected = injected.clone();
         for duration in [USUAL_TIME, ONE_SHOT_TIME] {
             scenario.duration = duration;
             let report = self.run_unchecked(&scenario, &self.system.declaration)?;
-            // A run that has ended early shows nothing.
+            // A run that ended early proves nothing, so the service gets the benefit of the doubt.
             if report.virtual_time < duration || report.reached.ended_nodes.contains(node) {
                 return Ok(true);
             }

@@ -1,4 +1,4 @@
-//! Makes a run on an assumption, and makes it again if that has turned out wrong.
+//! Makes a run under some assumption, and repeats it if the assumption turns out to be wrong.
 
 use seaworthy_engine::engine::breakpoint::{self, Handover};
 use seaworthy_engine::engine::report::RunReport;
@@ -6,7 +6,8 @@ use seaworthy_engine::engine::report::RunReport;
 /// The report of a run that a signal has ended.
 pub(super) type Interrupted = Box<RunReport>;
 
-/// The result of `first`, or that of `second` if `must_repeat` says so. A breakpoint stops in only one of them.
+/// Returns the result of `first`, or of `second` if `must_repeat` says so. A debugger's breakpoint fires in only one of
+/// the two runs.
 pub(super) fn first_or_second<T: Default>(
     first: impl FnOnce() -> (RunReport, T),
     must_repeat: impl FnOnce(&RunReport) -> Result<bool, Interrupted>,

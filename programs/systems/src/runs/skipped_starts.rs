@@ -1,12 +1,13 @@
-//! Saves most starts of a Linux program that can never start, without a change of the verdict.
+//! Saves time when a supervisor keeps restarting a Linux program that can never start. Most of those starts are
+//! skipped, without changing the verdict.
 
 use super::second_run::first_or_second;
 use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::world::Settings;
 
-/// Makes a run in which supervisors skip starts that cannot succeed. If one of those might have succeeded, the result is that of
-/// a run with all.
+/// Makes a run in which supervisors skip starts that cannot succeed. If one of those might have succeeded after all,
+/// the run is repeated with every start.
 pub(crate) fn with_skipped_starts<T: Default>(
     settings: Settings<'_>,
     run: &dyn Fn(Settings<'_>) -> (RunReport, T),

@@ -1,7 +1,9 @@
-//! Finds out whether a node that is silent at the end of a run is meant to be: a run without faults shows that.
+//! Finds out whether a node that is silent at the end of a run is meant to be, like a standby. A run without faults
+//! shows that.
 //!
-//! That run is made once, and only when a node has been silent. If all nodes serve in it, the first run is repeated, and then insists
-//! on an answer. So the result of a run is the same whether or not another one has needed this knowledge before.
+//! That run is made once, and only when a node has been silent. If all nodes serve in it, the first run is repeated,
+//! and this time insists on an answer. So a run has the same result whether or not an earlier one has already looked
+//! this up.
 
 use super::ServerRuns;
 use super::second_run::{Interrupted, first_or_second};
@@ -42,7 +44,7 @@ impl ServerRuns<'_> {
         first_or_second(run, is_answer_demanded, run)
     }
 
-    /// A run that only shows what a system does.
+    /// Makes a run without checks, only to see what the system does.
     pub(super) fn run_unchecked(
         &self,
         scenario: &Scenario,
@@ -54,7 +56,7 @@ impl ServerRuns<'_> {
         if report.is_interrupted() { Err(Box::new(report)) } else { Ok(report) }
     }
 
-    /// The services that every node gives without faults.
+    /// The kinds of requests that every node answers in a run without faults.
     fn calm_services(&self, (nodes, injected): &CalmCluster) -> Result<Vec<Service>, Interrupted> {
         let scenario = Scenario { injected: injected.clone(), ..self.system.calm_scenario(*nodes) };
         let report = self.run_unchecked(&scenario, &self.system.demanding_every_service(&scenario))?;

@@ -13,7 +13,7 @@ use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Purpose;
 use seaworthy_servers::checking::judge_with_controls;
 
-/// An application that is busy while it waits gets less: the steps of the failed run times this factor, and some more.
+/// A control run is limited to the failed run's steps times this factor, plus `MORE_STEPS`.
 const STEPS_FACTOR: u64 = 20;
 const MORE_STEPS: u64 = 100_000;
 
@@ -51,7 +51,8 @@ impl ServerRuns<'_> {
         first_or_second(run, is_refuted, without_excuse)
     }
 
-    /// `report` is that of the run of `scenario` with `random`.
+    /// If the `report` shows a failed suite, judges it again with control runs. It comes from the run of `scenario`
+    /// with `random`.
     pub(super) fn with_suite_controls(
         &self,
         scenario: &Scenario,
@@ -86,7 +87,7 @@ impl ServerRuns<'_> {
     ) -> Result<SuiteControls, Interrupted> {
         let run = |control| self.run_control(scenario, random, declaration, failed, control);
         let without_faults = run(without_faults)?;
-        // A suite that hangs has had ten minutes already.
+        // A suite that hangs needs no longer wait, because it has already had ten minutes.
         let has_hung = failed.evidence().rule.is_some();
         let has_passed = failed.reached.suite_course.as_ref().is_some_and(|course| course.doubt.is_some());
         if has_hung || has_passed || without_faults.failure_without_faults.is_some() {

@@ -1,4 +1,4 @@
-//! The run without faults that shows whether a server works, and which of its nodes serve.
+//! Builds the scenario without faults that shows whether a server works, and which of its nodes answer clients.
 
 use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::base::service::{CalmServices, Service};
@@ -12,7 +12,8 @@ const TIME_LIMIT: Span = Span::seconds(60);
 
 #[easy_ext::ext(CalmScenarios)]
 pub(crate) impl SystemDescription {
-    /// One client asks a cluster of about this size for a few election timeouts, and then each node for each kind of request.
+    /// A scenario for a cluster of about this many `nodes`. One client sends requests for a few election timeouts, and
+    /// then each node gets each kind of request.
     fn calm_scenario(&self, nodes: u64) -> Scenario {
         let declaration = &self.declaration;
         let think_time = Distribution::Constant(Span::millis(50));

@@ -1,14 +1,16 @@
-//! Finds out when a main process that is the test does its work. It may sleep or wait for long before that.
+//! Finds out when a node's main process does its work, if that process is itself the test. It may sleep or wait for a
+//! long time first.
 
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use std::collections::BTreeSet;
 
-/// The times after `since` at which such a process begins to work, after a pause that is longer than `gap`. The period of its first
-/// check comes first, and then the earlier ones, in which it may have made the load that it checks. Empty if no such process has
-/// checked anything.
+/// The times after `since` at which such a process begins a period of work, following a pause longer than `gap`. The
+/// period of its first check comes first. The earlier periods follow, because it may have generated its load in them.
+/// The list is empty if no such process has checked anything.
 ///
-/// A test talks to other nodes, and does not listen. If several nodes do so, the one that checks last is taken.
+/// A test is recognized by sending packets without listening. If several nodes do that, the one whose first check comes
+/// last is chosen.
 pub(crate) fn periods_of_work(events: &[SurveyEvent], since: Span, gap: Span) -> Vec<Span> {
     let nodes_with = |is_wanted: fn(&SurveyEventKind) -> bool| {
         BTreeSet::from_iter(events.iter().filter(|it| is_wanted(&it.kind)).map(|it| it.node))

@@ -1,4 +1,4 @@
-//! The scenarios without faults that show how a server behaves on its own, and which tests it brings along.
+//! The scenarios without faults that show how a server behaves on its own, and which tests it includes.
 
 pub(crate) mod calm;
 pub(crate) mod main_process;

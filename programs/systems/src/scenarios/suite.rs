@@ -1,5 +1,5 @@
-//! The tests that a system brings along. Only a run shows them: a node finds its commands in its own files, and nothing announces
-//! that a program will say `ready`.
+//! Discovers the tests that a system includes. That takes a run, because a node finds its test commands in its own
+//! files, and nothing declares in advance that a program will say `ready`.
 
 use super::calm::CalmScenarios;
 use super::main_process::periods_of_work;
@@ -12,16 +12,17 @@ use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_terms::{TestKind, template_of};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A setup may take so long, or [`TIMEOUTS_MAX`] of the longest election timeouts.
+/// A setup may take this long, or [`TIMEOUTS_MAX`] of the longest election timeouts if that is longer.
 pub(crate) const TIME_MAX: Span = Span::seconds(120);
 const TIMEOUTS_MAX: u64 = 30;
 
 /// Without a sign of readiness, the nodes get this time after the last of them has begun to use the network.
 const MARGIN: Span = Span::seconds(2);
 
+/// A system's own tests, and when they may begin.
 #[derive(Clone, Debug)]
 pub(crate) struct Suite {
-    /// None if the main process of a node is the test.
+    /// The test commands. There are none if a node's main process is the test.
     pub(crate) commands: Vec<TestCommand>,
     pub(crate) setup: Setup,
     /// No command may begin before this time. It is zero if the system says when it is ready.
@@ -40,7 +41,8 @@ pub(crate) struct TestCommand {
 
 #[easy_ext::ext(SuiteScenarios)]
 pub(crate) impl SystemDescription {
-    /// `None` if no node has test commands, says `ready`, or has a main process whose test begins late. The first call makes a run.
+    /// The system's tests, or `None` if no node has test commands, says `ready`, or has a main process whose test
+    /// begins late. The first call makes a run.
     fn suite(&self) -> Option<Suite> {
         let surveyor = self.surveyor.as_ref().filter(|_| self.is_file())?;
         surveyor.once(("suite", 0), || {
@@ -49,7 +51,7 @@ pub(crate) impl SystemDescription {
             let has_signs = events.iter().any(shows_suite);
             let earliest = if ready_line || !has_signs { Span::ZERO } else { guessed_readiness(&events) };
             let signs = [SurveyEventKind::Ready, SurveyEventKind::ReadyLine]
-                .map(|sign| last_first(&events, |kind| *kind == sign));
+                .map(|sign| latest_first_occurrence(&events, |kind| *kind == sign));
             let ready = signs.into_iter().fold(earliest, Span::max);
             let begins_late = || {
                 let timeout = self.calm_scenario(3).cluster.election_timeout_max;
@@ -88,7 +90,8 @@ pub(crate) impl SystemDescription {
     }
 }
 
-/// Makes links and disks about as fast as where a team runs its tests. Their timeouts often allow for no more.
+/// Makes links and disks about as fast as on the single machine where a team runs its tests, whose timeouts often allow
+/// for nothing slower.
 pub(crate) fn as_on_one_machine(scenario: &mut Scenario) {
     scenario.network.latency = Distribution::Uniform { min: Span::micros(20), max: Span::micros(200) };
     scenario.disk.sync = Distribution::Uniform { min: Span::micros(100), max: Span::millis(1) };
@@ -98,18 +101,19 @@ pub(crate) fn shows_suite(event: &SurveyEvent) -> bool {
     matches!(event.kind, SurveyEventKind::TestCommands(_) | SurveyEventKind::ReadyLine)
 }
 
-/// A time by which all nodes probably work; zero if all have used the network before the last command `ready` has succeeded.
+/// A time by which all nodes probably work. It is zero if they all used the network before the last `ready` command
+/// succeeded.
 fn guessed_readiness(events: &[SurveyEvent]) -> Span {
-    let connects = last_first(events, |kind| matches!(kind, SurveyEventKind::SocketCall { .. }));
-    let last = connects.max(last_first(events, |kind| *kind == SurveyEventKind::Listens));
-    if last < last_first(events, |kind| *kind == SurveyEventKind::Ready) {
+    let connects = latest_first_occurrence(events, |kind| matches!(kind, SurveyEventKind::SocketCall { .. }));
+    let last = connects.max(latest_first_occurrence(events, |kind| *kind == SurveyEventKind::Listens));
+    if last < latest_first_occurrence(events, |kind| *kind == SurveyEventKind::Ready) {
         return Span::ZERO;
     }
     Span((last.0 + last.0 / 2 + MARGIN.0).next_multiple_of(Span::millis(100).0))
 }
 
-/// The last time at which a node has done something for the first time.
-fn last_first(events: &[SurveyEvent], is_wanted: impl Fn(&SurveyEventKind) -> bool) -> Span {
+/// Finds the first wanted event of each node, and returns the time of the latest of those.
+fn latest_first_occurrence(events: &[SurveyEvent], is_wanted: impl Fn(&SurveyEventKind) -> bool) -> Span {
     let mut nodes = BTreeSet::new();
     let first = events.iter().filter(|it| is_wanted(&it.kind) && nodes.insert(it.node));
     first.map(|it| it.at.since_start()).max().unwrap_or_default()
@@ -121,6 +125,7 @@ impl Suite {
         Vec::from_iter(BTreeSet::from_iter(files.map(|it| template_of(&it.name))))
     }
 
+    /// The commands of a `template` that are of a wanted kind. An ordinary suite belongs to every template.
     pub(crate) fn select(&self, template: &str, is_wanted: impl Fn(TestKind) -> bool) -> Vec<&TestCommand> {
         let is_member = |it: &&TestCommand| template_of(&it.name) == template || it.kind == TestKind::Suite;
         self.commands.iter().filter(is_member).filter(|it| is_wanted(it.kind)).collect()
@@ -128,12 +133,14 @@ impl Suite {
 }
 
 impl TestCommand {
-    /// In the order of their names.
+    /// The commands that the nodes reported in these `events`, ordered by name.
     pub(crate) fn all_in(events: &[SurveyEvent]) -> Vec<Self> {
         let mut nodes = BTreeMap::<&String, BTreeSet<u64>>::new();
         for event in events {
             if let SurveyEventKind::TestCommands(names) = &event.kind {
-                names.iter().for_each(|name| _ = nodes.entry(name).or_default().insert(event.node.get()));
+                for name in names {
+                    nodes.entry(name).or_default().insert(event.node.get());
+                }
             }
         }
         let command = |(name, nodes): (&String, BTreeSet<u64>)| {
@@ -142,7 +149,7 @@ impl TestCommand {
         nodes.into_iter().filter_map(command).collect()
     }
 
-    /// Without a node, it runs on the first that has it.
+    /// The event that starts this command. Without a `node`, it runs on the first node that has it.
     pub(crate) fn start(&self, at: Span, node: Option<u64>) -> TimelineEvent {
         TimelineEvent {
             at,

@@ -14,21 +14,21 @@ use seaworthy_search::shrink::test_setup::end_of_setup;
 use seaworthy_terms::TestKind;
 use std::cmp::Reverse;
 
-/// A kind with fewer events is not worth a run.
+/// Removing a kind with fewer events than this is not worth a run.
 const KIND_SIZE_MIN: usize = 4;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Round {
     /// Few events are expected to stay. A repair is removed only with its fault.
     First,
-    /// Each event was needed once.
+    /// Each remaining event has already turned out to be needed once.
     Later,
 }
 
-/// Events that a failure may well do without altogether.
+/// A group of events that a failure may well not need at all.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Kind {
-    /// The operations on keys that the contradiction does not have.
+    /// The operations on keys that play no part in the contradiction.
     OtherKeys,
     Command(String),
     Client(u32),
@@ -76,7 +76,7 @@ fn kinds(timeline: &Timeline) -> SortedMap<Kind, Vec<usize>> {
     kinds
 }
 
-/// Goes through all events once. Returns whether any was removed.
+/// Tries once to remove each event, and returns whether any was removed.
 pub(super) fn drop_some(search: &mut Search<'_>, round: Round) -> bool {
     let timeline = timeline_of_best(search);
     let is_operation =
@@ -84,7 +84,9 @@ pub(super) fn drop_some(search: &mut Search<'_>, round: Round) -> bool {
     let repairs = timeline.repairs();
     let operations = timeline.0.iter().filter(|entry| is_operation(entry)).count();
     let faults = repairs.iter().filter(|is_repair| !**is_repair).count() - operations;
-    let (needed_operations, needed_faults) = if round == Round::First { (3, 2) } else { (12, 8) };
+    // These guesses of how many events the failure needs decide how many are removed at once.
+    let needed_operations = if round == Round::First { 3 } else { 12 };
+    let needed_faults = if round == Round::First { 2 } else { 8 };
     let setup = end_of_setup(&search.best);
     let is_fixed = |entry: &Entry| match &entry.event.action {
         Action::Test { command, .. } => {
@@ -93,13 +95,14 @@ pub(super) fn drop_some(search: &mut Search<'_>, round: Round) -> bool {
         }
         _ => false,
     };
+    // The chance that the failure needs an event.
     let chance = |(entry, is_repair): (&Entry, &bool)| match entry.operation.as_ref().and_then(|it| it.rank) {
         // Without the operation that has the wrong answer, the run has nothing left to fail.
         Some(0) => Ppm::ONE,
         Some(_) => EVEN,
         None if is_fixed(entry) => Ppm::ONE,
         None if *is_repair && round == Round::First => Ppm::ONE,
-        // It is tried after its fault, which takes it along.
+        // A repair is tried late, because removing its fault removes it too.
         None if *is_repair => Ppm::new(900_000),
         None if is_operation(entry) => chance_among(needed_operations, operations),
         None => chance_among(needed_faults, faults),
@@ -113,7 +116,7 @@ fn timeline_of_best(search: &Search<'_>) -> Timeline {
     Timeline::of(&search.best, &mut operations.unwrap_or_default())
 }
 
-/// `best` may end earlier than the scenario of the `timeline`.
+/// Removes the marked events from `best`, which may end earlier than the scenario that `timeline` came from.
 fn without(best: &Scenario, timeline: &Timeline, is_removed: &[bool]) -> Scenario {
     let mut events = timeline.without(is_removed);
     events.retain(|event| event.at <= best.duration);

@@ -1,5 +1,6 @@
-//! Writes a part of a run on the timeline, and tries it alone. Most failures need only their last moments, and a candidate with just
-//! these costs a fraction of the run. The parts grow until one fails, and the last is the whole run.
+//! Tries a final part of the failing run on its own, with its random events written on the timeline. Most failures need
+//! only their last moments, which cost a fraction of the run. The parts grow until one fails, and the last is the whole
+//! run.
 
 use super::gaps::{excess, without_times};
 use super::setup::plain;
@@ -11,14 +12,14 @@ use seaworthy_search::shrink::explicit_timeline::written_unchanged;
 use seaworthy_search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
 use seaworthy_search::shrink::search::Search;
 
-/// The most further seeds for a part.
+/// The most additional seeds with which one part is tried.
 const OTHER_SEEDS_MAX: u64 = 11;
 
-/// If even the whole run passes, the failure needs a rare outcome, such as a torn write. The shortest part then gets as many seeds
-/// as cost about so many whole runs.
+/// If even the whole run passes, the failure needs a rare outcome, such as a torn write. The shortest part is then
+/// tried with as many seeds as cost about this many whole runs.
 const RUNS_FOR_RARE_FAILURE: u64 = 6;
 
-/// The events in the first part without a contradiction, and the factor by which the next ones grow.
+/// How many events the shortest final part has, and the factor by which the next ones grow.
 const EVENTS_MIN: usize = 6;
 const GROWTH: usize = 4;
 
@@ -31,6 +32,7 @@ pub(super) fn take_smallest(search: &mut Search<'_>) -> bool {
         search.take_with(runs.len(), &|_, number| build(&runs[number]), seeds).is_some()
     };
     let whole = |run: &WrittenRun| run.with_events(Span::ZERO);
+    // The candidates are tried from the cheapest to the costliest, until one fails.
     let is_taken = take(0, &|run| Some(run.part(run.start_of_contradiction()?)))
         || runs[0].last_moments(end).any(|(from, seeds)| take(seeds, &|run| Some(run.part(from))))
         || take(0, &|run| Some(whole(run)))
@@ -52,15 +54,16 @@ pub(super) fn take_smallest(search: &mut Search<'_>) -> bool {
 }
 
 impl WrittenRun {
-    /// `None` if the violation names no operation of the timeline.
+    /// The time of the first operation in the contradiction, or `None` if the violation names no operation of the
+    /// timeline.
     fn start_of_contradiction(&self) -> Option<Span> {
         let first =
             self.timeline.0.iter().find(|entry| entry.operation.as_ref().is_some_and(|it| it.rank.is_some()));
         first.map(|entry| entry.event.at)
     }
 
-    /// The times from which ever more of the events before `end` follow, up to half of the run. Each has as many further seeds as
-    /// together cost about one whole run.
+    /// The start times of ever longer parts that lead up to `end`, with at most half of the run's events. Each comes
+    /// with as many additional seeds as together cost about one whole run.
     fn last_moments(&self, end: Span) -> impl Iterator<Item = (Span, u64)> {
         let has_effect = |entry: &&Entry| entry.operation.as_ref().is_none_or(|it| !it.has_failed);
         let mut times = Vec::from_iter(self.timeline.0.iter().filter(has_effect).map(|entry| entry.event.at));
@@ -72,7 +75,7 @@ impl WrittenRun {
         })
     }
 
-    /// The events from a time on, moved to the start of the run.
+    /// A scenario with the events from the time `from` on, moved to the start of the run.
     fn part(&self, from: Span) -> Scenario {
         // A shared start would leave out the faults that are moved into it.
         let part = Scenario { shared_start: None, ..self.with_events(from) };

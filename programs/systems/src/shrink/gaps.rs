@@ -1,5 +1,5 @@
-//! Shortens the time between events. An idle server still costs its heartbeats, and a fault may be needed only because another one
-//! comes so late.
+//! Shortens the time between events. Even an idle server costs time for its heartbeats, and a fault may be needed only
+//! because another one comes so late.
 
 use super::removal::{EVEN, chance_among, remove_parts};
 use seaworthy_engine::base::shared_sort::SharedSort;
@@ -35,11 +35,12 @@ fn shorten_to(search: &mut Search<'_>, most: Span) {
     }
     scenario.timeline.sort_shared_by_key(|event| event.at);
     let excess = excess(&scenario, most, most);
+    // The chance that the failure needs a gap depends on the event before it.
     let chance = |gap: &Range<Span>| {
         let before = scenario.timeline.iter().rfind(|event| event.at <= gap.start);
         match before.map(|event| &event.action) {
             Some(Action::Invoke { .. }) => chance_among(1, excess.len()),
-            // A start takes its time.
+            // A start takes time, so the gap after it is probably needed.
             None | Some(Action::Restart(_)) => EVEN,
             Some(_) => chance_among(2, excess.len()),
         }
@@ -56,27 +57,30 @@ pub(super) fn has_random_events(scenario: &Scenario) -> bool {
         || scenario.workload.as_ref().is_some_and(|workload| workload.start < scenario.duration)
 }
 
-/// The ends of the gaps in a sorted timeline that are clearly longer than `most`, or than `first` for the gap at the start.
+/// The time ranges to cut from a sorted timeline, so that no gap is clearly longer than `most`. The gap at the start
+/// may be as long as `first`.
 pub(super) fn excess(scenario: &Scenario, first: Span, most: Span) -> Vec<Range<Span>> {
-    // Any other run ends when it fails.
+    // The gap before the end counts only if checks follow it. Any other run ends when it fails.
     let end = has_last_phase(scenario).then_some(scenario.duration);
     let setup = end_of_setup(scenario);
-    let (mut excess, mut previous, mut allowed) = (Vec::new(), setup, first);
+    let mut excess = Vec::new();
+    let mut previous = setup;
+    let mut allowed = first;
     for at in scenario.timeline.iter().map(|event| event.at).chain(end).filter(|at| setup <= *at) {
         if previous.0 + allowed.0 + allowed.0 / 4 < at.0 {
             excess.push(Span(previous.0 + allowed.0)..at);
         }
-        (previous, allowed) = (at, most);
+        previous = at;
+        allowed = most;
     }
     excess
 }
 
-/// The scenario without these ranges of time, which do not overlap. All that follows one comes earlier.
+/// Cuts these time ranges out of the scenario, so that everything after one comes earlier. They must not overlap.
 pub(super) fn without_times(scenario: &Scenario, ranges: &[Range<Span>]) -> Scenario {
     with_times(scenario, &|at| {
-        Span(
-            at.0 - ranges.iter().map(|range| at.clamp(range.start, range.end).0 - range.start.0).sum::<u64>(),
-        )
+        let cut: u64 = ranges.iter().map(|range| at.clamp(range.start, range.end).0 - range.start.0).sum();
+        Span(at.0 - cut)
     })
 }
 
@@ -102,7 +106,8 @@ mod tests {
         scenario.timeline = [3_000, 3_100, 8_000].map(event).into();
         let window = |after, before| {
             let mut rule = FaultPointRule::named("stall");
-            (rule.after, rule.before) = (Some(Span::millis(after)), Some(Span::millis(before)));
+            rule.after = Some(Span::millis(after));
+            rule.before = Some(Span::millis(before));
             rule
         };
         scenario.fault_points = vec![window(3_050, 9_000), window(5_000, 6_000)];

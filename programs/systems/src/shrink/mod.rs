@@ -1,9 +1,9 @@
-//! Shrinks the violation of a server, whose runs take seconds each. So the passes are in the order of what they save per run:
+//! Shrinks a server's failing scenario. Each run takes seconds, so the passes that save most per run come first:
 //!
-//! 1. `sketches` tries the operations that contradict each other with a few faults, and else `excerpts` tries growing parts of the run.
-//! 2. `events` removes what is left of the `timeline`, and `gaps` removes idle time.
+//! 1. `sketches` tries the contradicting operations with a few faults. Failing that, `excerpts` tries parts of the run.
+//! 2. `events` removes unneeded events from the `timeline`, and `gaps` removes idle time.
 //! 3. `setup` removes nodes, clients, host faults and settings.
-//! 4. Last come round times, the single firings of fault points, and the test whether the result fails at every seed.
+//! 4. Finally, times are rounded, fault points are reduced to single firings, and the result is tried with other seeds.
 //!
 //! Most passes give `removal` a list of parts, with the chance that the failure needs each. A server has no campaigns, no rules for
 //! single messages and no settings of Raft, so no run is spent on those.
@@ -27,10 +27,10 @@ use seaworthy_search::shrink::simplify_scenario::{drop_clients, drop_nodes, take
 use seaworthy_search::shrink::simplify_values::shorten_names;
 use seaworthy_search::shrink::versions::drop_versions;
 
-/// With no more events, a run spends most of its time on the starts of clients and on idle servers.
+/// With at most this many events, a run spends most of its time on starting clients and on idle servers.
 const FEW_EVENTS: usize = 40;
 
-/// The seeds among which another failing run is looked for.
+/// How many other seeds one attempt tries in search of a failing run.
 const SEEDS_PER_ATTEMPT: u64 = 3;
 
 /// Makes all attempts to shrink a violation.
@@ -50,7 +50,7 @@ pub(super) fn reduce(search: &mut Search<'_>) {
     if search.best.timeline.len() <= FEW_EVENTS {
         setup::merge_clients(search);
     }
-    // In a run that is tight already, most events seem needed.
+    // Only long gaps are shortened for now, because in a tight run most events seem needed.
     gaps::shorten_long(search);
     events::drop_some(search, Round::First);
     if !search.is_readable() {
@@ -73,6 +73,7 @@ pub(super) fn reduce(search: &mut Search<'_>) {
     try_other_seeds(search, &reduced);
 }
 
+/// Replaces the scenario's random events with a small fixed timeline that still fails.
 fn write_timeline(search: &mut Search<'_>) {
     search.enter("trying the evidence alone");
     if sketches::take_first(search, 0) {
@@ -87,7 +88,8 @@ fn write_timeline(search: &mut Search<'_>) {
     }
 }
 
-/// An event that was needed may be removable after others are gone, or closer. Returns whether any was.
+/// Keeps removing events, because one that was needed may become removable once others are gone or closer. Returns
+/// whether any was removed.
 fn drop_remaining_events(search: &mut Search<'_>) -> bool {
     let mut has_dropped = false;
     while events::drop_some(search, Round::Later) {
@@ -97,8 +99,8 @@ fn drop_remaining_events(search: &mut Search<'_>) -> bool {
     has_dropped
 }
 
-/// A candidate may have passed by chance. So this goes on from `reduced` at another seed at which that fails, and keeps the better
-/// result.
+/// A candidate may have passed only by chance. So this continues from `reduced` with another seed at which it fails,
+/// and keeps the better result.
 fn try_other_seeds(search: &mut Search<'_>, reduced: &Candidate) {
     for attempt in 1..=search.effort.multiple {
         let best = search.best_candidate();
@@ -120,7 +122,8 @@ fn try_other_seeds(search: &mut Search<'_>, reduced: &Candidate) {
     }
 }
 
-/// Each later change would move the named firings, or need a run at each seed.
+/// The final passes. They come last because any later change would shift the numbered firings of fault points, or need
+/// another run at each seed.
 fn tidy(search: &mut Search<'_>) {
     search.enter("rounding values");
     gaps::round_times(search);

@@ -1,7 +1,8 @@
 //! Removes parts of a scenario with few runs, by probabilistic delta debugging (Wang et al. 2021).
 //!
-//! Each part has a chance that the failure needs it. A candidate lacks the set of parts with the greatest expected gain. If it passes,
-//! the chances of these parts rise, so that they are next tried in smaller sets.
+//! Each part has an estimated chance that the failure needs it. A candidate leaves out the set of parts with the
+//! greatest expected gain. If the candidate passes, the chances of those parts rise, so that they are next tried in
+//! smaller sets.
 
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::scenarios::Scenario;
@@ -10,24 +11,25 @@ use seaworthy_search::shrink::search::Search;
 
 const CERTAIN: u64 = Ppm::ONE.get() as u64;
 
-/// From this chance on, a part is tried alone.
+/// A part with at least this chance is tried alone.
 pub(super) const EVEN: Ppm = Ppm::new(500_000);
 
-/// The candidates that threads may run side by side. Each is the one that follows if those before it pass.
+/// How many candidates threads may run in parallel. Each is the one that would follow if all before it passed.
 const CANDIDATES_AHEAD: usize = 8;
 
-/// Builds a candidate from the best scenario, given for each part whether it is removed.
+/// Builds a candidate from the best scenario and a flag for each part that says whether it is removed.
 pub(super) type Without<'a> = &'a (dyn Fn(&Scenario, &[bool]) -> Scenario + Sync);
 
 #[derive(Clone)]
 struct Chances {
     /// For each part, the chance in parts per million that it is needed. It is [`CERTAIN`] once there is nothing to try.
     of_parts: Vec<u64>,
-    /// How many sets have lately been needed. With many, all chances were probably too low, so that sets must be smaller.
+    /// How many sets have recently turned out to be needed. If many have, all chances were probably too low, so the
+    /// next sets are smaller.
     setbacks: usize,
 }
 
-/// The chance of each of `count` parts, if about so many of them are `needed`.
+/// The chance that any one of `count` parts is needed, if about `needed` of them are.
 pub(super) fn chance_among(needed: usize, count: usize) -> Ppm {
     Ppm::new((needed as u64 * CERTAIN / count.max(1) as u64).clamp(1, EVEN.get().into()) as u32)
 }
@@ -62,12 +64,14 @@ impl Chances {
         Self { of_parts: chances.iter().map(|chance| chance.get().into()).collect(), setbacks: 0 }
     }
 
-    /// Among equal chances the last parts come first, because the run before them stays the same.
+    /// The next set of parts to try removing. Among equal chances the last parts come first, because the run before
+    /// them stays the same.
     fn next_set(&self) -> Option<Vec<usize>> {
         let mut open =
             Vec::from_iter((0..self.of_parts.len()).rev().filter(|part| self.of_parts[*part] < CERTAIN));
         open.sort_shared_by_key(|part| self.of_parts[*part]);
-        // The expected gain is the size times the chance that no part is needed. It grows while this holds.
+        // The expected gain is the set's size times the chance that none of its parts is needed. It grows while `pays`
+        // holds.
         let pays = |size: &usize| {
             *size as u64 * CERTAIN < (*size as u64 + 1) * (CERTAIN - self.of_parts[open[*size]])
         };
@@ -76,7 +80,7 @@ impl Chances {
         (0 < size).then_some(open)
     }
 
-    /// At least one part of the set is needed.
+    /// Raises the chances of a set's parts, now that at least one of them is known to be needed.
     fn on_needed(&mut self, set: &[usize]) {
         let none = set.iter().fold(CERTAIN, |none, part| none * (CERTAIN - self.of_parts[*part]) / CERTAIN);
         for part in set {
@@ -99,7 +103,8 @@ mod tests {
     /// The parts that stay, and the number of candidates.
     fn reduced(count: usize, needed: &[usize]) -> (Vec<usize>, usize) {
         let mut chances = Chances::new(&vec![chance_among(3, count); count]);
-        let (mut left, mut candidates) = (Vec::from_iter(0..count), 0);
+        let mut left = Vec::from_iter(0..count);
+        let mut candidates = 0;
         while let Some(set) = chances.next_set() {
             candidates += 1;
             if set.iter().any(|part| needed.contains(part)) {

@@ -51,10 +51,12 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
     }
     for simplify in all_simplifications() {
         changes.push(Box::new(move |scenario| {
-            // The files of a server do not depend on these two.
-            let kept = (scenario.disk.files, scenario.disk.torn_sectors);
+            // These two settings are kept, because a server's files don't depend on them.
+            let files = scenario.disk.files;
+            let torn_sectors = scenario.disk.torn_sectors;
             simplify(scenario);
-            (scenario.disk.files, scenario.disk.torn_sectors) = kept;
+            scenario.disk.files = files;
+            scenario.disk.torn_sectors = torn_sectors;
         }));
     }
     for fault in scenario.host_faults.iter().copied().filter(|fault| !fault.prevents_false_alarms()) {
@@ -88,7 +90,7 @@ pub(super) fn drop_idle_nodes(search: &mut Search<'_>) {
     let mut nodes = Vec::from_iter((1..=mentions.len() as u64).rev());
     nodes.sort_shared_by_key(|node| mentions[*node as usize - 1]);
     search.take(nodes.len() - 1, &|best, number| {
-        // Removing a node changes the higher numbers.
+        // Removing a node renumbers the higher ones, so the highest goes first.
         let gone = SortedSet::from_iter(&nodes[..nodes.len() - 1 - number]);
         gone.into_iter().rev().try_fold(best.clone(), |fewer, node| without_node(&fewer, *node))
     });

@@ -1,8 +1,8 @@
-//! Builds small scenarios from the evidence: the operations that contradict each other, and a few of the faults around them. All other
-//! keys and clients are gone, and so is the time before them.
+//! Builds small scenarios, called sketches, from the evidence: the operations that contradict each other, and a few of
+//! the faults around them. All other keys and clients are left out, and so is the time before.
 //!
-//! Such a sketch draws other latencies than the run, so it often passes by chance. But it costs a fraction of the run, and is tried
-//! at seed after seed.
+//! A sketch draws different latencies than the original run, so it often passes by chance. But it costs only a fraction
+//! of the run, and so is tried with many seeds.
 
 use super::gaps::{excess, without_times};
 use super::setup::plain;
@@ -18,19 +18,19 @@ use seaworthy_search::shrink::recording_to_scenario::without_cuts_of_absent_clie
 use seaworthy_search::shrink::search::Search;
 use std::ops::Range;
 
-/// All sketches of one attempt cost about so many runs like the best one.
+/// All sketches of one attempt together may cost about this many runs of the best scenario.
 const RUNS: u64 = 8;
 
 /// The most seeds of one attempt.
 const ROUNDS: u64 = 48;
 
-/// The most operations on the keys of the contradiction that a sketch has besides it.
+/// The most operations that a sketch adds to the contradiction because they use the same keys.
 const NEIGHBORS_MAX: usize = 4;
 
 /// Like `NEIGHBORS_MAX`, for the updates to any key that a fault interrupted.
 const INTERRUPTED_MAX: usize = 2;
 
-/// The clients of the final reads have lower numbers.
+/// The first number for an added client. The clients of the final reads have lower numbers.
 const FIRST_FURTHER_CLIENT: u32 = 50;
 
 #[derive(Clone, Copy)]
@@ -54,6 +54,7 @@ pub(super) fn take_first(search: &mut Search<'_>, attempt: u64) -> bool {
         if limit <= search.effort.cost || search.is_over() {
             break;
         }
+        // One round in 8 uses the other form of the written run, and 3 rounds in 4 use the wide sketches.
         let form = if round % 8 == 4 { other } else { usual };
         let sketches = &form[usize::from(round % 4 != 0)];
         // On ideal hosts, the later passes have less to remove.
@@ -69,8 +70,9 @@ pub(super) fn take_first(search: &mut Search<'_>, attempt: u64) -> bool {
 }
 
 impl WrittenRun {
-    /// The smallest come first. There are none if the violation names no operation of the timeline.
-    /// A wide sketch also has the updates that its faults have interrupted, and gives the wrong read to each node.
+    /// The sketches of this run, smallest first. There are none if the violation names no operation of the timeline. A
+    /// wide sketch also includes the updates that its faults interrupted, and sends the wrongly answered read to every
+    /// node.
     fn sketches(&self, is_wide: bool) -> Vec<Scenario> {
         let ranked = self.operations(|_, operation| operation.rank.is_some());
         let Some(&first) = ranked.first() else { return Vec::new() };
@@ -112,7 +114,8 @@ impl WrittenRun {
         (0..self.timeline.0.len()).filter(|position| is_wanted(&self.timeline.0[*position])).collect()
     }
 
-    /// Such an update triggers a fault that waits for a write, and leaves the nodes with different data.
+    /// The updates that were in progress during these `faults`. Such an update triggers a fault that waits for a write,
+    /// and leaves the nodes with different data.
     fn interrupted_updates(&self, faults: &[usize]) -> Vec<usize> {
         let time = |position: &usize| self.timeline.0[*position].event.at;
         let Some((from, until)) = faults.first().map(time).zip(faults.last().map(time)) else {
@@ -127,9 +130,10 @@ impl WrittenRun {
         open.split_off(open.len().saturating_sub(INTERRUPTED_MAX))
     }
 
-    /// The positions of the faults that are in force between two times. Those with one repair are together.
+    /// The positions of the faults that are in force between two times, grouped by the repair that ends them.
     fn episodes(&self, from: Span, until: Span) -> Vec<Vec<usize>> {
-        let (entries, mut episodes) = (&self.timeline.0, Vec::<Vec<usize>>::new());
+        let entries = &self.timeline.0;
+        let mut episodes = Vec::<Vec<usize>>::new();
         for ((position, entry), is_repair) in entries.iter().enumerate().zip(self.timeline.repairs()) {
             let action = &entry.event.action;
             let is_no_fault = matches!(action, Action::Invoke { .. }) || action.is_repair(&self.scenario);
@@ -151,15 +155,16 @@ impl WrittenRun {
         episodes
     }
 
-    /// The events at these positions, moved to the start of the run. With `asks_all`, each node gets the wrong read.
+    /// A scenario with the `chosen` events, moved to the start of the run. With `asks_all`, every node gets the wrongly
+    /// answered read.
     fn sketch(&self, chosen: &[usize], pace: Pace, asks_all: bool) -> Scenario {
         let mut timeline = self.timeline.only(chosen, &self.scenario);
         if asks_all {
             timeline.extend(self.reads_of_other_nodes().unwrap_or_default());
             timeline.sort_shared_by_key(|event| event.at);
         }
-        let (is_operation, timeout) =
-            (|action: &Action| matches!(action, Action::Invoke { .. }), self.gap_max.0 / 2);
+        let is_operation = |action: &Action| matches!(action, Action::Invoke { .. });
+        let timeout = self.gap_max.0 / 2;
         if let Some(first) = timeline.iter_mut().find(|event| is_operation(&event.action)) {
             make_unconditional(&mut first.action);
         }
@@ -185,9 +190,10 @@ impl WrittenRun {
         without_times(&sketch, &idle)
     }
 
-    /// The times in which no operation was open, and the last fault or repair is long ago.
+    /// The time ranges in which no operation was open, and the last fault or repair was long ago.
     fn idle_times(&self, sketch: &Scenario, ready: Span) -> Vec<Range<Span>> {
-        let (mut idle, mut busy_until) = (Vec::new(), ready);
+        let mut idle = Vec::new();
+        let mut busy_until = ready;
         for event in &sketch.timeline {
             idle.extend((busy_until < event.at).then_some(busy_until..event.at));
             let entries = self.timeline.0.iter().filter(|entry| entry.event.at == event.at);
@@ -206,7 +212,8 @@ impl WrittenRun {
         idle
     }
 
-    /// The read with the wrong answer, by further clients. At another seed, another node may be the one that leads or lags.
+    /// Copies of the wrongly answered read for the other nodes, by additional clients. With another seed, a different
+    /// node may lead or lag.
     fn reads_of_other_nodes(&self) -> Option<Vec<TimelineEvent>> {
         let wrong =
             &self.timeline.0[*self.operations(|_, operation| operation.rank == Some(0)).first()?].event;
@@ -229,13 +236,14 @@ impl WrittenRun {
     }
 }
 
-/// Shortens a long time that is cut out, so that the periodic timers of a server keep their phases.
+/// Reduces a long range that will be cut out to whole seconds, so that a server's periodic timers keep their phases.
 fn whole_seconds(time: Range<Span>) -> Range<Span> {
-    let (length, second) = (time.end.0 - time.start.0, Span::seconds(1).0);
+    let length = time.end.0 - time.start.0;
+    let second = Span::seconds(1).0;
     if length < second { time } else { Span(time.start.0 + length % second)..time.end }
 }
 
-/// Turns a compare-and-set into a write, because the value that it expects is not written any more.
+/// Turns a compare-and-set into a write, because the sketch no longer writes the value that it expects.
 fn make_unconditional(action: &mut Action) {
     if let Action::Invoke { command, .. } = action
         && let Ok(Command::Cas { key, to, .. }) = Command::parse(command)

@@ -1,4 +1,5 @@
-//! The events of a timeline, with what a run has shown about its operations, and with the repair of each fault.
+//! The shrinker's view of a timeline. It links each operation to what became of it in a run, and each fault to its
+//! repair.
 
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{CommandText, Completion, HistoryEvent, OperationId};
@@ -11,12 +12,12 @@ use seaworthy_engine::scenarios::model::{Action, Lasting, Scenario, TimelineEven
 use seaworthy_search::output::explanation::Explanation;
 use std::collections::VecDeque;
 
-/// In the order of time.
+/// The events of a scenario, in chronological order.
 pub(super) struct Timeline(pub(super) Vec<Entry>);
 
 pub(super) struct Entry {
     pub(super) event: TimelineEvent,
-    /// `None` for a fault, and for an operation that has not begun.
+    /// The operation that this event began. It is `None` for a fault, and for an operation that never began.
     pub(super) operation: Option<Operation>,
     /// The position of the event that ends this fault.
     pub(super) repair: Option<usize>,
@@ -27,10 +28,10 @@ pub(super) struct Operation {
     /// The operation's place among the ones that contradict each other. The one with the wrong answer has rank 0.
     pub(super) rank: Option<usize>,
     pub(super) has_failed: bool,
-    /// `None` while it is open.
+    /// When the operation ended, or `None` if it is still open.
     pub(super) ended: Option<Span>,
     began: Time,
-    /// The time and the node of its last attempt, if it has made any.
+    /// The time and the node of the last attempt, if there was one.
     last_attempt: Option<(Time, NodeId)>,
 }
 
@@ -39,7 +40,8 @@ pub(super) struct Operation {
 pub(super) struct Operations(SortedMap<u32, VecDeque<Operation>>);
 
 impl Operations {
-    /// The timeline has the clients of the run with numbers that are higher by `offset`.
+    /// Collects the operations of a recorded run. `offset` is added to the clients' numbers, to match those on the
+    /// timeline.
     pub(super) fn of(report: &RunReport, recording: &Recording, offset: u32) -> Self {
         let evidence = Explanation::new(report, recording).operations;
         let ranks = SortedMap::<OperationId, usize>::from_iter(evidence.into_iter().zip(0..));
@@ -47,7 +49,8 @@ impl Operations {
         for event in &recording.history {
             match event {
                 HistoryEvent::Invoked { operation, client, command, at, .. } => {
-                    let (command, rank) = (command.clone(), ranks.get(operation).copied());
+                    let command = command.clone();
+                    let rank = ranks.get(operation).copied();
                     let begun = Operation {
                         command,
                         rank,
@@ -80,7 +83,8 @@ impl Operations {
 }
 
 impl Timeline {
-    /// A client begins its `operations` in the order of the timeline. Takes those that the timeline has.
+    /// Pairs the scenario's events with their `operations`, which are removed from there. Each client begins its
+    /// operations in the order of the timeline.
     pub(super) fn of(scenario: &Scenario, operations: &mut Operations) -> Self {
         let mut events = scenario.timeline.clone();
         events.sort_shared_by_key(|event| event.at);
@@ -94,8 +98,8 @@ impl Timeline {
         Self(events.into_iter().map(entry).collect()).with_repairs(scenario)
     }
 
-    /// Adds the `further` operations that begin within the scenario's duration, such as those of the final reads. Each operation
-    /// begins with its last attempt, so that it depends on no timeout of its client.
+    /// Adds the `further` operations that begin within the scenario's duration, such as the final reads. Every
+    /// operation is then moved to its last attempt, so that it doesn't depend on its client's timeouts.
     pub(super) fn with_last_attempts(mut self, scenario: &Scenario, further: Operations) -> Self {
         for (client, own) in further.0 {
             for operation in
@@ -111,7 +115,8 @@ impl Timeline {
             if let (Action::Invoke { node, .. }, Some((at, asked))) =
                 (&mut event.action, operation.as_ref().and_then(|operation| operation.last_attempt))
             {
-                (event.at, *node) = (at.since_start().min(scenario.duration), Some(asked.into()));
+                event.at = at.since_start().min(scenario.duration);
+                *node = Some(asked.into());
             }
         }
         self.0.sort_shared_by_key(|entry| entry.event.at);
@@ -146,9 +151,10 @@ impl Timeline {
         }
     }
 
-    /// The chosen events, and the repairs that they need. Nodes that have crashed together may start one by one.
+    /// The `chosen` events, and the repairs that they need. Nodes that crashed together may be restarted one by one.
     pub(super) fn only(&self, chosen: &[usize], scenario: &Scenario) -> Vec<TimelineEvent> {
-        let (mut events, mut in_force) = (Vec::new(), Vec::<Lasting<'_>>::new());
+        let mut events = Vec::new();
+        let mut in_force = Vec::<Lasting<'_>>::new();
         for (position, Entry { event, .. }) in self.0.iter().enumerate() {
             let ended = in_force.extract_if(.., |fault| fault.is_ended_by(&event.action, scenario)).count();
             if chosen.contains(&position) {
@@ -164,7 +170,7 @@ impl Timeline {
         events
     }
 
-    /// The events that are not removed. A repair goes with the last of its faults.
+    /// The events that are not removed. A repair is removed together with the last of its faults.
     pub(super) fn without(&self, is_removed: &[bool]) -> Vec<TimelineEvent> {
         let mut is_idle = self.repairs();
         for (entry, _) in self.0.iter().zip(is_removed).filter(|(_, is_removed)| !**is_removed) {

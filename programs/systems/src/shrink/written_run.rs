@@ -1,4 +1,5 @@
-//! Writes all faults and operations of a run on the timeline, so that parts of it can be tried alone.
+//! Turns a run's random faults and operations into fixed events on its timeline, so that parts of the run can be tried
+//! alone.
 
 use super::timeline::{Operations, Timeline};
 use seaworthy_engine::base::declaration::Declaration;
@@ -20,24 +21,25 @@ pub(super) struct WrittenRun {
     pub(super) timeline: Timeline,
     /// A time at which the cluster has started.
     pub(super) ready: Span,
-    /// The longest gap in a part of the run.
+    /// The longest gap between events that a part of the run may have.
     pub(super) gap_max: Span,
-    /// The time at which its faults have ended, or it has failed.
+    /// The time at which the faults ended, or the run failed.
     pub(super) end: Span,
 }
 
 impl WrittenRun {
-    /// The one or two forms of the best run; `None` if it is not recorded.
+    /// Writes out the best run so far, in one or two forms. Returns `None` if it can't be recorded.
     pub(super) fn of_best(search: &Search<'_>) -> Option<Vec<Self>> {
         let (report, recording) = search.recorded()?;
         let unit = search.longest_election_timeout();
         let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
         let end = healed.map_or(report.virtual_time, |line| line.at.since_start());
-        // A failure in the last phase may need that phase, or only its repairs and operations.
+        // The last phase is the recovery after the faults. A failure there may need the phase itself, or only its
+        // repairs and operations. This lists the values of `writes_end` to try.
         let ends: &[bool] = match healed {
             Some(_) if search.is_about(Property::Liveness) || has_settled(&recording) => &[false],
             Some(_) => &[true, false],
-            // A node has failed in the restart with which that phase begins.
+            // A node failed during the restart with which the last phase begins.
             None if has_last_phase(&search.best) && search.best.duration <= end => &[false],
             None => &[true],
         };
@@ -71,8 +73,9 @@ impl WrittenRun {
         let mut timeline = Timeline::of(&scenario, &mut operations).with_last_attempts(&scenario, operations);
         for event in timeline.0.iter_mut().map(|entry| &mut entry.event).chain(&mut scenario.timeline) {
             let is_written = best.timeline.iter().any(|written| written.action == event.action);
-            // After a removal, a confirm may follow a take at another node.
-            if let (Action::Invoke { command, node, .. }, false) = (&mut event.action, is_written)
+            // The node of a confirm is left open, because after a removal it may follow a take at another node.
+            if let Action::Invoke { command, node, .. } = &mut event.action
+                && !is_written
                 && Command::parse(command)
                     .is_ok_and(|it| system.workloads().iter().any(|queue| queue.binds_to_node(&it)))
             {
@@ -86,7 +89,7 @@ impl WrittenRun {
     }
 }
 
-/// Whether the final reads have told the checker that the server has had its time, which a timeline cannot do.
+/// Whether the final reads told the checker that the server has had time to settle, which a timeline cannot express.
 fn has_settled(recording: &Recording) -> bool {
     let name = Command::Settle {}.name();
     let mut events = recording.history.iter();

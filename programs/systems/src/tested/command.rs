@@ -1,4 +1,5 @@
-//! The files of a shell command. Its process is not simulated, so we cannot see what it reads, and follow the names instead.
+//! Guesses which files make up the program behind a shell command. Its process is not simulated, so its reads can't be
+//! seen. Instead, this follows the names in the command and in its scripts.
 #![allow(clippy::disallowed_methods, reason = "the search path names the program; no run sees it")]
 
 use std::collections::BTreeSet;
@@ -56,7 +57,7 @@ pub(super) fn words_and_modules(command: &str) -> Vec<Word> {
     found
 }
 
-/// Leaves out redirections, whose targets the command writes.
+/// Splits a command into words. It leaves out redirections, whose targets are outputs.
 fn words(command: &str) -> Vec<&str> {
     let mut all = Vec::new();
     for stretch in command.split(['\'', '"']) {
@@ -95,12 +96,13 @@ fn is_code(path: &Path) -> bool {
     has_code_extension(path)
 }
 
-/// Seaworthy's own SDKs and results change with an upgrade, which a sweep must survive.
+/// Whether a folder entry may belong to the program. Seaworthy's own SDKs and results don't, because they change with
+/// an upgrade, which a sweep must survive.
 fn is_searched(name: &str) -> bool {
     !name.starts_with('.') && !name.starts_with("seaworthy") && name != "node_modules"
 }
 
-/// Sorted, so that all machines agree. A folder with too many entries has none.
+/// The code files in and below a folder, sorted so that all machines agree. A folder with too many entries yields none.
 fn code_below(folder: &Path) -> BTreeSet<PathBuf> {
     let mut files = BTreeSet::new();
     let mut unread = vec![(folder.to_owned(), 0)];

@@ -1,4 +1,5 @@
-//! The real files that one program has used so far. Each is hashed once, and again only if its [`Stamp`] changes.
+//! Tracks the real files that one program has used, so that a sweep notices if they change. Each file is hashed once,
+//! and again only if its [`Stamp`] changes.
 
 use super::command::{Word, words_and_modules};
 use super::real_state::{RealTime, Stamp, hash, state_at};
@@ -19,7 +20,8 @@ const BYTECODE_FOLDER: &str = "__pycache__";
 pub(crate) struct ProgramFiles {
     /// Where relative names start.
     folder: PathBuf,
-    /// A part that may turn out to be a log has its stamp.
+    /// What identifies the program: the words of its command, or its system file. A file that may turn out to be a log
+    /// comes with its stamp.
     parts: Vec<(Part, Option<Stamp>)>,
     /// Whether the files in `seen` are only those of `parts`.
     is_command: bool,
@@ -29,11 +31,11 @@ pub(crate) struct ProgramFiles {
 #[derive(Default)]
 struct Seen {
     files: BTreeMap<String, SeenFile>,
-    /// Most runs repeat the lookups of earlier ones.
+    /// The lookups that were already noted. Most runs repeat those of earlier ones.
     lookups: BTreeSet<Lookup>,
     /// The names in each listed folder. Most are no part of the system, but a new one can still make two runs differ.
     listings: BTreeMap<PathBuf, BTreeSet<OsString>>,
-    /// A file stays in here even if it gets its content back.
+    /// The files that have changed. A file stays in this set even if it gets its old content back.
     changed: BTreeSet<String>,
 }
 
@@ -44,7 +46,7 @@ struct SeenFile {
 }
 
 impl ProgramFiles {
-    /// For a system file or a pack. Seaworthy reads that only once, so a later edit cannot affect the runs.
+    /// Starts tracking a system file or a pack. Seaworthy reads that only once, so a later edit cannot affect the runs.
     pub(crate) fn of_file(name: &str, folder: &Path) -> Self {
         let part = Part { name: name.to_owned(), hash: hash(Path::new(name)).ok() };
         Self {
@@ -55,7 +57,8 @@ impl ProgramFiles {
         }
     }
 
-    /// For a command whose first process was started at `start`, and has answered. It may have built its program meanwhile.
+    /// Starts tracking a command whose first process was started at `start` and has answered. It may have built its
+    /// program meanwhile.
     pub(crate) fn of_command(command: &str, start: RealTime) -> Self {
         let folder = fs::canonicalize(".").unwrap_or_default();
         let mut files = Self { folder, parts: Vec::new(), is_command: true, seen: Mutex::default() };
@@ -112,7 +115,8 @@ impl ProgramFiles {
                     (source_of_bytecode(path).map_or(name, |source| self.name_of(&source)), true)
                 }
                 _ if path.iter().any(|part| part == BYTECODE_FOLDER) => continue,
-                // Results and logs appear in the current folder, and other packages in the machine's own folders.
+                // Only the project's own folders are hashed. Results and logs appear in the current folder, and other
+                // packages in the machine's folders.
                 Lookup::Listing(_) => {
                     (name, is_own && !fs::canonicalize(".").is_ok_and(|it| it.starts_with(&real)))
                 }
@@ -131,7 +135,8 @@ impl ProgramFiles {
         self.note(&mut self.seen(), self.name_of(path), true, None);
     }
 
-    /// Returns the state in which the file was first seen. If it was modified after `start`, a run may have read something else.
+    /// Notes a file, and returns the state in which it was first seen. If it was modified after `start`, it counts as
+    /// changed, because a run may have read something else.
     fn note(&self, seen: &mut Seen, name: String, with_hash: bool, start: Option<RealTime>) -> FileState {
         let known = seen.files.get(&name);
         if let Some(known) = known.filter(|known| !with_hash || known.state.has_hash()) {
@@ -165,9 +170,8 @@ impl TestedFiles for ProgramFiles {
         let Seen { files, changed, .. } = &mut *self.seen();
         for (name, file) in files {
             let stamp = Stamp::at(&file.path);
-            if std::mem::replace(&mut file.stamp, stamp) != stamp
-                && state_at(&file.path, &self.folder, file.state.has_hash()) != file.state
-            {
+            let has_new_stamp = std::mem::replace(&mut file.stamp, stamp) != stamp;
+            if has_new_stamp && state_at(&file.path, &self.folder, file.state.has_hash()) != file.state {
                 changed.insert(name.clone());
             }
         }
@@ -216,7 +220,8 @@ impl TestedFiles for ProgramFiles {
     }
 }
 
-/// Python doesn't open a source whose bytecode is up to date.
+/// The source of a Python bytecode file. It must be tracked instead, because Python doesn't open a source whose
+/// bytecode is up to date.
 fn source_of_bytecode(path: &Path) -> Option<PathBuf> {
     let folder = path.parent().filter(|folder| folder.ends_with(BYTECODE_FOLDER))?;
     let (module, _) = path.file_name()?.to_str()?.split_once('.')?;

@@ -12,7 +12,7 @@ use std::path::Path;
 use std::time::SystemTime;
 use xxhash_rust::xxh3::Xxh3;
 
-/// A link that leads into the `project` folder is stored relative to that folder.
+/// What is at `path` now. A link that leads into the `project` folder is stored relative to that folder.
 pub(super) fn state_at(path: &Path, project: &Path, with_hash: bool) -> FileState {
     match Entry::at(path) {
         Entry::Missing => FileState::Missing,
@@ -33,7 +33,7 @@ fn is_by_product(name: &str) -> bool {
     name.starts_with(['.', '#']) || name.ends_with('~') || name == "__pycache__"
 }
 
-/// Changes whenever a file does, and takes only one system call to get.
+/// A file's metadata, which changes whenever the file does and takes only one system call to read.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Stamp {
     bytes: u64,
@@ -44,7 +44,7 @@ pub(super) struct Stamp {
 }
 
 impl Stamp {
-    /// `None` if nothing is there.
+    /// Returns `None` if nothing is at the path.
     pub(super) fn at(path: &Path) -> Option<Self> {
         #[cfg(unix)]
         use std::os::unix::fs::MetadataExt;
@@ -67,7 +67,8 @@ pub(crate) fn now() -> RealTime {
 }
 
 impl RealTime {
-    /// A file from the future was written by a machine with another clock, and doesn't count.
+    /// Whether a file was modified after this time. A time in the future doesn't count, because it comes from a machine
+    /// with another clock.
     pub(super) fn precedes(self, stamp: Option<Stamp>) -> bool {
         stamp.and_then(|stamp| stamp.modified).is_some_and(|time| self.0 < time && time <= SystemTime::now())
     }

@@ -1,4 +1,5 @@
-//! The faults with which an application begins: those that its compose file claims to survive.
+//! Chooses the `unsupported_faults` of a converted application, so that it starts with only the faults that its compose
+//! file claims to survive.
 
 use super::model::Service;
 use super::mounts::has_writable_mount;
@@ -7,6 +8,7 @@ use super::remarks::Remarks;
 use seaworthy_terms::RestartPolicy;
 use std::collections::BTreeSet;
 
+/// The part of the system file that sets its timeouts and the faults that no role gets.
 pub(super) const OF_FILE: &str = r#"# Faults and deadlines are scaled to these times. Raise them if your own timeouts and leases are much longer.
 timeouts = { heartbeat_interval = "200ms", election_timeout_min = "1s", election_timeout_max = "2s" }
 # Remove a name, here or in a role, to test that fault too.
@@ -20,7 +22,7 @@ unsupported_faults = [
 /// The label and the annotation with which Antithesis exempts a service.
 const EXEMPTIONS: [&str; 2] = ["com.antithesis.exclude_from_faults", "com.antithesis.exclude.faults"];
 
-/// The `unsupported_faults` of a role.
+/// Chooses the `unsupported_faults` of the role for one service.
 pub(super) fn of_role(name: &str, service: &Service, remarks: &mut Remarks) -> BTreeSet<&'static str> {
     let mut faults = BTreeSet::new();
     if service.restart_policy() == Ok(RestartPolicy::No) {

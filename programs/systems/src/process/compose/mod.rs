@@ -26,7 +26,7 @@ use std::path::{Path, PathBuf};
 use suite::Suite;
 use toml_text::{Output, quoted};
 
-/// The archive beside the system file.
+/// The name of the archive of images, which lies beside the system file.
 const IMAGES: &str = "images.tar";
 
 /// The arguments of `seaworthy new --compose`.
@@ -42,13 +42,13 @@ pub struct Converted {
     pub text: String,
     /// The path and the text of the file with the values that may be secret, if there are any.
     pub secrets: Option<(PathBuf, String)>,
-    /// What the system file lacks of the compose file, and what the user should do next.
+    /// Lines that say what the conversion left out, and what the user should do next.
     pub advice: Vec<String>,
 }
 
 /// Converts a compose project, and passes the warnings of Compose itself to `warn`. The error says why it cannot be converted.
 pub fn convert(arguments: &Conversion<'_>, warn: &dyn Fn(&str)) -> Result<Converted, String> {
-    // The paths of Windows would end up in a file that only Linux can run.
+    // Windows paths would end up in a file that only Linux can run.
     if cfg!(not(unix)) {
         return Err("an application needs Linux on x86-64; on Windows, run this command in WSL 2".into());
     }
@@ -84,6 +84,7 @@ fn check_loading(path: &Path, folder: &Path, text: &str, secrets: Option<&str>) 
     .map_err(|mistakes| format!("the system file would not be valid, so nothing was written:\n{mistakes}"))
 }
 
+/// Writes the text of the system file, and adds to `remarks` whatever can't be converted.
 fn system_file(
     project: &Project,
     suite: Option<&Suite>,
@@ -132,6 +133,7 @@ fn system_file(
     )
 }
 
+/// The commands that the user should run next, as lines of text.
 fn next_steps(project: &Project, arguments: &Conversion<'_>) -> Vec<String> {
     let files = arguments.compose.iter().filter(|file| *file != "-");
     let compose = String::from_iter(files.map(|file| format!(" -f {}", path_argument(file))));

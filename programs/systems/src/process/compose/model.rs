@@ -1,4 +1,4 @@
-//! The JSON of `docker compose config`, in which each key has its long form.
+//! The types that model the JSON output of `docker compose config`, in which each key has its long form.
 
 use super::source::Source;
 use seaworthy_engine::base::node_role::{NAME_MAX, is_name, is_plain};
@@ -16,7 +16,8 @@ pub(super) struct Project {
     pub(super) resources: Value,
     /// The values of the environment variables that secrets and configs refer to, for those that are set.
     pub(super) variables: BTreeMap<String, String>,
-    /// `None` if the input was Compose's output.
+    /// What the compose files say before variables are filled in. It is `None` if the input was already Compose's
+    /// output.
     pub(super) source: Option<Source>,
 }
 
@@ -27,7 +28,7 @@ pub(super) struct Service {
     pub(super) build: Option<Value>,
     pub(super) entrypoint: Option<Vec<String>>,
     pub(super) command: Option<Vec<String>>,
-    /// `None` for a variable that Compose was to pass on, and has not found.
+    /// A value is `None` if Compose was meant to pass the variable on from its own environment, but did not find it.
     pub(super) environment: BTreeMap<String, Option<String>>,
     pub(super) user: Option<String>,
     pub(super) working_dir: Option<String>,
@@ -39,7 +40,7 @@ pub(super) struct Service {
     pub(super) hostname: Option<String>,
     pub(super) container_name: Option<String>,
     pub(super) networks: BTreeMap<String, Option<Attachment>>,
-    /// Each is `SERVICE` or `SERVICE:ALIAS`.
+    /// Each link is `SERVICE` or `SERVICE:ALIAS`.
     pub(super) links: Vec<String>,
     pub(super) depends_on: BTreeMap<String, Dependency>,
     pub(super) healthcheck: Healthcheck,
@@ -48,7 +49,7 @@ pub(super) struct Service {
     pub(super) scale: Option<u32>,
     pub(super) deploy: Deploy,
     pub(super) volumes: Vec<Volume>,
-    /// Each is a path, perhaps with a colon and options.
+    /// Each entry is a path, optionally followed by a colon and options.
     pub(super) tmpfs: Vec<String>,
     pub(super) secrets: Vec<FileUse>,
     pub(super) configs: Vec<FileUse>,
@@ -205,10 +206,10 @@ impl Service {
         self.scale.or(self.deploy.replicas).unwrap_or(1)
     }
 
-    /// An error has the name that is no policy.
+    /// The service's restart policy. The error contains the name of an unknown policy.
     pub(super) fn restart_policy(&self) -> Result<RestartPolicy, &str> {
         let (name, attempts) = match &self.deploy.restart_policy {
-            // The default of the Compose Specification.
+            // `any` is the default of the Compose Specification.
             Some(policy) => (policy.condition.as_deref().unwrap_or("any"), policy.max_attempts),
             None => (self.restart.as_deref().unwrap_or_default(), 0),
         };

@@ -1,4 +1,4 @@
-//! The volumes, bind mounts, secrets and configs of a service, as the `mounts` of its role.
+//! Converts a service's volumes, bind mounts, secrets and configs into the `mounts` of its role.
 
 use super::model::{FileUse, Project, Service, Volume};
 use super::remarks::Remarks;
@@ -11,14 +11,15 @@ use xxhash_rust::xxh3::xxh3_64;
 const TIME_ZONE_FILES: [&str; 2] = ["/etc/localtime", "/etc/timezone"];
 const ENGINE_SOCKETS: [&str; 3] = ["docker.sock", "podman.sock", "containerd.sock"];
 
-/// Each is a table of TOML.
+/// Returns each mount of the service `name` as an inline TOML table.
 pub(super) fn mounts(
     project: &Project,
     name: &str,
     output: Output<'_>,
     remarks: &mut Remarks,
 ) -> Vec<String> {
-    let (service, mut mounts) = (&project.services[name], Vec::new());
+    let service = &project.services[name];
+    let mut mounts = Vec::new();
     let mut add = |target: &str, content: &str, is_read_only: bool| {
         let access = if is_read_only { ", read_only = true" } else { "" };
         mounts.push(format!("{{ target = {}, {content}{access} }}", (output.quote_name)(target)));
@@ -42,7 +43,8 @@ pub(super) fn mounts(
     {
         for file in files {
             let target = Path::new(parent).join(file.target.as_ref().unwrap_or(&file.source));
-            let (target, declared) = (target.to_string_lossy(), &project.resources[key][&file.source]);
+            let target = target.to_string_lossy();
+            let declared = &project.resources[key][&file.source];
             if let Some(path) = declared["file"].as_str() {
                 add(&target, &real_source(path, output), true);
                 continue;
@@ -96,7 +98,7 @@ fn real_path(source: &str) -> PathBuf {
     path.ancestors().find_map(resolved).unwrap_or_else(|| path.to_owned())
 }
 
-/// The key for a secret or a config that no real file has.
+/// The mount's `file` key, for a secret or a config whose content does not come from a real file.
 fn inline_file(project: &Project, declared: &Value, file: &FileUse) -> Result<String, String> {
     let text = match (declared["environment"].as_str(), declared["content"].as_str()) {
         (Some(name), _) => project.variables.get(name).ok_or(format!("the variable {name} is not set"))?,
@@ -128,7 +130,7 @@ fn is_time_zone(volume: &Volume) -> bool {
     volume.source.as_deref().is_some_and(|source| TIME_ZONE_FILES.contains(&source))
 }
 
-/// The key that says what a mount shows.
+/// The TOML keys that say where a mount's content comes from.
 fn content(
     project: &Project,
     name: &str,
@@ -153,7 +155,8 @@ fn content(
     );
     let is_shared = 1 < users.iter().map(|(count, _)| count).sum::<u32>()
         && users.iter().any(|(_, other)| !other.read_only);
-    let (path, shown) = (Path::new(source), relative(source, output.folder));
+    let path = Path::new(source);
+    let shown = relative(source, output.folder);
     let content = if volume.kind == "volume" {
         let declared = &project.resources["volumes"][source];
         if !volume.options["subpath"].is_null() {
@@ -172,7 +175,7 @@ fn content(
     } else if ["/dev", "/proc", "/sys"].iter().any(|top| path.starts_with(top)) {
         return Err(format!("a simulated host cannot access the real machine's {source}"));
     } else if !path.exists() || is_shared && path.read_dir().is_ok_and(|mut names| names.next().is_none()) {
-        // Docker makes a missing folder.
+        // Docker would create a missing folder.
         remarks.note(name, format!("{shown} is missing or empty, so a volume takes its place"));
         new_volume(&shown, output)
     } else if is_shared && !project.running().any(|(_, service)| mounts_twice(service)) {
@@ -192,7 +195,7 @@ fn content(
     Ok(content)
 }
 
-/// A volume that is named after a path.
+/// The `volume` key for a new volume, whose name is derived from `path`.
 fn new_volume(path: &str, output: Output<'_>) -> String {
     let words = path.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
     let name = format!("{}-{:06x}", &words[words.len().saturating_sub(40)..], xxh3_64(path.as_bytes()) >> 40);
@@ -203,7 +206,8 @@ fn real_source(path: &str, output: Output<'_>) -> String {
     format!("source = {}", (output.quote_name)(&relative(path, output.folder)))
 }
 
-/// A path from `folder`, so that the system file works in another checkout. One that shares only the root with it stays as it is.
+/// Makes `path` relative to `folder`, so that the system file works in another checkout. A path that shares only the
+/// root with `folder` stays absolute.
 fn relative(path: &str, folder: &Path) -> String {
     let mut ancestors = folder.ancestors().filter(|ancestor| ancestor.parent().is_some()).enumerate();
     match ancestors.find_map(|(up, ancestor)| Some((up, Path::new(path).strip_prefix(ancestor).ok()?))) {

@@ -25,18 +25,20 @@ pub(super) fn is_server(service: &Service) -> bool {
         || is_set_up_like_server(service) && (has_data || check == Some("pg_isready"))
 }
 
-/// Whether nothing tells the service from a server, or from one of its clients.
+/// Whether the service could be either a PostgreSQL server or one of its clients.
 pub(super) fn may_be_server(service: &Service) -> bool {
     is_set_up_like_server(service) && !is_server(service)
 }
 
-/// A client, a proxy or a backup job waits for the server.
+/// Whether the service has the server's variables and depends on nothing. A client, a proxy or a backup job would wait
+/// for the server.
 fn is_set_up_like_server(service: &Service) -> bool {
     service.depends_on.is_empty()
         && ACCESS_VARIABLES.iter().any(|name| service.environment.contains_key(*name))
 }
 
-/// Whether it is a server on the default port. The official image has no health check of its own.
+/// Whether the service is a server on the default port, so that the usual health check works. The official image has
+/// none of its own.
 pub(super) fn is_plain_server(service: &Service) -> bool {
     let words = service.command.as_deref().unwrap_or_default();
     is_server(service)

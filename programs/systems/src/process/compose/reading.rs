@@ -1,4 +1,5 @@
-//! Gets the JSON of a compose project. Compose itself resolves the YAML, so its variables, anchors and includes mean what they do there.
+//! Reads a compose project as JSON. Compose itself resolves the YAML, so variables, anchors and includes keep their
+//! usual meaning.
 #![allow(clippy::disallowed_methods, reason = "the environment has the values of secrets; no run sees it")]
 
 use super::model::{Project, Service};
@@ -20,7 +21,7 @@ const LINE_MAX: usize = 500;
 /// The ways to start Compose.
 const PROGRAMS: [(&str, &[&str]); 2] = [("docker", &["compose"]), ("docker-compose", &[])];
 
-/// `files` are compose files, or the one file with the output of Compose.
+/// Reads the project from `files`, which are either compose files or a single file with the output of Compose.
 pub(super) fn read(files: &[PathBuf], warn: &dyn Fn(&str)) -> Result<Project, String> {
     let first = &files[0];
     let mut json = content(first).map_err(|error| format!("cannot read {}: {error}", first.display()))?;
@@ -30,8 +31,8 @@ pub(super) fn read(files: &[PathBuf], warn: &dyn Fn(&str)) -> Result<Project, St
     let needs_compose =
         1 < files.len() || first != Path::new("-") && !json.trim_ascii_start().starts_with(b"{");
     if needs_compose {
-        let warnings;
-        (json, warnings) = resolve(files, &[], None)?;
+        let (resolved, warnings) = resolve(files, &[], None)?;
+        json = resolved;
         warnings.iter().for_each(|line| warn(line));
     }
     let mut project = parse(&json).map_err(|mistake| {
@@ -41,7 +42,7 @@ pub(super) fn read(files: &[PathBuf], warn: &dyn Fn(&str)) -> Result<Project, St
         )
     })?;
     if needs_compose {
-        // The other files are inputs too, and may be private.
+        // Reading the other files registers them as inputs, because they may be private too.
         files[1..].iter().for_each(|file| drop(content(file)));
         project.source = Some(source_of(files, warn)?);
     }
@@ -69,10 +70,11 @@ fn source_of(files: &[PathBuf], warn: &dyn Fn(&str)) -> Result<Source, String> {
     Ok(Source { model, values })
 }
 
-/// The values of variables may be in `.env`, which only Compose reads. So a further file asks for them.
+/// Asks Compose for the values of variables, by passing it an extra file that uses them. They may be in `.env`, which
+/// only Compose reads.
 fn variables_of_compose(files: &[PathBuf], names: &[&str]) -> Result<BTreeMap<String, String>, String> {
     const KEY: &str = "x-seaworthy-variables";
-    // The sign tells an empty value from a missing one.
+    // The `=` prefix distinguishes an empty value from a missing one.
     let question = |name: &&str| ((*name).to_owned(), format!("${{{name}+=}}${{{name}-}}"));
     let (json, _) =
         resolve(files, &[], Some(&json!({KEY: BTreeMap::from_iter(names.iter().map(question))})))?;
@@ -97,7 +99,8 @@ fn content(path: &Path) -> io::Result<Vec<u8>> {
     decode_text(&bytes).map(String::into_bytes).map_err(io::Error::other)
 }
 
-/// Returns the JSON and the warnings. `further` is the content of one more compose file.
+/// Runs `docker compose config`, and returns its JSON and its warnings. `further` is the content of an additional
+/// compose file.
 fn resolve(
     files: &[PathBuf],
     options: &[&str],
@@ -124,9 +127,11 @@ fn resolve(
     Ok((output.stdout, lines))
 }
 
-/// Compose warns of a variable at each use, so the variables that are not set get one line together. No other line is repeated.
+/// Extracts Compose's warnings without repetitions. Compose warns about an unset variable at each use, so all of those
+/// are merged into one line.
 fn messages(stderr: &str) -> Vec<String> {
-    let (mut unset, mut lines) = (BTreeSet::new(), Vec::new());
+    let mut unset = BTreeSet::new();
+    let mut lines = Vec::new();
     for line in stderr.lines() {
         let message =
             line.split_once(" msg=").and_then(|(_, quoted)| serde_json::from_str::<String>(quoted).ok());
@@ -147,7 +152,7 @@ fn messages(stderr: &str) -> Vec<String> {
 
 fn output_of(command: &mut Command, input: &str) -> io::Result<Output> {
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
-    // If it ends without reading, its output says why.
+    // If the program exits without reading its input, its output says why.
     let _ = child.stdin.take().expect("it is a pipe").write_all(input.as_bytes());
     child.wait_with_output()
 }
@@ -170,7 +175,7 @@ fn parse(json: &[u8]) -> Result<Project, String> {
     })
 }
 
-/// Compose doubles each dollar sign of its output, so that this is a compose file too.
+/// Undoes the doubling of dollar signs, by which Compose keeps its output a valid compose file.
 fn unescaped(value: Value) -> Value {
     match value {
         Value::String(text) => text.replace("$$", "$").into(),

@@ -1,4 +1,4 @@
-//! What the system file lacks of a compose file, and what cannot work.
+//! Collects the remarks of a conversion: what it refuses, what it leaves out, and what else the user should know.
 
 use super::model::Service;
 use seaworthy_engine::base::short_text::printable;
@@ -30,16 +30,16 @@ impl Remarks {
         self.notes.entry(text.into()).or_default().insert(service.to_owned());
     }
 
-    /// Refuses or drops each key that has no counterpart.
+    /// Refuses or drops each key of the service that has no counterpart in a system file.
     pub(super) fn on_other_keys(&mut self, name: &str, service: &Service) {
-        let of_networks = service.networks.values().flatten().map(|network| ("networks.", &network.other));
+        let network_tables = service.networks.values().flatten().map(|network| ("networks.", &network.other));
         let tables = [
             ("", &service.other),
             ("deploy.", &service.deploy.other),
             ("deploy.resources.", &service.deploy.resources.other),
             ("deploy.resources.limits.", &service.deploy.resources.limits.other),
         ];
-        for (table, keys) in tables.into_iter().chain(of_networks) {
+        for (table, keys) in tables.into_iter().chain(network_tables) {
             let unset = [Value::Null, json!(false), json!([]), json!({})];
             for (key, value) in keys.iter().filter(|(_, value)| !unset.contains(value)) {
                 match obstacle(key, value) {
@@ -76,6 +76,7 @@ fn section(title: &str, remarks: &ByText) -> Vec<String> {
     (!remarks.is_empty()).then(|| title.to_owned()).into_iter().chain(lines).collect()
 }
 
+/// The reason why a key with this value cannot be converted, or `None` if it can just be dropped.
 fn obstacle(key: &str, value: &Value) -> Option<&'static str> {
     const NO_DEVICES: &str = "a simulated host cannot access the real machine's devices";
     match key {
@@ -91,7 +92,7 @@ fn obstacle(key: &str, value: &Value) -> Option<&'static str> {
     }
 }
 
-/// For a key whose absence a program may notice.
+/// The effect of dropping a key, as the end of a remark. It is empty unless a program may notice.
 fn consequence(key: &str) -> &'static str {
     match key {
         "pre_start" | "pre_stop" => {

@@ -1,4 +1,4 @@
-//! A service as a role.
+//! Converts a compose service into a role of the system file.
 
 use super::model::{Condition, Hook, Project, Service};
 use super::remarks::Remarks;
@@ -10,11 +10,12 @@ use seaworthy_terms::RestartPolicy;
 use seaworthy_wire::commands::memory_size;
 use std::collections::BTreeSet;
 
-/// With other values than those of the host, assertions would be lost.
+/// The host sets these variables itself. With other values, assertions would be lost.
 const HOST_VARIABLES: [&str; 3] =
     ["ANTITHESIS_OUTPUT_DIR", "ANTITHESIS_SDK_LOCAL_OUTPUT", "ANTITHESIS_STOP_FAULTS"];
 
-/// While PostgreSQL's image prepares a database, a temporary server answers on the Unix socket. A kill then leaves it half made.
+/// Checks PostgreSQL over TCP. While its image prepares a database, a temporary server answers on the Unix socket, and
+/// a kill at that time would leave the database half made.
 const POSTGRESQL_CHECK: [&str; 3] = ["pg_isready", "-h", "127.0.0.1"];
 
 /// How long Compose waits for a service to stop, unless the service says otherwise.
@@ -97,7 +98,7 @@ pub(super) fn role(
     format!("\n[[roles]]\n{lines}")
 }
 
-/// An empty one counts as missing.
+/// Quotes an optional text. An empty text counts as missing.
 fn text(value: &Option<String>, output: Output<'_>) -> Option<String> {
     value.as_deref().filter(|text| !text.is_empty()).map(output.quote_name)
 }
@@ -178,7 +179,7 @@ fn after(project: &Project, name: &str, remarks: &mut Remarks) -> Option<String>
     (!entries.is_empty()).then(|| format!("{{ {} }}", entries.join(", ")))
 }
 
-/// `None` leaves it to the image, and no words switch its check off.
+/// The role's `ready` command. `None` leaves the check to the image, and an empty list disables it.
 fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<String>> {
     let test = Vec::from_iter(service.healthcheck.test.iter().map(String::as_str));
     let mut ask_over_tcp = || {
@@ -194,13 +195,13 @@ fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<Str
         ["NONE", ..] => owned(&[]),
         [] if postgresql::is_plain_server(service) => owned(&ask_over_tcp()),
         [] => None,
-        // Of two hosts, the later one counts.
+        // If the user's own arguments name a host, that one wins because it comes later.
         ["CMD", "pg_isready", rest @ ..] => owned(&[&ask_over_tcp()[..], rest].concat()),
         ["CMD-SHELL", script] if script.split(' ').next() == Some("pg_isready") => {
             owned(&["/bin/sh", "-c", &script.replacen("pg_isready", &ask_over_tcp().join(" "), 1)])
         }
         ["CMD", words @ ..] => owned(words),
-        // A script of a system file would end at its first failing command.
+        // The shell is explicit, because a system file's own scripts stop at their first failing command.
         ["CMD-SHELL", words @ ..] => owned(&[&["/bin/sh", "-c"], words].concat()),
         _ => {
             remarks.refuse(name, "`healthcheck.test`: it must begin with CMD, CMD-SHELL or NONE");
@@ -209,21 +210,22 @@ fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<Str
     }
 }
 
-/// A time of zero stands for the default.
+/// Converts the health check's timeout. A time of zero stands for the default.
 fn ready_timeout(name: &str, service: &Service, remarks: &mut Remarks) -> Option<String> {
     let text = service.healthcheck.timeout.as_deref()?;
     let time = duration(name, "healthcheck.timeout", text, remarks)?;
     (Span::ZERO < time).then(|| duration_text(time))
 }
 
-/// A system file takes no time of zero, and none above an hour.
+/// Converts the grace period, within the range that a system file accepts: more than zero and at most an hour.
 fn stop_grace_period(name: &str, service: &Service, remarks: &mut Remarks) -> Option<String> {
     let text = service.stop_grace_period.as_deref().unwrap_or(STOP_GRACE_PERIOD);
     let time = duration(name, "stop_grace_period", text, remarks)?;
     Some(duration_text(time.clamp(Span::millis(1), Span::seconds(3_600))))
 }
 
-/// To Docker, 0 and -1 mean that there is no limit. Compose rejects a service whose two keys differ.
+/// Converts the memory limit. To Docker, 0 and -1 mean no limit. Compose rejects a service whose two keys differ, so
+/// either key will do.
 fn memory_limit(
     name: &str,
     service: &Service,

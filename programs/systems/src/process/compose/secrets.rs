@@ -1,7 +1,8 @@
 //! Keeps the values that the compose files don't show out of the system file, which is meant to be committed.
 //!
-//! Compose fills in values from `.env`, `env_file` and the environment, and its output doesn't say which ones. So a text stays only as far
-//! as the compose files have it in the same place.
+//! Compose fills in values from `.env`, `env_file` and the environment, and its output doesn't say which ones. So a
+//! text is kept only where the compose files contain it in the same place. Everything else becomes a reference to a
+//! separate, private file.
 
 use super::model::{Project, Service};
 use super::source::{HOLE, Source, filled_holes};
@@ -17,7 +18,8 @@ const VALUES: &str = "values.toml";
 /// How a reference to a secret begins in a system file.
 const REFERENCE_START: &str = "{{secret:";
 
-/// The keys of a service whose texts the conversion still has to interpret, so that they get their references only as they are written.
+/// The keys of a service whose texts the conversion still has to interpret. Their secrets are replaced only when they
+/// are written out.
 const NAMING_KEYS: [&str; 8] =
     ["image", "user", "working_dir", "hostname", "container_name", "networks", "volumes", "tmpfs"];
 
@@ -67,7 +69,7 @@ impl Secrets {
         }
     }
 
-    /// The text of the file with the values; `None` if there are none.
+    /// The text of the file that holds the secret values, or `None` if there are none.
     pub(super) fn text(&self) -> Option<String> {
         let lines = self.values.iter().map(|(name, value)| format!("{} = {}\n", key(name), quoted(value)));
         (!self.values.is_empty()).then(|| lines.collect())
@@ -139,7 +141,7 @@ impl Secrets {
         text.split_inclusive(char::is_whitespace).map(&mut replace).collect()
     }
 
-    /// Stores a value under `name`, or under a numbered name if that is taken.
+    /// Stores a value under `name`, or under a numbered name if that is taken, and returns a reference to it.
     fn reference(&mut self, name: &str, value: &str) -> String {
         let name = name.replace(['{', '}', '$'], "-");
         let mut names = [name.clone()].into_iter().chain((2_u64..).map(|number| format!("{name}-{number}")));
@@ -150,7 +152,8 @@ impl Secrets {
     }
 }
 
-/// A template for each of `count` arguments. If a value has become several arguments, only those before and after all values have one.
+/// Matches the `templates` to `count` arguments. If a filled-in value has become several arguments, only the literal
+/// ones at the start and the end get a template.
 fn aligned(templates: Vec<String>, count: usize) -> Vec<Option<String>> {
     if templates.len() == count {
         return templates.into_iter().map(Some).collect();
@@ -168,15 +171,16 @@ fn aligned(templates: Vec<String>, count: usize) -> Vec<Option<String>> {
 fn values_in_names(source: &Source, name: &str) -> Vec<String> {
     let written = &source.model["services"][name];
     if written.is_null() {
-        // Every text contains the empty one.
+        // Without the source, every name counts as a secret. The empty value achieves that, because every text contains
+        // it.
         return vec![String::new()];
     }
     let hooks = written["post_start"].as_array().into_iter().flatten();
-    let of_hooks = hooks.flat_map(|hook| [&hook["user"], &hook["working_dir"]]);
+    let hook_parts = hooks.flat_map(|hook| [&hook["user"], &hook["working_dir"]]);
     let shared = [("services", "links"), ("secrets", "file"), ("configs", "file")].into_iter().flat_map(
         |(table, key)| source.model[table].as_object().into_iter().flatten().map(move |(_, keys)| &keys[key]),
     );
-    let parts = NAMING_KEYS.iter().map(|key| &written[key]).chain(of_hooks).chain(shared);
+    let parts = NAMING_KEYS.iter().map(|key| &written[key]).chain(hook_parts).chain(shared);
     parts.flat_map(|part| source.values_in(part)).collect()
 }
 

@@ -1,4 +1,5 @@
-//! What the compose files themselves say, before Compose fills in values from `.env`, `env_file` and the environment.
+//! Reads what the compose files themselves say, before Compose fills in values from `.env`, `env_file` and the
+//! environment. Comparing that with Compose's output shows which texts may be secret.
 
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,8 +59,9 @@ pub(super) fn variables_in(part: &Value) -> BTreeSet<String> {
     names
 }
 
-/// A variable without a value becomes its default. Where Compose does something else, the result doesn't fit Compose's text, and
-/// that text then counts as a secret.
+/// Imitates Compose's interpolation, but puts a [`HOLE`] for each variable that has a value. A variable without one
+/// becomes its default. If Compose does something else, the result doesn't fit Compose's text, which then counts as a
+/// secret.
 fn interpolated(mut text: &str, has_value: &mut dyn FnMut(&str) -> bool) -> String {
     let mut result = String::new();
     while let Some((before, rest)) = text.split_once('$') {
@@ -91,6 +93,7 @@ fn braced(text: &str) -> Option<(&str, &str)> {
     Some((&inner[..end], &inner[end + 1..]))
 }
 
+/// Splits a text after the variable name with which it begins. The name is empty if there is none.
 fn split_after_name(text: &str) -> (&str, &str) {
     let is_name = !text.starts_with(|first: char| first.is_ascii_digit());
     text.split_at(
@@ -98,7 +101,7 @@ fn split_after_name(text: &str) -> (&str, &str) {
     )
 }
 
-/// What `text` has in place of each hole. `None` unless all the rest of it is the template's.
+/// The parts of `text` that stand in the holes of `template`, or `None` if the rest of the text doesn't match.
 pub(super) fn filled_holes<'a>(template: &str, text: &'a str) -> Option<Vec<&'a str>> {
     let mut literals = template.split(HOLE);
     let rest = text.strip_prefix(literals.next()?)?;
@@ -106,8 +109,8 @@ pub(super) fn filled_holes<'a>(template: &str, text: &'a str) -> Option<Vec<&'a 
     let mut rest = rest.strip_suffix(last)?;
     let mut values = Vec::new();
     for literal in literals {
-        let value;
-        (value, rest) = rest.split_once(literal)?;
+        let (value, after) = rest.split_once(literal)?;
+        rest = after;
         values.push(value);
     }
     values.push(rest);

@@ -1,4 +1,4 @@
-//! The option `--suite`: makes a service the test suite, or adds one that is.
+//! Implements the `--suite` option, which makes an existing service the test suite, or adds a service that runs one.
 
 use super::model::{Healthcheck, Project, Service};
 use seaworthy_engine::base::short_text::{listed, printable};
@@ -10,7 +10,7 @@ pub(super) struct Suite {
     pub(super) script: Option<String>,
 }
 
-/// The error says what is wrong with the argument.
+/// Applies the option's `argument` to the project. The error says what is wrong with the argument.
 pub(super) fn add(project: &mut Project, argument: &str) -> Result<Suite, String> {
     let (name, script) =
         argument.split_once('=').map_or((argument, None), |(name, script)| (name, Some(script)));
@@ -24,7 +24,8 @@ pub(super) fn add(project: &mut Project, argument: &str) -> Result<Suite, String
     if script.is_some_and(|script| script.trim().is_empty()) {
         return Err(format!("--suite needs a command after `{name}=`"));
     }
-    let (mut suite, mut service) = (model.running_once(), name.to_owned());
+    let mut suite = model.running_once();
+    let mut service = name.to_owned();
     suite.healthcheck = Healthcheck::default();
     if script.is_some() {
         // As with `docker compose run`, the new container takes no name and no address of the service.

@@ -1,9 +1,9 @@
-//! Values as TOML, in the layout that a person would write.
+//! Formats values as TOML, in the layout that a person would write.
 
 use std::path::Path;
 use toml_writer::{ToTomlKey, ToTomlValue, TomlStringBuilder};
 
-/// A longer list has one item per line.
+/// A list that is wider than this gets one line per item.
 const LIST_WIDTH: usize = 100;
 
 /// How the names and paths of one service are written.
@@ -15,7 +15,7 @@ pub(super) struct Output<'a> {
     pub(super) quote_name: &'a dyn Fn(&str) -> String,
 }
 
-/// Always one line, which the library's default is not.
+/// Formats a text as a TOML string on one line. The library's default may use several.
 pub(super) fn quoted(text: &str) -> String {
     let string = TomlStringBuilder::new(text);
     string

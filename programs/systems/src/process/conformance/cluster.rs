@@ -1,5 +1,5 @@
-//! The nodes of a Raft on one clock. Writes are durable at once, and nearly all messages arrive at once. Then the time
-//! moves on to the next deadline of any node.
+//! A tiny simulator for the conformance checks, which runs the nodes of a Raft on one clock. Writes are durable at
+//! once, and nearly all messages arrive at once. The time then moves on to the next deadline of any node.
 
 use super::step::Step;
 use crate::process::ProcessSystem;
@@ -28,9 +28,10 @@ const INPUTS_PER_INSTANT_MAX: usize = 2_000;
 /// After this many answers in a row, each further one takes time: a node may poll without a pause until a timer fires.
 const INSTANT_ANSWERS_MAX: u32 = 32;
 
-/// A check waits for both this many election timeouts and this many inputs per node: a node may have longer timeouts than
-/// it was told, or count short ticks.
-const TIME_LIMIT: (u64, usize) = (20, 2_000);
+/// A check gives up only after both this many election timeouts and this many inputs per node. A node may have longer
+/// timeouts than it was told, or may count short ticks.
+const PATIENCE_TIMEOUTS: u64 = 20;
+const PATIENCE_INPUTS_PER_NODE: usize = 2_000;
 
 /// The most inputs of one check.
 const INPUTS_MAX: usize = 200_000;
@@ -48,7 +49,7 @@ struct PendingInput {
     fields: String,
     /// The sender of a message.
     from: Option<u64>,
-    /// The number of inputs in a row that have led to it.
+    /// The length of the chain of inputs, each an answer to the one before, that led to this one.
     answers: u32,
 }
 
@@ -61,7 +62,7 @@ impl PendingInput {
 pub(super) struct Cluster<'a> {
     pub(super) system: &'a ProcessSystem,
     connection: Connection,
-    /// The `start` of each node, except for its number and its seed.
+    /// The `start` input for every node. Only the node's number and seed differ.
     pub(super) start: Value,
     pub(super) now: u64,
     pub(super) steps: Vec<Step>,
@@ -74,13 +75,15 @@ pub(super) struct Cluster<'a> {
 }
 
 impl<'a> Cluster<'a> {
-    /// No node has started yet.
+    /// Creates a cluster whose nodes have not started yet.
     pub(super) fn new(system: &'a ProcessSystem, voters: u64) -> Self {
         let mut start = example("start");
         start["membership"]["voters"] = Value::from_iter(1..=voters);
         start["vote"] = voters.min(3).into();
         if !system.description.has(Feature::InitialLogs) {
-            [start["term"], start["vote"], start["log"]] = [json!(0), Value::Null, json!([])];
+            start["term"] = json!(0);
+            start["vote"] = Value::Null;
+            start["log"] = json!([]);
         }
         let design = &system.description.declaration.design;
         if let Some(own) = design.timeouts {
@@ -162,13 +165,15 @@ impl<'a> Cluster<'a> {
         self.send(PendingInput::new(node, fields)).map(|()| position)
     }
 
-    /// Sends an input. With a blocking sync, the next one for this node tells that its records are durable.
+    /// Sends an input, and schedules what follows from its output. With a blocking sync, the node's very next input
+    /// confirms that its records are durable.
     fn send(&mut self, input: PendingInput) -> Result<(), String> {
         let mut next = Some(input);
         while let Some(PendingInput { node, fields, answers, .. }) = next.take() {
             let step = self.exchange(node, &fields)?;
             let (last, count) = &mut self.progress[node as usize - 1];
-            (*last, *count) = (self.steps.len(), *count + step.records().count());
+            *last = self.steps.len();
+            *count += step.records().count();
             let answers = answers + 1;
             if step.records().next().is_some() && self.system.hello.has(ProcessFeature::Persisted) {
                 let fields = format!(r#""type":"persisted","count":{count}"#);
@@ -192,7 +197,7 @@ impl<'a> Cluster<'a> {
         Ok(())
     }
 
-    /// No message overtakes another on its link.
+    /// Queues an input, so that no message overtakes another on the same link.
     fn schedule(&mut self, input: PendingInput) {
         let is_slow = input.from.is_some() && INSTANT_ANSWERS_MAX < input.answers;
         let due = self.now + if is_slow { self.timeouts()[0] / 10 } else { 0 };
@@ -218,6 +223,7 @@ impl<'a> Cluster<'a> {
         Step::new(Exchange { node, input, output: Some(line) }, self.connection.nodes)
     }
 
+    /// Fails if the nodes keep producing inputs without letting time pass, or need far too many.
     fn check_that_time_passes(&self) -> Result<(), String> {
         let Some(first) = self.steps.len().checked_sub(INPUTS_PER_INSTANT_MAX) else { return Ok(()) };
         let last = &self.steps[self.steps.len() - 1];
@@ -236,7 +242,7 @@ impl<'a> Cluster<'a> {
 
     /// Runs until `done`, or for this many microseconds. Returns whether it is done.
     ///
-    /// `done` gets the steps since it was last asked; at first those of the current instant.
+    /// `done` receives the steps since it was last called. The first call receives the steps of the current instant.
     pub(super) fn run_for(
         &mut self,
         micros: u64,
@@ -252,8 +258,8 @@ impl<'a> Cluster<'a> {
 
     /// Like `run_for`, but allows as much time as any Raft could need.
     pub(super) fn run_until(&mut self, done: impl Fn(&Self, &[Step]) -> bool) -> Result<bool, String> {
-        let end = self.now + self.election_timeouts(TIME_LIMIT.0);
-        let inputs = self.steps.len() + TIME_LIMIT.1 * self.progress.len();
+        let end = self.now + self.election_timeouts(PATIENCE_TIMEOUTS);
+        let inputs = self.steps.len() + PATIENCE_INPUTS_PER_NODE * self.progress.len();
         self.run(done, |cluster, deadline| end < deadline && inputs < cluster.steps.len())
     }
 

@@ -1,5 +1,5 @@
-//! The checks that a Raft has the design that it declares, and obeys its settings. Any other design is legal too, so an error
-//! here is only a warning, which names the declaration.
+//! Checks that a Raft has the design that it declares, and obeys its settings. Other designs are legal too, so a
+//! mismatch is only a warning, which names the declaration to change.
 
 use super::cluster::{Cluster, TIMEOUTS};
 use super::inputs::{ask, change_membership, commit, elect, new_proposal};
@@ -99,7 +99,8 @@ fn lose_leader<'a>(cluster: &'a mut Cluster<'_>, leader: u64) -> Result<&'a Step
     })
 }
 
-/// Starts the nodes with a setting, which is off unless the system declares the feature. Returns its value, and the leader.
+/// Starts the nodes with a `setting` that is on if `is_on` or if the system always has it on. Returns the value used,
+/// and the leader.
 fn elect_with(cluster: &mut Cluster<'_>, setting: &str, is_on: bool) -> Result<(bool, u64), String> {
     let is_on = is_on || cluster.start["settings"][setting] == true;
     cluster.start["settings"][setting] = is_on.into();
@@ -140,7 +141,7 @@ pub(super) fn check_quorum<const ON: bool>(cluster: &mut Cluster<'_>) -> Result<
     obeys(cluster.last(leader), "check_quorum", is_on, steps_down, does)
 }
 
-/// Lets the leader reach a commit quorum, and then one node less.
+/// Checks the size of the commit quorum, by letting the leader reach exactly that many nodes, and then one fewer.
 pub(super) fn commit_quorum(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let voters = *cluster.nodes().end();
     let quorum = cluster.declaration().design.quorums.size(Quorum::Commit, voters as usize) as u64;

@@ -1,5 +1,5 @@
-//! The checks of a system file: a run without faults, and a few short runs after it. They name a mistake in the terms of the file's
-//! author.
+//! Checks a system file with one run without faults, and a few short runs after it. Mistakes are described in terms of
+//! the system file.
 
 use super::CheckResult;
 use super::transcribed_run::Run;
@@ -25,7 +25,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// The time between two operations that find no node. It is longer than a client waits.
+/// The time between operations that are sent while no node runs. It is longer than a client waits.
 const HOPELESS_WAIT: Span = Span::seconds(60);
 
 /// Makes the checks, and tells `report` the result of each as soon as it is known.
@@ -37,10 +37,10 @@ pub(super) fn check(
     report("system file", CheckResult::Passed);
     let declaration = &system.description.declaration;
     let mut scenario = system.description.calm_scenario(3);
-    // Long enough to draw the rarest operation of each workload.
+    // The run must be long enough to draw the rarest operation of each workload.
     scenario.duration = Span(scenario.duration.0 * 2.max(3 * declaration.workloads().len() as u64));
     let mut run = first_run(system, &scenario, report);
-    // A slow start has left no time for operations.
+    // If a slow start has left no time for operations, a longer run follows.
     if run.report.violation.is_none() && run.report.cutoff.is_none() && !run.unanswered(system).is_empty() {
         scenario.duration = Span(run.report.virtual_time.0 + 4 * scenario.duration.0);
         run = Run::new(system, &scenario);
@@ -96,7 +96,8 @@ pub(super) fn check(
     }
 }
 
-/// A supervisor may start a node again and again for a minute. So the first run has none, and ends at the first exit.
+/// Makes the first run without supervisors, so that it ends at the first exit. A supervisor could keep restarting a
+/// node for a minute. If a supervised node does exit, this reports it and repeats the run with supervisors.
 fn first_run(
     system: &ProcessSystem,
     scenario: &Scenario,
@@ -125,6 +126,7 @@ fn first_run(
     }
 }
 
+/// The checks that are based on the first run.
 struct FirstRun<'a> {
     system: &'a ProcessSystem,
     scenario: &'a Scenario,
@@ -146,7 +148,7 @@ impl FirstRun<'_> {
         self.run.ending().filter(|_| is_of_node).map_or_else(|| self.readiness(), CheckResult::Failed)
     }
 
-    /// The first run may end before the command `ready` succeeds. Only then another run waits for it.
+    /// Checks the `ready` command. If the first run ended before it succeeded, a second run waits for it.
     fn readiness(&self) -> CheckResult {
         let gap = |run: &Run| run.report.reached.activity.as_ref()?.gap_of_readiness();
         let failure = gap(self.run).and_then(|_| {
@@ -159,7 +161,8 @@ impl FirstRun<'_> {
 
     fn operations(&self) -> CheckResult {
         let Self { system, run, .. } = *self;
-        let (unanswered, violation) = (run.unanswered(system), run.report.violation.as_ref());
+        let unanswered = run.unanswered(system);
+        let violation = run.report.violation.as_ref();
         // A wrong answer ends the run before the other operations have had their turn.
         let is_cut_short = violation.is_some_and(|found| found.property != Property::Liveness);
         if let Some(text) = run.ending() {
@@ -191,7 +194,7 @@ impl FirstRun<'_> {
         }
     }
 
-    /// For a violation that a wrong `read` in the file would explain.
+    /// A hint for a violation that a wrong `read` in the system file would explain. It is empty for any other.
     fn hint_on_reads(&self) -> &'static str {
         let mut reads = self.run.answers().filter(|(command, _)| command["type"] == "read").peekable();
         match self.run.report.evidence().anomaly {
@@ -209,7 +212,8 @@ impl FirstRun<'_> {
         }
     }
 
-    /// The first run has asked each node once. Only if one was silent, another run waits for it.
+    /// Checks that every node answers. The first run asked each node once, so a second run is needed only if one was
+    /// silent.
     fn each_node(&self) -> CheckResult {
         let absent = |run: &Run| run.report.reached.final_answers.absent.clone();
         if !self.system.description.declaration.has_clients || self.scenario.cluster.nodes == 1 {
@@ -231,9 +235,10 @@ impl FirstRun<'_> {
         ))
     }
 
-    /// Tries each operation once more, while no node runs.
+    /// Checks that clients report errors, by trying each operation while no node runs.
     fn errors_of_clients(&self) -> CheckResult {
-        // These are answered from what the client holds, or say that their subscription has ended.
+        // The listed operations need no server. They are answered from what the client holds, or say that their
+        // subscription has ended.
         let is_sent =
             |name: &&str| !["subscribe", "receive", "confirm", "renew", "release", "use"].contains(name);
         let named = self
@@ -285,7 +290,7 @@ impl FirstRun<'_> {
         }
     }
 
-    /// Gives each command at each node, since some work only at the leader.
+    /// Checks the operator's commands. Each is tried at every node, because some work only at the leader.
     fn operator_commands(&self) -> CheckResult {
         let names = self.system.description.declaration.operator_commands();
         if names.is_empty() {
@@ -367,7 +372,8 @@ impl FirstRun<'_> {
         Run::with(self.system, &scenario, settings)
     }
 
-    /// Only two runs that differ are made again with their system calls, which take much memory.
+    /// Checks that a repetition of the first run is identical. System calls take much memory, so they are recorded only
+    /// after a difference was found.
     fn repetition(&self, file: &SystemFile) -> CheckResult {
         let run = |system: &ProcessSystem| Run::new(system, self.scenario);
         let Some(difference) = self.run.difference(&run(self.system)) else { return CheckResult::Passed };

@@ -1,4 +1,5 @@
-//! The checks that a Raft acts on each kind of input. Any node may win an election, and a leader may ignore a request at first.
+//! Checks that a Raft acts on each kind of input. The checks allow any node to win an election, and a leader to ignore
+//! a request at first.
 
 use super::cluster::Cluster;
 use super::step::Step;
@@ -9,7 +10,7 @@ use seaworthy_core::types::EntryId;
 use seaworthy_engine::interface::replica::MessageKind;
 use serde_json::{Value, json};
 
-/// How often a request is sent.
+/// How often a request is sent before the check gives up.
 const ATTEMPTS: usize = 5;
 
 pub(super) fn start(cluster: &mut Cluster<'_>) -> Result<(), String> {
@@ -45,7 +46,8 @@ pub(super) fn campaign(cluster: &mut Cluster<'_>) -> Result<(), String> {
     asks_for_votes(cluster, first + request(cluster).unwrap_or(0))
 }
 
-/// The step at this position must ask for votes with the last entry that its node has written, or has started with.
+/// Checks that the step at `position` asks for votes, and names the last entry that its node has written or started
+/// with.
 fn asks_for_votes(cluster: &Cluster<'_>, position: usize) -> Result<(), String> {
     let step = &cluster.steps[position];
     let own = cluster.steps[..=position].iter().filter(|other| other.node == step.node);
@@ -77,7 +79,8 @@ pub(super) fn elect(cluster: &mut Cluster<'_>) -> Result<u64, String> {
     })
 }
 
-/// Of the first messages of this type that are no refusals, the step of the last one that arrived at the same time.
+/// Finds the first instant at which messages of this type arrived, ignoring refusals. Returns the step of the last one
+/// in that instant.
 fn received<'a>(cluster: &'a Cluster<'_>, kind: &str) -> Option<&'a Step> {
     let fits =
         |step: &&Step| step.input["message"]["type"] == kind && step.input["message"]["granted"] != false;
@@ -132,7 +135,7 @@ pub(super) fn new_proposal(cluster: &Cluster<'_>) -> Value {
     json!({"data": format!("{:04x}", 0x01a2 + cluster.steps.iter().filter(|step| step.is("propose")).count())})
 }
 
-/// Makes the leader append an entry. Whether it may do that late is a matter of the rules.
+/// Makes the leader append an entry. It may do so late, because `rules` checks separately whether that is allowed.
 fn propose(cluster: &mut Cluster<'_>) -> Result<EntryId, String> {
     let position = ask(
         cluster,
@@ -161,7 +164,7 @@ pub(super) fn commit(cluster: &mut Cluster<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// The simulator applies the entries of each node from its records.
+/// Checks that every node writes the committed entries in its records, from which the simulator applies them.
 pub(super) fn entries_are_applied(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let index = cluster.nodes().map(|node| cluster.state(node).commit.0).min().unwrap_or(0);
     for node in cluster.nodes() {
@@ -185,8 +188,8 @@ fn wait_until_applied(cluster: &mut Cluster<'_>, node: u64, index: u64) -> Resul
 /// A leader stays in contact with its followers while no client writes, whichever side sends first.
 pub(super) fn heartbeat(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let leader = elect(cluster)?;
-    let (last, since) =
-        (cluster.steps.iter().rposition(|step| step.node == leader).unwrap_or(0), cluster.now);
+    let last = cluster.steps.iter().rposition(|step| step.node == leader).unwrap_or(0);
+    let since = cluster.now;
     let sends = |step: &Step| {
         since < step.now && step.node == leader && step.state().role == Role::Leader && !step.sent.is_empty()
     };
@@ -223,12 +226,16 @@ pub(super) fn read(cluster: &mut Cluster<'_>) -> Result<(), String> {
 
 pub(super) fn snapshot(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let leader = elect(cluster)?;
-    let (last, term) = (cluster.state(leader).commit.0, cluster.state(leader).term);
+    let last = cluster.state(leader).commit.0;
+    let term = cluster.state(leader).term;
     wait_until_applied(cluster, leader, last)?;
     let membership = &cluster.start["membership"];
     let fields = json!({"index": last, "term": term, "compacted": last.min(2), "membership": membership});
     let asked = cluster.send_example(leader, "snapshot", &fields)?;
-    let stores = |record: &Record| matches!(record, Record::Snapshot { index, data, .. } if index.0 == last && *data.0 == [0x0b]);
+    let stores = |record: &Record| match record {
+        Record::Snapshot { index, data, .. } => index.0 == last && *data.0 == [0x0b],
+        _ => false,
+    };
     let is_done = cluster.run_until(|_, new| new.iter().flat_map(Step::records).any(stores))?;
     cluster.steps[asked]
         .expect(is_done, "a `snapshot` record with this `index` and `data`, in this or a later output")

@@ -1,7 +1,7 @@
 //! The conformance test: sends a process the examples of the specification, and names what is missing.
 //!
-//! Rafts differ in their messages and their timing. So outputs are not compared with those of the specification: each
-//! check demands only what every Raft does. Messages are those that the process itself has sent.
+//! Rafts differ in their messages and their timing, so their outputs are not compared with the specification's. Each
+//! check demands only what every Raft does. The only messages that a process receives are ones that it has sent itself.
 
 mod raft_checks;
 mod inputs;
@@ -40,7 +40,7 @@ impl CheckResult {
         Self::Skipped(format!("`{failed}` must pass first"))
     }
 
-    /// The first line of a warning or a failure, and the last one of stderr, which tells why a process has ended.
+    /// The first line of a warning or a failure, and the last line of stderr, which says why a process ended.
     fn cause(&self) -> Option<(&str, Option<&str>)> {
         let (Self::Warning(text) | Self::Failed(text)) = self else { return None };
         Some((text.lines().next()?, text.rsplit_once("\n  stderr:").map(|(_, line)| line)))
@@ -68,10 +68,10 @@ pub fn check_each(system: &ProcessSystem, report: &mut dyn FnMut(&'static str, C
 fn check_protocol(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
     let mut results =
         Results(vec![("hello", spelling::of_hello(&system.hello)), ("reset", CheckResult::Passed)]);
-    let mut of_outputs = Results(Vec::new());
+    let mut output_results = Results(Vec::new());
     let starts = match &system.hello.promises {
         Some(promises) => short_runs::of_any_system(system, promises, &mut results),
-        None => raft_checks::make(system, &mut results, |steps| of_outputs.judge_steps(system, steps)),
+        None => raft_checks::make(system, &mut results, |steps| output_results.judge_steps(system, steps)),
     };
     if !starts {
         results
@@ -80,16 +80,16 @@ fn check_protocol(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
         return results.0;
     }
     let sample = system.sample();
-    let (of_sample, transcript) = short_runs::sample_run(system, &sample);
+    let (sample_result, transcript) = short_runs::sample_run(system, &sample);
     if system.hello.promises.is_none() {
         let nodes = NodeCount(sample.cluster.servers());
         let steps = Vec::from_iter(transcript.into_iter().map_while(|lines| Step::new(lines, nodes).ok()));
-        of_outputs.judge_steps(system, &steps);
+        output_results.judge_steps(system, &steps);
     } else {
-        of_outputs.judge_spelling(system, transcript.iter());
+        output_results.judge_spelling(system, transcript.iter());
     }
-    results.0.extend(of_outputs.0);
-    results.add("sample run", of_sample);
+    results.0.extend(output_results.0);
+    results.add("sample run", sample_result);
     results.add("marks, fault points", short_runs::marks_and_fault_points(system));
     results.add(
         "determinism",
@@ -102,7 +102,8 @@ fn check_protocol(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
 struct Results(Vec<(&'static str, CheckResult)>);
 
 impl Results {
-    /// One mistake can end many checks. Only the first shows it, and its name is returned.
+    /// Records a result. One mistake can fail many checks, so only the first shows it, and the others are marked as
+    /// skipped. Returns the name of the check that shows it.
     fn add(&mut self, name: &'static str, mut result: CheckResult) -> &'static str {
         let has_shown_it = |earlier: &CheckResult| {
             matches!(earlier, CheckResult::Failed(_)) && earlier.cause() == result.cause()
@@ -127,7 +128,7 @@ impl Results {
     }
 
     fn judge_spelling<'a>(&mut self, system: &ProcessSystem, lines: impl Iterator<Item = &'a Exchange>) {
-        /// Later lines of a check only repeat these.
+        /// Only this many lines are examined, because later ones just repeat them.
         const LINES_MAX: usize = 500;
         let warning = lines.take(LINES_MAX).find_map(|lines| spelling::of_output(&system.hello, lines));
         self.add("keys of outputs", warning.unwrap_or(CheckResult::Passed));

@@ -1,4 +1,5 @@
-//! The table of the checks of a Raft. Each has a new cluster, and is skipped only if no cluster gets as far as it needs.
+//! Lists and runs the conformance checks of a Raft. Each check gets a new cluster, and is skipped if an earlier cluster
+//! failed to reach the stage that it needs.
 
 use super::cluster::Cluster;
 use super::step::Step;
@@ -21,7 +22,7 @@ enum Stage {
 #[derive(Clone, Copy)]
 enum Size {
     Any,
-    /// If possible: most designs differ from a majority only there.
+    /// An even number if possible, because most designs differ from a simple majority only there.
     Even,
     /// Enough voters that one can be removed.
     Reducible,
@@ -30,7 +31,7 @@ enum Size {
 type Run = fn(&mut Cluster<'_>) -> Result<(), String>;
 
 struct Check {
-    /// Several rows with one name have one result.
+    /// Rows with the same name share one result.
     name: &'static str,
     needs: Stage,
     /// Whether `run` starts the nodes. Otherwise it gets a cluster at the stage that it needs.
@@ -38,7 +39,7 @@ struct Check {
     size: Size,
     feature: Option<ProcessFeature>,
     run: Run,
-    /// What an error of `run` is.
+    /// Turns an error of `run` into a failure or a warning.
     severity: fn(String) -> CheckResult,
 }
 
@@ -90,7 +91,8 @@ pub(super) fn make(system: &ProcessSystem, results: &mut Results, mut observe: i
             let prepared = check.prepare(&mut cluster);
             blocks = prepared.is_err() && Some(voters) == Size::Any.voters(system);
             let result = prepared.and_then(|()| (check.run)(&mut cluster));
-            // After a surplus line, no output belongs to its input.
+            // If the process printed a surplus line, the outputs no longer match their inputs, so only that is
+            // reported.
             match cluster.finish() {
                 Ok(()) => {
                     observe(&cluster.steps);

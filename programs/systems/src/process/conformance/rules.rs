@@ -1,4 +1,5 @@
-//! The rules for all outputs of a Raft. A run would report a broken one as a bug of the Raft, far from its cause.
+//! The rules that all outputs of a Raft must follow. A normal run would report a broken rule as a bug of the Raft, far
+//! from its cause.
 //!
 //! Each rule reads the steps of one check or of one simulated run, and returns its first finding.
 
@@ -33,7 +34,7 @@ fn incarnations(steps: &[Step]) -> impl Iterator<Item = Vec<&Step>> {
 }
 
 fn campaign_at_boot(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
-    /// Microseconds that are no election timeout of any system.
+    /// A time in microseconds that is shorter than any system's election timeout.
     const AT_ONCE: u64 = 1_000;
     if system.description.declaration.design.campaigns_at_boot {
         return None;
@@ -51,10 +52,12 @@ fn campaign_at_boot(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResul
 /// A voter needs a timer, unless it leads or waits for its disk. A leader needs none if its followers pull.
 fn deadline(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     const ADVICE: &str = "Repeat it in every output: leaving it out cancels the timer";
-    // From then on, a node may have no vote.
+    // After a change of membership, a node may no longer be a voter.
     let end = steps.iter().position(|step| step.is("change_membership")).unwrap_or(steps.len());
     incarnations(&steps[..end]).find_map(|own| {
-        let (mut written, mut durable, mut has_timer) = (0, 0, false);
+        let mut written = 0;
+        let mut durable = 0;
+        let mut has_timer = false;
         for step in own {
             written += step.records().count() as u64;
             durable = step.input["count"].as_u64().unwrap_or(durable);
@@ -72,6 +75,7 @@ fn deadline(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     })
 }
 
+/// A stored vote must stay the same within its term, and must be reported in every output or in none.
 fn vote(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     const REPLACED: &str = r#"a node drops or replaces its vote once the term has a leader. If this is by design, declare "leader_replaces_vote":true in `hello`"#;
     const OMITTED: &str =
@@ -83,21 +87,24 @@ fn vote(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     let leaders = SortedMap::from_iter(leaders.map(|(leader, output)| (output.term.0, leader)));
     let may_replace = system.description.declaration.design.leader_replaces_vote;
     incarnations(steps).find_map(|own| {
-        let mut stored = (own[0].input["term"].as_u64()?, own[0].input["vote"].as_u64());
+        let mut stored_term = own[0].input["term"].as_u64()?;
+        let mut stored_vote = own[0].input["vote"].as_u64();
         for (step, output) in own.iter().flat_map(|step| step.outputs.iter().map(move |output| (step, output))) {
             let leader = leaders.get(&output.term.0).copied();
             for record in &output.writes {
                 let Record::Term { term, vote, .. } = record else { continue };
-                let (before, vote) = (stored.1.filter(|_| stored.0 == term.0), node(*vote));
+let before = stored_vote.filter(|_| stored_term == term.0);
+let vote = node(*vote);
                 let is_replaced = before.is_some() && vote != before && (vote.is_none() || vote == leader);
                 if is_replaced && vote.is_none() && term.0 == output.term.0 && node(output.vote) == before {
                     return Some(Failed(step.shows("a `term` record without `vote` erases the stored vote. Include the vote again")));
                 } else if is_replaced && leader.is_some() && !may_replace {
                     return Some(Warning(step.shows(REPLACED)));
                 }
-                stored = (term.0, vote);
+                stored_term = term.0;
+                stored_vote = vote;
             }
-            let has_voted = stored.0 == output.term.0 && stored.1.is_some();
+            let has_voted = stored_term == output.term.0 && stored_vote.is_some();
             if reports_votes && has_voted && node(output.vote).is_none() && !(may_replace && leader.is_some()) {
                 let hint = r#". If it drops its vote for a known leader, declare "leader_replaces_vote":true in `hello`"#;
                 return Some(Failed(step.shows(&format!("{OMITTED}{}", node(output.leader).map_or("", |_| hint)))));
@@ -107,6 +114,7 @@ fn vote(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     })
 }
 
+/// An `append` must leave no gap in the log, and a snapshot should include the membership.
 fn records(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     incarnations(steps).find_map(|own| {
         let start = &own[0].input;
@@ -133,8 +141,10 @@ fn records(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     })
 }
 
+/// The data of an entry must be what was proposed, on every node.
 fn data(_: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
-    let (mut given, mut written) = (BTreeSet::from([json!("").to_string()]), SortedMap::new());
+    let mut given = BTreeSet::from([json!("").to_string()]);
+    let mut written = SortedMap::new();
     let mut warning = None;
     for step in steps {
         let log = step.input["log"].as_array().into_iter().flatten();
@@ -160,11 +170,13 @@ fn data(_: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     warning
 }
 
+/// A proposal must be appended at once, unless the system declares otherwise.
 fn late_proposals(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     if system.description.declaration.design.late_proposals {
         return None;
     }
-    let (mut dropped, mut written) = (Vec::<&Step>::new(), SortedSet::new());
+    let mut dropped = Vec::<&Step>::new();
+    let mut written = SortedSet::new();
     for step in steps.iter().filter(|step| step.is("propose") || step.state().role == Role::Leader) {
         let mut proposed = step.is("propose").then_some(step);
         for (_, entry) in step.appended().filter(|(id, _)| written.insert(*id)) {

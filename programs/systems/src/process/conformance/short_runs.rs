@@ -1,4 +1,5 @@
-//! Checks by short simulated runs: all those of a process that is no Raft, and the sample run and the fault points of any process.
+//! The conformance checks that use short simulated runs. A process that is not a Raft gets only these. Every process
+//! gets the sample run and the check of its fault points.
 
 use super::{CheckResult, Results};
 use crate::process::any_system::NodeOutput;
@@ -15,7 +16,7 @@ use seaworthy_engine::engine::world::Settings;
 use seaworthy_engine::scenarios::Scenario;
 use serde_json::{Value, json};
 
-/// The checks of a process that has declared a guarantee. Returns whether its nodes start.
+/// Checks a process that declares its own guarantees instead of being a Raft. Returns whether its nodes start.
 pub(super) fn of_any_system(system: &ProcessSystem, promises: &Promises, results: &mut Results) -> bool {
     let start = run(system, json!({"duration": "1us", "liveness": {"check": false}}), |_| None);
     let starts = !matches!(start, CheckResult::Failed(_));
@@ -33,7 +34,8 @@ pub(super) fn of_any_system(system: &ProcessSystem, promises: &Promises, results
     starts
 }
 
-/// Whether the process keeps to the protocol with clients and a restart, and the lines of that run. Its bugs are left to a sweep.
+/// Checks that the process follows the protocol in a run with clients and a restart, and returns that run's lines too.
+/// Bugs of the system itself are left to a sweep.
 pub(super) fn sample_run(system: &ProcessSystem, sample: &Scenario) -> (CheckResult, Vec<Exchange>) {
     let run = ShortRun::new(system, sample);
     let is_assertion = run.report.violation.as_ref().is_some_and(|found| found.property == Property::NoPanic)
@@ -74,7 +76,7 @@ fn requests(system: &ProcessSystem, promises: &Promises) -> CheckResult {
     results.find(|result| *result != CheckResult::Passed).unwrap_or(CheckResult::Passed)
 }
 
-/// All nodes start from what they have written.
+/// Checks that all nodes can restart from what they have written.
 fn restart(system: &ProcessSystem) -> CheckResult {
     if !system.description.supports(FaultKind::Crash) {
         return CheckResult::Skipped("the fault `crash` is not supported".into());
@@ -102,7 +104,8 @@ fn unknown_fields(system: &ProcessSystem) -> CheckResult {
     result.map_or_else(CheckResult::Failed, |()| CheckResult::Passed)
 }
 
-/// Runs the scenario with these fields. `judge` looks at a run in which the process has kept to the protocol.
+/// Runs a scenario with these `fields`. If the process follows the protocol and violates nothing, `judge` may still
+/// object to the run.
 fn run(
     system: &ProcessSystem,
     fields: Value,

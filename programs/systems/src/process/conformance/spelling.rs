@@ -1,4 +1,5 @@
-//! Finds keys that are nearly those of the protocol. A run ignores them, as it ignores all unknown fields.
+//! Warns about misspelled keys in a process's output. A run would silently ignore them, as it ignores all unknown
+//! fields.
 
 use super::CheckResult;
 use crate::process::any_system::NodeOutput;
@@ -16,7 +17,7 @@ use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
 use serde_json::Value;
 use std::slice;
 
-/// The keys of the records of a Raft that have optional ones.
+/// The keys of each kind of Raft record that has optional ones.
 const RECORDS: [(&str, &[&str]); 3] = [
     ("term", &["type", "term", "vote", "commit"]),
     ("append", &["type", "index", "entries"]),
@@ -34,7 +35,7 @@ pub(super) fn of_hello(hello: &Hello) -> CheckResult {
             texts.extend(
                 is_feature.then(|| format!("the key `{key}` is ignored: it belongs in the `features` list")),
             );
-            // The version of the system is no attempt at `unique_versions`.
+            // The system's `version` is not a misspelling of `unique_versions`.
             !is_feature && key != "version"
         });
     }
@@ -70,14 +71,15 @@ fn near_misses<'a>(object: &'a Value, known: &'a [&str]) -> impl Iterator<Item =
     })
 }
 
-/// The keys that a struct reads.
+/// The keys that serde reads for the struct `T`.
 fn keys<T: DeserializeOwned>() -> &'static [&'static str] {
     let mut keys: &[&str] = &[];
-    // It fails as soon as it has the keys.
+    // The deserialization fails on purpose, as soon as it has revealed the keys.
     let _ = T::deserialize(KeyRecorder(&mut keys));
     keys
 }
 
+/// A deserializer that only notes the keys for which a struct asks.
 struct KeyRecorder<'a>(&'a mut &'static [&'static str]);
 
 impl<'de> Deserializer<'de> for KeyRecorder<'_> {

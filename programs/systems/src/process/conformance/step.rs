@@ -12,14 +12,14 @@ pub(super) struct Step {
     pub(super) node: u64,
     pub(super) now: u64,
     pub(super) input: Value,
-    /// Never empty.
+    /// The outputs for this input. There is at least one.
     pub(super) outputs: Vec<Output>,
     pub(super) sent: Vec<MessageFacts>,
     pub(super) lines: Exchange,
 }
 
 impl Step {
-    /// The error says why the output is not valid.
+    /// Parses one input and its output line. The error says why the output is not valid.
     pub(super) fn new(lines: Exchange, nodes: NodeCount) -> Result<Self, String> {
         let input: Value = serde_json::from_str(&lines.input).map_err(|error| error.to_string())?;
         let line = lines.output.as_deref().unwrap_or_default();
@@ -36,7 +36,7 @@ impl Step {
         self.input["type"] == kind
     }
 
-    /// The last output.
+    /// The last output, which shows the node's state after the step.
     pub(super) fn state(&self) -> &Output {
         self.outputs.last().expect("a valid line has an output")
     }
@@ -65,6 +65,7 @@ impl Step {
         text.to_owned() + &quote_exchange(&self.lines.input, self.lines.output.as_deref().unwrap_or_default())
     }
 
+    /// Fails with a message about what was `expected` in this step, unless the condition `holds`.
     pub(super) fn expect(&self, holds: bool, expected: &str) -> Result<(), String> {
         if holds { Ok(()) } else { Err(self.shows(&format!("expected {expected}"))) }
     }

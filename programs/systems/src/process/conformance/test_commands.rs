@@ -14,10 +14,10 @@ use std::collections::BTreeSet;
 
 const NAME: &str = "test commands";
 
-/// The time of `first_` and a driver, before an `eventually_` ends them.
+/// How long `first_` and a driver may run before an `eventually_` ends them.
 const DRIVING_TIME: Span = Span::seconds(5);
 
-/// Reports each command under its own name, and adds what its run has reached.
+/// Reports a result for each command under its own name, and adds what its run reached to `reached`.
 pub(super) fn check(
     simulator: &Simulator,
     reached: &mut Reached,
@@ -71,7 +71,7 @@ pub(super) fn check(
     warnings.into_iter().for_each(|text| report(NAME, CheckResult::Warning(text)));
 }
 
-/// The command, after a driver if it needs one. The run adds a `first_` by itself.
+/// A scenario that runs the command, after a driver if it needs one. The run adds a `first_` by itself.
 fn trial(system: &SystemDescription, suite: &Suite, command: &TestCommand) -> Option<Scenario> {
     let workers = suite.select(template_of(&command.name), TestKind::meets_faults);
     let firsts = suite.select(template_of(&command.name), |kind| kind == TestKind::First);

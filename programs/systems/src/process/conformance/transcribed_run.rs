@@ -1,4 +1,5 @@
-//! A run of a system file with the lines that its hosts have got and given, in which a check looks for the cause of a mistake.
+//! Runs a system file while keeping the input and output lines of its hosts, so that a check can search them for the
+//! cause of a mistake.
 
 use crate::process::line::quote;
 use crate::process::{ProcessSystem, TRANSCRIPT_BYTES_MAX};
@@ -18,7 +19,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// The last lines of a host that are shown.
+/// How many of a host's last lines are shown.
 const LINES_SHOWN: usize = 8;
 
 pub(super) struct Run {
@@ -80,13 +81,14 @@ impl Run {
         matches!(found.property, Property::NoPanic | Property::ProcessProtocol).then(|| found.text())
     }
 
+    /// Describes the first step whose output differs from the `other` run's, if there is one.
     pub(super) fn difference(&self, other: &Self) -> Option<String> {
         let (first, second) =
             self.steps.iter().zip(&other.steps).find(|(first, second)| first.output != second.output)?;
-        let [mut of_first, mut of_second] =
+        let [mut first_log, mut second_log] =
             [first, second].map(|step| step.list("log").iter().map(Value::as_str));
         let pairs = std::iter::from_fn(|| {
-            Some((of_first.next(), of_second.next())).filter(|pair| *pair != (None, None))
+            Some((first_log.next(), second_log.next())).filter(|pair| *pair != (None, None))
         });
         let lines = pairs.filter(|(one, other)| one != other).take(1).map(|(one, other)| {
             let line =
@@ -101,7 +103,7 @@ impl Run {
         ))
     }
 
-    /// Each answer, after its command.
+    /// Each answer in the run, as a pair of the command and its answer.
     pub(super) fn answers(&self) -> impl Iterator<Item = (&Value, &Value)> {
         self.steps.iter().enumerate().flat_map(move |(position, step)| {
             step.list("replies").iter().filter_map(move |reply| {
@@ -139,7 +141,7 @@ impl Run {
         answers[answers.len().saturating_sub(LINES_SHOWN)..].concat()
     }
 
-    /// The last attempt to connect to a port on which its node has never listened.
+    /// Describes the last attempt to connect to a port on which the target node never listened.
     pub(super) fn closed_port(&self) -> Option<String> {
         let ports_of = |host: HostId| {
             let steps = self.steps.iter().filter(move |step| step.host == host);
@@ -150,18 +152,23 @@ impl Run {
         let mut tried = BTreeSet::new();
         let attempts =
             self.steps.iter().rev().flat_map(|step| step.calls("connect").map(move |call| (step.host, call)));
-        attempts.filter_map(|(host, call)| Some((host, HostId::deserialize(&call["to"]).ok()?, call["port"].as_u64()?))).find_map(
-            |(host, to, port)| {
-                let ports = Some(to).filter(|to| tried.insert((*to, port))).map(ports_of)?;
-                let instead = match ports.is_empty() {
-                    true => "no port that other hosts can reach: make it listen on $IP or 0.0.0.0 instead of localhost".into(),
-                    false => Vec::from_iter(ports.iter().map(u64::to_string)).join(", "),
-                };
-                let (host, to) = (self.name_of(host), self.name_of(to));
-                let text = format!("{host} connects to port {port} of {to}, where nothing listens. {to} listens on {instead}");
-                (!ports.contains(&port)).then_some(text)
-            },
-        )
+        let mut attempts = attempts.filter_map(|(host, call)| {
+            Some((host, HostId::deserialize(&call["to"]).ok()?, call["port"].as_u64()?))
+        });
+        attempts.find_map(|(host, to, port)| {
+        if !tried.insert((to, port)) {
+        return None;
+        }
+        let ports = ports_of(to);
+        let instead = match ports.is_empty() {
+        true => "no port that other hosts can reach: make it listen on $IP or 0.0.0.0 instead of localhost".into(),
+        false => Vec::from_iter(ports.iter().map(u64::to_string)).join(", "),
+        };
+        let host = self.name_of(host);
+        let to = self.name_of(to);
+        let text = format!("{host} connects to port {port} of {to}, where nothing listens. {to} listens on {instead}");
+        (!ports.contains(&port)).then_some(text)
+        })
     }
 
     pub(super) fn last_lines(&self, host: HostId) -> String {

@@ -1,4 +1,5 @@
-//! The packets that have reached their hosts, as a pcap file of IPv4. Its times count from the beginning of the run.
+//! Writes the packets that reached their hosts as a pcap file of IPv4 traffic. Its times count from the beginning of
+//! the run.
 //!
 //! The simulator's streams have no sequence numbers and no acknowledgements, so these are made up to fit the data.
 
@@ -26,7 +27,7 @@ const RST: u8 = 4;
 const PSH: u8 = 8;
 const ACK: u8 = 16;
 
-/// The options of a SYN: the largest segment and the largest scale of the window, so that no window seems full.
+/// The options of a SYN. They announce the largest segment size and window scale, so that no window ever seems full.
 const SYN_OPTIONS: [u8; 8] = [2, 4, 0xf0, 0, 1, 3, 3, 14];
 const SEGMENT_MAX: usize = 0xf000;
 
@@ -36,7 +37,7 @@ type Route = [(Ipv4Addr, u16); 2];
 pub struct Capture {
     file: BufWriter<File>,
     roles: NodeRoles,
-    /// By the number of an end of a stream.
+    /// The state of each end of a stream, by its number. The two ends of one stream differ in the lowest bit.
     senders: BTreeMap<usize, Sender>,
 }
 
@@ -62,7 +63,9 @@ impl Capture {
         let [from, to] = [arrival.from, arrival.to].map(|(host, port)| {
             (fixed(host).unwrap_or_else(|| free_address_of(host.number(), &chosen)), port)
         });
-        let (end, route, back) = (arrival.sender, [from, to], [to, from]);
+        let end = arrival.sender;
+        let route = [from, to];
+        let back = [to, from];
         let packets = match arrival.content {
             Content::Datagram(data) => vec![datagram(route, data)],
             Content::Refusal => {
@@ -90,18 +93,22 @@ impl Capture {
         Ok(())
     }
 
+    /// Notes an arrival, and returns whether it is the first at its position in the stream.
     fn is_new(&mut self, arrival: &Arrival<'_>) -> bool {
-        let next = &mut self.sender(arrival.sender).next_position;
-        std::mem::replace(next, (*next).max(arrival.position + 1)) <= arrival.position
+        let sender = self.sender(arrival.sender);
+        let is_new = sender.next_position <= arrival.position;
+        sender.next_position = sender.next_position.max(arrival.position + 1);
+        is_new
     }
 
     fn sender(&mut self, end: usize) -> &mut Sender {
-        // A reader tells connections with the same ports apart by their first numbers.
+        // Each end gets a different first sequence number, by which tools tell apart connections with the same ports.
         self.senders
             .entry(end)
             .or_insert(Sender { next_position: 0, sequence: (end as u32 + 1).wrapping_mul(0x9e37_79b9) })
     }
 
+    /// Builds a TCP packet, and advances the sender's sequence number.
     fn segment(&mut self, end: usize, route: Route, flags: u8, data: &[u8]) -> Vec<u8> {
         let acknowledged = if flags & ACK == 0 { 0 } else { self.sender(end ^ 1).sequence };
         let sequence = self.sender(end).sequence;
@@ -110,6 +117,8 @@ impl Capture {
         let options = if flags & SYN == 0 { &[][..] } else { &SYN_OPTIONS };
         let mut bytes = route.map(|(_, port)| port.to_be_bytes()).concat();
         bytes.extend([sequence, acknowledged].map(u32::to_be_bytes).concat());
+        // The header's length in words, the flags, the largest window, and room for the checksum and the urgent
+        // pointer.
         bytes.extend([(5 + options.len() as u8 / 4) << 4, flags, 0xff, 0xff, 0, 0, 0, 0]);
         bytes.extend(options.iter().chain(data));
         let pseudo_header = [&addresses(route)[..], &[0, TCP], &(bytes.len() as u16).to_be_bytes()].concat();
@@ -117,14 +126,16 @@ impl Capture {
     }
 }
 
-/// UDP needs no checksum.
+/// Builds a UDP packet. It needs no checksum.
 fn datagram(route: Route, data: &[u8]) -> Vec<u8> {
     let header = [route[0].1, route[1].1, (8 + data.len()) as u16, 0].map(u16::to_be_bytes).concat();
     packet(route, UDP, &[&header, data].concat())
 }
 
+/// Puts an IPv4 header before the payload.
 fn packet(route: Route, protocol: u8, payload: &[u8]) -> Vec<u8> {
     let [high, low] = ((20 + payload.len()) as u16).to_be_bytes();
+    // Version 4 with a 20-byte header, the total length, "don't fragment", and a time to live of 64.
     let header = [&[0x45, 0, high, low, 0, 0, 0x40, 0, 64, protocol, 0, 0], &addresses(route)[..]].concat();
     [&with_checksum(header, 10, &[]), payload].concat()
 }

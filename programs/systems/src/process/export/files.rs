@@ -1,7 +1,8 @@
 //! Writes the disk of a node as a real folder.
 //!
-//! Each name is created anew in a directory that was created here, so nothing is written through a link. A link first goes up
-//! through such directories and then only down, so no chain of links leads out.
+//! Each name is created anew in a directory that was created here, so nothing is written through a symbolic link. A
+//! link's target first goes up through such directories and then only down, so no chain of links leads out of the
+//! folder.
 
 use seaworthy_wire::host::{FileKind, ROOT, StoredFile};
 use std::collections::BTreeMap;
@@ -13,18 +14,20 @@ use std::os::unix::fs::{FileExt, PermissionsExt, symlink};
 use std::path::{Component, Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
 
-/// Where a host has its disk.
+/// The path at which a host mounts its disk.
 const MOUNT: &str = "/data";
 /// The bits of a mode that make a file a pipe or a socket.
 const SPECIAL_KINDS: u32 = 0o170_000;
 
-/// Creates `top`. Returns a line for each name that is left out.
+/// Writes the `disk` into the new folder `top`. Returns a line for each name that was left out.
 pub fn write(disk: &[StoredFile], top: &Path) -> io::Result<Vec<String>> {
     let files = BTreeMap::from_iter(disk.iter().map(|stored| (stored.file, stored)));
-    let (mut written, mut left_out) = (BTreeMap::new(), Vec::new());
+    let mut written = BTreeMap::new();
+    let mut left_out = Vec::new();
     let mut pending = vec![(PathBuf::new(), ROOT)];
     while let Some((name, number)) = pending.pop() {
-        let (stored, shown) = (files[&number], Path::new(MOUNT).join(&name));
+        let stored = files[&number];
+        let shown = Path::new(MOUNT).join(&name);
         let refusal = match create(stored, top, &name, written.get(&number)) {
             Err(error) if error.kind() == io::ErrorKind::InvalidFilename => {
                 Some("has a path that is too long".into())
@@ -47,7 +50,8 @@ pub fn write(disk: &[StoredFile], top: &Path) -> io::Result<Vec<String>> {
     Ok(left_out)
 }
 
-/// `first` is another name that the file has got. Returns why it is left out, if it is.
+/// Creates one file, directory or link. `first` is the path at which the same file was already written, if any. Returns
+/// the reason if it is left out.
 fn create(
     stored: &StoredFile,
     top: &Path,
@@ -55,7 +59,7 @@ fn create(
     first: Option<&PathBuf>,
 ) -> io::Result<Option<String>> {
     let path = top.join(name);
-    // The user must be able to read and to remove all, and no program may gain their rights.
+    // The user must be able to read and remove everything, and no file may be setuid.
     let permissions = |least: u32| Permissions::from_mode(stored.mode & 0o755 | least);
     match (stored.kind, first) {
         (FileKind::Symlink, _) => {
@@ -94,9 +98,14 @@ fn create(
 
 /// The shortest relative form of the target of the link `name`. `None` if it is not on the disk.
 fn confined(name: &Path, target: &Path) -> Option<PathBuf> {
-    let (directory, mut whole) = (name.parent()?, PathBuf::new());
+    let directory = name.parent()?;
+    let mut whole = PathBuf::new();
     for part in Path::new(MOUNT).join(directory).join(target).components() {
-        if part == Component::ParentDir { _ = whole.pop() } else { whole.push(part) }
+        if part == Component::ParentDir {
+            whole.pop();
+        } else {
+            whole.push(part);
+        }
     }
     let inside = whole.strip_prefix(MOUNT).ok()?;
     let shared = directory.iter().zip(inside).take_while(|(one, other)| one == other).count();

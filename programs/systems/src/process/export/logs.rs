@@ -1,4 +1,4 @@
-//! The output and the log files of the hosts, with the virtual time before each line.
+//! Exports the output and the log files of the hosts, with the virtual time before each line.
 
 use seaworthy_engine::base::time::Time;
 use std::collections::BTreeMap;
@@ -7,10 +7,11 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-/// The most bytes of a log's path that its name keeps.
+/// The most bytes of a log's path that are kept in the exported file's name.
 const NAME_MAX: usize = 200;
 
-/// By the folder of a host, and by the path of a log on it. `None` stands for stdout and stderr.
+/// The exported logs, by their host's folder and their path on that host. A path of `None` stands for stdout and
+/// stderr.
 #[derive(Default)]
 pub struct Logs(BTreeMap<(PathBuf, Option<String>), Log>);
 
@@ -41,7 +42,9 @@ impl Logs {
         };
         let mut text = Vec::new();
         for piece in data.split_inclusive(|byte| *byte == b'\n') {
-            if !std::mem::replace(&mut log.is_within_line, !piece.ends_with(b"\n")) {
+            let is_within_line = log.is_within_line;
+            log.is_within_line = !piece.ends_with(b"\n");
+            if !is_within_line {
                 write!(text, "{}.{:06}s ", now.0 / 1_000_000_000, now.0 / 1_000 % 1_000_000)?;
             }
             text.extend_from_slice(piece);
@@ -50,13 +53,13 @@ impl Logs {
     }
 }
 
-/// `data-server.log` for `/data/server.log`.
+/// Turns a path into a file name, such as `/data/server.log` into `data-server.log`.
 fn flat_name(path: &str) -> String {
     let name = path.trim_start_matches('/').replace(|it: char| it == '/' || it.is_control(), "-");
     name[name.ceil_char_boundary(name.len().saturating_sub(NAME_MAX))..].to_owned()
 }
 
-/// A new file, with a number after its name if that is taken.
+/// Creates an empty file, with a number after its name if that is taken.
 fn create(folder: &Path, name: &str) -> io::Result<PathBuf> {
     fs::create_dir_all(folder)?;
     let names = [name.to_owned()].into_iter().chain((2_u64..).map(|number| format!("{name}~{number}")));

@@ -1,7 +1,8 @@
 //! Repeats the first scenarios of a sweep without their faults.
 //!
-//! The part of a run before its first fault is short. These runs show what else a program does by itself, such as a periodic job or
-//! its answers to the final reads. They are not judged.
+//! A sweep reports what programs did only under faults, but the part of a run before its first fault is short. These
+//! calm runs show what else a program does by itself, such as a periodic job or its answers to the final reads. They
+//! are not checked.
 
 use super::{SweepFeatures, collecting};
 use seaworthy_engine::base::catch_panic::catch_panic;
@@ -11,9 +12,9 @@ use seaworthy_search::simulator::{RunRequest, Simulator};
 use seaworthy_search::sweep::{Batch, runs};
 use seaworthy_servers::recording::ServerRecording;
 
-/// A sweep gets one for so many of its runs,
+/// A sweep gets one calm run per this many of its runs.
 const RUNS_PER_CALM_RUN: u64 = 16;
-/// and at most so many.
+/// The most calm runs of a sweep.
 const CALM_RUNS_MAX: u64 = 3;
 
 pub struct CalmRuns<'a> {
@@ -23,7 +24,8 @@ pub struct CalmRuns<'a> {
 }
 
 impl CalmRuns<'_> {
-    /// Makes them unless they cannot change the result. `made` is the number of runs of a sweep that has ended early.
+    /// Makes the calm runs, unless they cannot change the result. `made` is the number of runs if the sweep ended
+    /// early.
     pub fn make_at_end(&self, features: &mut SweepFeatures, made: Option<u64>) {
         for (scenario, seed) in self.scenarios(made.unwrap_or_else(|| runs(self.batches))) {
             if !features.has_any_under_faults() {
@@ -37,7 +39,7 @@ impl CalmRuns<'_> {
         }
     }
 
-    /// For a sweep of so many runs.
+    /// The scenarios and seeds of the calm runs, for a sweep with this number of `runs`.
     fn scenarios(&self, runs: u64) -> impl Iterator<Item = (Scenario, u64)> {
         let count = (runs / RUNS_PER_CALM_RUN).clamp(1, CALM_RUNS_MAX) as usize;
         self.batches.iter().filter(|batch| !batch.seeds.is_empty()).take(count).filter_map(|batch| {

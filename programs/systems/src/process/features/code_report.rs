@@ -1,4 +1,4 @@
-//! Turns the blocks that a sweep has reached into functions and lines.
+//! Builds the code coverage report, by mapping the basic blocks that a sweep reached to functions and source lines.
 
 use super::reached_code::{ReachedCode, ReachedProgram, Visits, unmatched_in_all};
 use seaworthy_engine::base::shared_sort::SharedSort;
@@ -109,6 +109,7 @@ impl ReachedCode {
         files
     }
 
+    /// The programs that servers ran, as opposed to those that only other commands ran.
     fn of_servers(&self) -> impl Iterator<Item = &ReachedProgram> + Clone {
         self.programs.values().filter(|program| !program.names.is_empty())
     }
@@ -119,14 +120,15 @@ impl ReachedProgram {
         self.blocks.get(offset).copied().unwrap_or_default()
     }
 
-    /// The functions of a block with their numbers, each once for each of its lines.
+    /// The source lines of a block. Each comes as the function's number, the function, and the line, which is 0 if it
+    /// is unknown.
     fn sources_of<'a>(&'a self, block: &'a BlockCode) -> impl Iterator<Item = (usize, &'a Function, u32)> {
         block.2.iter().filter_map(|(number, line)| {
             Some((*number as usize, self.code.functions.get(*number as usize)?, *line))
         })
     }
 
-    /// By file and line.
+    /// The visits to each source line, by file and line number.
     fn lines(&self) -> BTreeMap<(&str, u32), Visits> {
         let mut lines = BTreeMap::<_, Visits>::new();
         for block in &self.code.blocks {
@@ -140,29 +142,37 @@ impl ReachedProgram {
     }
 
     fn report(&self) -> ProgramReport<'_> {
-        let (lines, mut uses) = (self.lines(), vec![FunctionUse::default(); self.code.functions.len()]);
+        let lines = self.lines();
+        let mut uses = vec![FunctionUse::default(); self.code.functions.len()];
         let mut lines_under_faults = BTreeMap::<usize, BTreeSet<u32>>::new();
         for block in &self.code.blocks {
-            let (visits, mut previous) = (self.visits_of(block), None);
+            let visits = self.visits_of(block);
+            let mut previous = None;
             for (number, function, line) in self.sources_of(block) {
                 uses[number].visits = uses[number].visits.with(visits);
                 // Another copy of the same line may have run without a fault.
-                let of_line = lines.get(&(function.file.as_str(), line)).copied().unwrap_or(visits);
-                if 0 < visits.0 && !of_line.1 {
+                let line_visits = lines.get(&(function.file.as_str(), line)).copied().unwrap_or(visits);
+                if 0 < visits.runs() && !line_visits.is_calm() {
                     lines_under_faults.entry(number).or_default().extend((0 < line).then_some(line));
-                    let is_new = previous.replace(number) != Some(number);
-                    uses[number].bytes_under_faults += if is_new { block.1.into() } else { 0 };
+                    // A block counts only once for each function, however many of its lines it covers.
+                    if previous.replace(number) != Some(number) {
+                        let BlockCode(_, bytes, _) = block;
+                        uses[number].bytes_under_faults += u64::from(*bytes);
+                    }
                 }
             }
         }
         let named =
             || self.code.functions.iter().zip(&uses).enumerate().filter(|(_, (it, _))| !it.name.is_empty());
-        let unreached =
-            named().filter(|(_, (_, used))| used.visits.0 == 0).map(|(_, (it, _))| FunctionReport::of(it));
+        let unreached = named()
+            .filter(|(_, (_, used))| used.visits.runs() == 0)
+            .map(|(_, (it, _))| FunctionReport::of(it));
         let under_faults = named().filter_map(|(number, (function, used))| {
-            let (lines, whole) = (lines_under_faults.remove(&number)?, FunctionReport::of(function));
-            let lines = if used.visits.1 { lines.into_iter().collect() } else { whole.lines.clone() };
-            Some(FunctionReport { lines, bytes: used.bytes_under_faults, is_whole: !used.visits.1, ..whole })
+            let lines = lines_under_faults.remove(&number)?;
+            let whole = FunctionReport::of(function);
+            let is_whole = !used.visits.is_calm();
+            let lines = if is_whole { whole.lines.clone() } else { lines.into_iter().collect() };
+            Some(FunctionReport { lines, bytes: used.bytes_under_faults, is_whole, ..whole })
         });
         let visits = || self.code.blocks.iter().map(|block| self.visits_of(block));
         let is_unnamed =
@@ -173,7 +183,7 @@ impl ReachedProgram {
             lines: Share::of(lines.values().copied()),
             blocks: Share::of(visits()),
             unnamed_blocks: self.code.blocks.iter().filter(is_unnamed).count() as u64,
-            blocks_of_one_run: visits().filter(|visits| visits.0 == 1).count() as u64,
+            blocks_of_one_run: visits().filter(|visits| visits.runs() == 1).count() as u64,
             unreached: largest_first(unreached),
             under_faults: largest_first(under_faults),
             left_out: &self.code.left_out,

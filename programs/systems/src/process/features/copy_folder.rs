@@ -1,4 +1,5 @@
-//! The temporary folder for the marked copies. A sweep that is killed cannot remove its folder, so the next sweep does.
+//! Manages the temporary folder for the programs' copies with coverage breakpoints. A sweep that is killed cannot
+//! remove its folder, so the next sweep does.
 
 use std::fs::{self, File};
 use std::io;

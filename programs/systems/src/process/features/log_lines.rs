@@ -10,13 +10,14 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Beyond this, the gravest stay, and among these a sample that does not depend on the order of the runs.
+/// The most templates that are kept. Beyond this, the most severe stay, and among those a sample that does not depend
+/// on the order of the runs.
 const TEMPLATES_MAX: usize = 2_000;
 
 /// The most characters of an example.
 const EXAMPLE_MAX: usize = 300;
 
-/// By their rank, and the hash of their text.
+/// The templates seen so far, ordered by their rank and then by the hash of their text.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(from = "Vec<CountedTemplate>", into = "Vec<CountedTemplate>")]
 pub struct LogLines(BTreeMap<(Rank, u64), CountedTemplate>);
@@ -28,7 +29,7 @@ type Rank = (Severity, bool);
 struct CountedTemplate {
     severity: Severity,
     template: String,
-    /// `None` once any run has shown it before its first fault.
+    /// The occurrences after faults, or `None` once any run has logged the template before its first fault.
     under_faults: Option<Occurrences>,
 }
 
@@ -119,7 +120,8 @@ impl LogLines {
         }
     }
 
-    /// Crashes first, then other errors, and among lines of one rank the rarest.
+    /// The templates that appeared only after a fault. Crashes come first, then other errors. Within one rank, the
+    /// rarest come first.
     pub fn under_faults(&self) -> Vec<LineUnderFaults<'_>> {
         let lines = self.0.values().filter_map(|CountedTemplate { severity, template, under_faults }| {
             Some(LineUnderFaults { severity: *severity, template, seen: under_faults.as_ref()? })
@@ -131,7 +133,7 @@ impl LogLines {
         lines
     }
 
-    /// Whether there may have been more templates than it keeps.
+    /// Whether the limit was reached, so that some templates may be missing.
     pub fn is_sample(&self) -> bool {
         self.0.len() == TEMPLATES_MAX
     }
@@ -146,7 +148,7 @@ fn rank_of(severity: Severity, template: &str) -> Rank {
 }
 
 impl LineUnderFaults<'_> {
-    /// The command that shows the line. A trace lacks the lines of log files.
+    /// The command that shows the line. A trace lacks the lines of log files, so those need an export.
     pub fn command(&self, program: &str) -> String {
         let Occurrence { seed, argument, node, file, .. } = &self.seen.first;
         let how = if file.is_some() { "--export logs".to_owned() } else { format!("--trace --node {node}") };
@@ -193,7 +195,8 @@ mod tests {
 
     #[test]
     fn a_flood_of_templates_leaves_the_errors_and_the_same_sample_in_any_order() {
-        let (whole, mut merged) = (sum_of(0..12), sum_of((5..12).rev()));
+        let whole = sum_of(0..12);
+        let mut merged = sum_of((5..12).rev());
         merged.add(&sum_of(0..5));
         assert_eq!(serde_json::json!(whole), serde_json::json!(merged));
         let lines = whole.under_faults();

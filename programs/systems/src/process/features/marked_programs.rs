@@ -1,4 +1,5 @@
-//! The folder with the [marked copies](seaworthy_wire::blocks) of the programs, for as long as a sweep lasts.
+//! Manages the [marked copies](seaworthy_wire::blocks) of the programs during a sweep. A marked copy has a breakpoint
+//! in each basic block, by which a run reports the code that it reaches.
 
 use super::collecting;
 use super::copy_folder::CopyFolder;
@@ -26,14 +27,14 @@ const CHANGED_RUN: &str = "breakpoints changed a run; if the program reads its o
 pub struct MarkedPrograms<'a> {
     observer: &'a HostObserver,
     folder: CopyFolder,
-    /// The blocks that have lost their breakpoints, each with the `is_after_fault` of that copy.
+    /// The blocks whose breakpoints were removed. The flag says whether that was in the copy for starts after a fault.
     unmarked: BTreeSet<(ProgramId, bool, u32)>,
     /// Where the trial run found its programs. The paths in resumed counts may be out of date, as they always are for a pack.
     real_paths: BTreeMap<ProgramId, String>,
 }
 
 impl<'a> MarkedPrograms<'a> {
-    /// Lets all later runs of a sweep report their blocks. It must come before any survey. The error says why they cannot.
+    /// Makes all later runs of a sweep report their blocks. Call it before any survey. The error says why they cannot.
     pub fn begin(simulator: &'a Simulator) -> Result<Self, String> {
         let observer = code_observer(simulator).ok_or("the system file has `code_coverage = false`")?;
         let folder =
@@ -73,7 +74,7 @@ impl<'a> MarkedPrograms<'a> {
         self.observer.use_copies_in(None);
     }
 
-    /// Removes the breakpoints that are needless since `code` has counted this run.
+    /// Removes the breakpoints that have become unnecessary now that `code` has counted this run.
     pub fn after_run(&mut self, code: &ReachedCode, features: &RunFeatures) {
         for (id, blocks) in &features.blocks {
             for is_after_fault in [false, true] {
@@ -95,7 +96,7 @@ impl<'a> MarkedPrograms<'a> {
         self.observer.describe(&DescribeCode { path, program, result, folder })
     }
 
-    /// Gives each program of a server its functions and lines.
+    /// Fills in the functions and source lines of each program that a server ran.
     pub fn describe(&self, code: &mut ReachedCode) {
         let mut errors = Vec::new();
         for (id, program) in code.programs.iter_mut().filter(|(_, program)| !program.names.is_empty()) {
@@ -130,6 +131,7 @@ fn trial_scenario(simulator: &Simulator) -> Scenario {
     scenario
 }
 
+/// Writes the original byte back over the breakpoint of each block.
 fn restore<'b>(mut copy: File, mut blocks: impl Iterator<Item = &'b Block>) -> io::Result<()> {
     blocks.try_for_each(|Block(offset, byte)| {
         copy.seek(SeekFrom::Start((*offset).into()))?;

@@ -1,7 +1,8 @@
-//! What the runs of a system file have shown: the sum of their [features](seaworthy_servers::features).
+//! Sums up the [features](seaworthy_servers::features) of a sweep's runs, which are the log patterns and the code that
+//! they reached.
 //!
-//! The sum does not depend on the order of the runs, so those of shards add up to that of the whole sweep. Its size does not grow with
-//! their number.
+//! The sum does not depend on the order of the runs, so the sums of shards add up to that of the whole sweep. Its size
+//! does not grow with the number of runs.
 
 mod log_lines;
 mod reached_code;
@@ -51,7 +52,7 @@ impl SweepFeatures {
         }
     }
 
-    /// `None` unless the summary is that of a system file.
+    /// The features in a sweep's summary, or `None` unless it tested a system file.
     pub fn of(summary: &Summary) -> Option<&Self> {
         summary.observed.as_deref().map(Self::within)
     }
@@ -78,7 +79,7 @@ impl SweepFeatures {
         }
     }
 
-    /// `None` unless the user has asked for code coverage, and the sweep had to do without it.
+    /// The gap to report if the user asked for code coverage, but the sweep had to do without it.
     fn gap_of_code(&self) -> Option<Gap> {
         Some(Gap {
             what: format!("code coverage was not measured: {}", self.why_no_code.as_ref()?),
@@ -87,7 +88,7 @@ impl SweepFeatures {
         })
     }
 
-    /// `None` unless a name in `covered_dependencies` matches no code.
+    /// The gap to report if a name in `covered_dependencies` matches no code.
     fn gap_of_dependencies(&self) -> Option<Gap> {
         let names = self.code.as_ref()?.unmatched_dependencies();
         (!names.is_empty()).then(|| Gap {
@@ -145,7 +146,7 @@ fn json_of(value: &impl Serialize) -> Box<RawValue> {
     to_raw_value(value).expect("all keys are texts or numbers")
 }
 
-/// The run of a sweep, which also collects features.
+/// Makes a requested run collect features too.
 pub fn collecting(request: RunRequest<'_>) -> RunRequest<'_> {
     request.adjusted(|settings| settings.collects_features = true)
 }

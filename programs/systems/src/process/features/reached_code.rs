@@ -1,6 +1,7 @@
 //! Counts the runs that have reached each block of the programs.
 //!
-//! A count stops at a limit, from which on the block needs no breakpoint. So it does not matter which later runs still report it.
+//! A count stops at a limit, after which the block needs no breakpoint. So it does not matter which later runs still
+//! report the block.
 
 use seaworthy_servers::features::RunFeatures;
 use seaworthy_wire::blocks::{ProgramCode, ProgramId, ProgramKind};
@@ -17,7 +18,6 @@ const RUNS_MAX: u8 = 4;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ReachedCode {
     pub(super) runs: u64,
-    /// By their ids.
     pub(super) programs: BTreeMap<ProgramId, ReachedProgram>,
     pub(super) interpreters: BTreeSet<String>,
     /// The names of the other programs whose code is not seen, each with the reason.
@@ -38,9 +38,9 @@ pub(super) struct ReachedProgram {
     pub(super) names: BTreeSet<String>,
     #[serde(skip)]
     pub(super) real_path: String,
-    /// By their offsets.
+    /// The visits to each block, by the block's offset in the program.
     pub(super) blocks: BTreeMap<u32, Visits>,
-    /// Empty until the runs have ended.
+    /// The program's functions and source lines. This is empty until the runs have ended.
     pub(super) code: ProgramCode,
 }
 
@@ -49,12 +49,23 @@ pub(super) struct ReachedProgram {
 pub(super) struct Visits(pub(super) u8, pub(super) bool);
 
 impl Visits {
-    pub(super) fn with(self, Self(runs, is_calm): Self) -> Self {
-        let is_calm = self.1 || is_calm;
-        Self(self.0.saturating_add(runs).min(if is_calm { CALM_RUNS_MAX } else { RUNS_MAX }), is_calm)
+    pub(super) fn runs(self) -> u8 {
+        self.0
     }
 
-    /// Whether a further visit by a node could change them. One that starts after a fault makes no visit without a fault.
+    /// Whether any run reached the block without a fault.
+    pub(super) fn is_calm(self) -> bool {
+        self.1
+    }
+
+    pub(super) fn with(self, other: Self) -> Self {
+        let is_calm = self.is_calm() || other.is_calm();
+        let limit = if is_calm { CALM_RUNS_MAX } else { RUNS_MAX };
+        Self(self.runs().saturating_add(other.runs()).min(limit), is_calm)
+    }
+
+    /// Whether another visit could change these counts. A process that starts after a fault can only add visits under
+    /// faults.
     pub(super) fn needs_breakpoint(self, is_after_fault: bool) -> bool {
         self.with(Self(1, !is_after_fault)) != self
     }
@@ -128,10 +139,10 @@ impl ReachedCode {
 
 /// The `covered_dependencies` that match nothing in any of the programs. Empty if there is no program.
 pub(super) fn unmatched_in_all<'a>(programs: impl Iterator<Item = &'a ProgramCode> + Clone) -> Vec<&'a str> {
-    let of_first = programs.clone().take(1).flat_map(|code| &code.unmatched_dependencies);
+    let candidates = programs.clone().take(1).flat_map(|code| &code.unmatched_dependencies);
     let is_unmatched =
         |name: &&String| programs.clone().all(|code| code.unmatched_dependencies.contains(name));
-    of_first.filter(is_unmatched).map(String::as_str).collect()
+    candidates.filter(is_unmatched).map(String::as_str).collect()
 }
 
 impl ReachedProgram {
@@ -150,7 +161,8 @@ mod tests {
     fn the_visits_of_a_block_are_the_same_if_it_loses_its_breakpoints() {
         let kinds = [(false, true), (false, false), (true, false)];
         for number in 0..3_usize.pow(7) {
-            let (mut all, mut reported) = (Visits::default(), Visits::default());
+            let mut all = Visits::default();
+            let mut reported = Visits::default();
             for (is_after_fault, is_calm) in (0..7).map(|digit| kinds[number / 3_usize.pow(digit) % 3]) {
                 all = all.with(Visits(1, is_calm));
                 if reported.needs_breakpoint(is_after_fault) {

@@ -1,4 +1,5 @@
-//! The files of a saved image, in a folder or a tar file, and the entries of its layers.
+//! Reads the files of a saved container image, from a folder or a tar file, and the entries of its layers. The archive
+//! is untrusted, so every size is limited.
 
 use super::{BYTES_MAX, ENTRIES_MAX, ImageError, Result};
 use sha2::{Digest, Sha256};
@@ -23,12 +24,14 @@ pub(super) enum Archive {
 pub(super) type LayerEntry<'a, 'b> = tar::Entry<'a, &'b mut dyn Read>;
 
 impl Archive {
-    /// A compressed one takes space in `cache` until it is dropped.
+    /// Opens a folder or a tar file. A compressed file is decompressed into `cache`, where it takes space until it is
+    /// dropped.
     pub(super) fn open(path: &Path, cache: &Path) -> Result<Self> {
         if path.is_dir() {
             return Ok(Self::Folder(path.to_owned()));
         }
-        let (mut file, mut start) = (File::open(path).map_err(ImageError::Unreadable)?, Vec::new());
+        let mut file = File::open(path).map_err(ImageError::Unreadable)?;
+        let mut start = Vec::new();
         (&file).take(4).read_to_end(&mut start)?;
         file.rewind()?;
         if start.starts_with(GZIP) || start == ZSTD {
@@ -43,24 +46,26 @@ impl Archive {
     }
 
     fn member(&self, name: &str) -> Result<io::Take<File>> {
-        let (path, missing) = (normal(name.as_ref()), || ImageError::Damaged(format!("{name} is missing")));
+        let path = normal(name.as_ref());
+        let missing = || ImageError::Damaged(format!("{name} is missing"));
         match self {
             Self::Folder(folder) => {
                 let path = Some(folder.join(path)).filter(|path| path.is_file()).ok_or_else(missing)?;
                 Ok(File::open(path).map_err(ImageError::Unreadable)?.take(u64::MAX))
             }
             Self::Tar(file, members) => {
-                let (mut file, (position, size)) =
-                    (file.try_clone()?, *members.get(&path).ok_or_else(missing)?);
+                let mut file = file.try_clone()?;
+                let (position, size) = *members.get(&path).ok_or_else(missing)?;
                 file.seek(SeekFrom::Start(position))?;
                 Ok(file.take(size))
             }
         }
     }
 
-    /// Returns a member with its SHA-256. A member that is named after one must have it.
+    /// Parses a member as JSON, and also returns its SHA-256. If the member is named after a checksum, that must match.
     pub(super) fn json<T: serde::de::DeserializeOwned>(&self, name: &str) -> Result<(T, String)> {
-        let (mut bytes, left) = (Vec::new(), Cell::new(METADATA_MAX));
+        let mut bytes = Vec::new();
+        let left = Cell::new(METADATA_MAX);
         let mut reader = Metered::new(self.member(name)?, &left);
         reader.read_to_end(&mut bytes)?;
         let digest = const_hex::encode(reader.hash.finalize());
@@ -72,7 +77,7 @@ impl Archive {
         Ok((value, digest))
     }
 
-    /// `digest` is that of the layer without its compression.
+    /// Passes each entry of a layer to `take`, and checks the `digest` of the decompressed layer.
     pub(super) fn read_layer(
         &self,
         name: &str,
@@ -101,7 +106,8 @@ fn read_entries(
     left: &Cell<u64>,
     take: &mut dyn FnMut(&mut LayerEntry<'_, '_>) -> Result<()>,
 ) -> Result<()> {
-    let (mut archive, mut bytes) = (tar::Archive::new(reader), 0_u64);
+    let mut archive = tar::Archive::new(reader);
+    let mut bytes = 0_u64;
     for (count, entry) in archive.entries()?.enumerate() {
         let mut entry = entry?;
         bytes = bytes.saturating_add(entry.size());
@@ -118,21 +124,25 @@ fn read_entries(
 /// Decompresses an archive into a temporary file. The entries are read along the way, so that an oversized one is
 /// refused before it is written.
 fn without_compression(file: File, cache: &Path) -> Result<File> {
-    let (mut plain, left) =
-        (tempfile::tempfile_in(cache).map_err(ImageError::Cache)?, Cell::new(METADATA_MAX));
+    let mut plain = tempfile::tempfile_in(cache).map_err(ImageError::Cache)?;
+    let left = Cell::new(METADATA_MAX);
     let mut reader = Metered { copy: Some(&plain), ..Metered::new(decoder(file)?, &left) };
     read_entries(&mut reader, &left, &mut |_| Ok(()))?;
     plain.rewind()?;
     Ok(plain)
 }
 
+/// Finds the position and the size of each member of a tar file. A link gets those of its target.
 fn members_of(file: &File) -> Result<BTreeMap<PathBuf, (u64, u64)>> {
-    let (length, left) = (file.metadata()?.len(), Cell::new(METADATA_MAX));
-    let (mut members, mut links) = (BTreeMap::new(), Vec::new());
+    let length = file.metadata()?.len();
+    let left = Cell::new(METADATA_MAX);
+    let mut members = BTreeMap::new();
+    let mut links = Vec::new();
     for (count, entry) in tar::Archive::new(Metered::new(file, &left)).entries_with_seek()?.enumerate() {
         let entry = entry
             .map_err(|_| ImageError::Damaged("it is not a complete tar file (plain, gzip or zstd)".into()))?;
-        let (path, position) = (normal(&entry.path()?), entry.raw_file_position());
+        let path = normal(&entry.path()?);
+        let position = entry.raw_file_position();
         left.set(METADATA_MAX);
         if BYTES_MAX < length.max(entry.size()) || ENTRIES_MAX <= count {
             return Err(ImageError::TooLarge);
@@ -177,7 +187,8 @@ fn decoder(bytes: impl Read + 'static) -> io::Result<Box<dyn Read>> {
     })
 }
 
-/// Fails after so many bytes as are `left`. It hashes what it reads, or else writes that to `copy`.
+/// A reader that fails once it has read more bytes than are `left`. It writes what it reads to `copy` if there is one,
+/// and otherwise hashes it.
 struct Metered<'a, R> {
     bytes: R,
     left: &'a Cell<u64>,

@@ -10,20 +10,20 @@ use std::path::{Path, PathBuf};
 const DOCKER_INDEX: &str = "manifest.json";
 const OCI_INDEX: &str = "index.json";
 const PLATFORM: &str = "linux/amd64";
-/// The annotations with the name of an image. If there is the first one, the second has only the tag.
+/// The annotations that hold an image's name. If both are present, the second holds only the tag.
 const NAME_KEYS: [&str; 2] = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
 const MANIFESTS_MAX: usize = 10_000;
 
 /// An image of an archive.
 pub(super) struct Manifest {
-    /// The SHA-256 of its configuration, which has those of its layers.
+    /// The SHA-256 of the image's configuration, which in turn lists the digests of its layers.
     pub(super) id: String,
-    /// The member and the digest of each, from the lowest one on.
+    /// The archive member and the digest of each layer, starting with the lowest.
     pub(super) layers: Vec<(String, String)>,
     pub(super) config: Config,
 }
 
-/// An item of Docker's index, which names members.
+/// An image as Docker's index lists it. Its configuration and layers are names of archive members.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Listed {
@@ -75,16 +75,18 @@ pub(super) fn index_of(path: &Path) -> Option<PathBuf> {
     }
 }
 
+/// Selects the image with this `name`, or the only image if there is no name.
 pub(super) fn select(archive: &Archive, name: Option<&str>) -> Result<Manifest> {
     let all = list(archive)?;
     let full_names = BTreeSet::from_iter(all.iter().flat_map(Listed::names).map(|name| full(name)));
-    // A short name stands for that of Podman only if no image has it as its full name.
+    // Podman's `localhost/` prefix may be left out, unless another image has the shorter name.
     let shown = |name| if full_names.contains(short(name)) { name } else { short(name) };
     let names = BTreeSet::from_iter(full_names.iter().copied().map(shown));
     let form = if name.is_some_and(|name| full_names.contains(full(name))) { full } else { short };
     let names =
         if names.is_empty() { "only unnamed images".into() } else { Vec::from_iter(names).join(", ") };
-    let (mut fitting, mut platforms) = (BTreeMap::new(), BTreeSet::new());
+    let mut fitting = BTreeMap::new();
+    let mut platforms = BTreeSet::new();
     for listed in &all {
         if name.is_some_and(|name| listed.names().all(|other| form(other) != form(name))) {
             continue;
@@ -95,7 +97,7 @@ pub(super) fn select(archive: &Archive, name: Option<&str>) -> Result<Manifest> 
             platform => _ = platforms.insert(platform),
         }
     }
-    // Of the variants of one image, the lowest asks least of the processor.
+    // Among the variants of one image, the lowest demands least of the processor.
     let Some((id, (listed, chosen))) = fitting.iter().min_by_key(|(_, (_, it))| it.variant.clone()) else {
         return Err(match platforms.is_empty() {
             true => ImageError::UnknownName(names),
@@ -119,13 +121,15 @@ pub(super) fn select(archive: &Archive, name: Option<&str>) -> Result<Manifest> 
     Ok(Manifest { id: id.clone(), layers: members.into_iter().zip(digests).collect(), config })
 }
 
+/// Lists all images of an archive. Those in an OCI index are converted to Docker's form.
 fn list(archive: &Archive) -> Result<Vec<Listed>> {
     if !archive.has(DOCKER_INDEX) && !archive.has(OCI_INDEX) {
         return Err(ImageError::NoImage);
     }
     let mut all: Vec<Listed> =
         if archive.has(DOCKER_INDEX) { archive.json(DOCKER_INDEX)?.0 } else { Vec::new() };
-    let (mut pending, mut count) = (vec![(OCI_INDEX.to_owned(), None::<String>)], 0);
+    let mut pending = vec![(OCI_INDEX.to_owned(), None::<String>)];
+    let mut count = 0;
     while let Some((member, name)) = pending.pop() {
         count += 1;
         if MANIFESTS_MAX < count + pending.len() {
@@ -161,7 +165,7 @@ impl Listed {
 }
 
 impl Descriptor {
-    /// An index may also list other things, such as signatures and charts.
+    /// Whether this describes part of an image. An index may also list other things, such as signatures and charts.
     fn is_of_image(&self) -> bool {
         let starts = ["application/vnd.oci.image.", "application/vnd.docker."];
         self.media_type

@@ -1,4 +1,4 @@
-//! Saved images, and the cache into which each is unpacked once. `docs/compose.md#images` is the guide.
+//! Unpacks saved container images into a cache, once per image. `docs/compose.md#images` is the guide.
 #![allow(clippy::disallowed_methods, reason = "the environment names the cache; no run sees it")]
 
 mod archive;
@@ -14,15 +14,15 @@ use std::io;
 use std::path::{Path, PathBuf};
 use tree::Tree;
 
-/// Below the user's cache. The number is that of the format.
+/// The cache's path below the user's cache folder. The number is the version of its format.
 const CACHE: &str = "seaworthy/images-1";
 
-/// The most bytes of an archive without its compression, and of the layers of one image.
+/// The most bytes of a decompressed archive, and of all layers of one image.
 const BYTES_MAX: u64 = 32 << 30;
-/// The most entries of either.
+/// The most entries of an archive, and of all layers of one image.
 const ENTRIES_MAX: usize = 2_000_000;
 
-/// Each message follows the path of the archive.
+/// Why an image can't be used. Each message is printed after the path of the archive.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ImageError {
     #[error("is not a saved image: it contains neither manifest.json nor index.json")]
@@ -35,7 +35,7 @@ pub(super) enum ImageError {
         "contains paths that are nested too deeply: they imply far more folders than its layers have entries"
     )]
     TooDeep,
-    /// This and the next one have the names of its images.
+    /// This error and the next one contain the names of the archive's images.
     #[error("contains several images: {0}")]
     Ambiguous(String),
     #[error("contains no image with this name; it contains: {0}")]
@@ -85,7 +85,8 @@ pub(super) struct Images {
 }
 
 impl Images {
-    /// `None` for a plain folder.
+    /// Returns the image with this `name` at `path`, unpacking it if necessary. Returns `None` if the path is a plain
+    /// folder.
     pub(super) fn unpacked(&mut self, path: &Path, name: Option<&str>) -> Result<Option<Image>> {
         let Some(index) = manifests::index_of(path) else { return Ok(None) };
         let cache = cache().map_err(ImageError::Cache)?;
@@ -95,6 +96,7 @@ impl Images {
         }
         let lock = File::create(cache.join("lock")).map_err(ImageError::Cache)?;
         lock.lock().map_err(ImageError::Cache)?;
+        // Another process may have unpacked the image while this one waited for the lock.
         if let Some(image) = recorded(&record) {
             return Ok(Some(image));
         }
@@ -109,7 +111,7 @@ impl Images {
     }
 }
 
-/// Only its user can enter it, because an image may hold secrets.
+/// Creates the cache folder if necessary. Only the user can enter it, because an image may hold secrets.
 fn cache() -> io::Result<PathBuf> {
     let folder_in =
         |variable| std::env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute());
@@ -121,7 +123,8 @@ fn cache() -> io::Result<PathBuf> {
     builder.recursive(true).create(&cache).map(|()| cache)
 }
 
-/// A record says which image a file has under a name. So a file that has not changed is not read again.
+/// The name of the record that remembers which image an archive holds under `name`. It depends on the archive's
+/// metadata, so an unchanged archive is not read again.
 fn record_name(index: &Path, name: Option<&str>) -> io::Result<String> {
     let real = index.metadata()?;
     #[cfg(unix)]
@@ -141,9 +144,11 @@ fn recorded(record: &Path) -> Option<Image> {
     image.folder.is_dir().then_some(image)
 }
 
-/// The caller holds the lock. The folder appears as a whole; if it exists, the archive is only checked.
+/// Unpacks an image into its folder, which appears atomically. If the folder already exists, the archive is only
+/// verified. The caller must hold the lock.
 fn unpack(archive: &Archive, manifest: Manifest, cache: &Path) -> Result<Image> {
-    let (folder, partial) = (cache.join(&manifest.id), cache.join("partial"));
+    let folder = cache.join(&manifest.id);
+    let partial = cache.join("partial");
     let is_new = !folder.is_dir();
     let write = || -> Result<_> {
         let mut tree = Tree::new(is_new.then_some(partial.as_path()));
@@ -157,7 +162,7 @@ fn unpack(archive: &Archive, manifest: Manifest, cache: &Path) -> Result<Image> 
         }
         Ok(top)
     };
-    // A process that was killed may have left it.
+    // A process that was killed may have left a partial folder behind.
     let _ = fs::remove_dir_all(&partial);
     let top = fs::create_dir(&partial).map_err(ImageError::Cache).and_then(|()| write());
     let _ = fs::remove_dir_all(&partial);

@@ -9,12 +9,14 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::path::Path;
 use tar::EntryType;
 
+// The bits of a mode that give the file's type, and their values.
 const KIND: u32 = 0o170_000;
 const PIPE: u32 = 0o010_000;
 const DIRECTORY: u32 = 0o040_000;
 const REGULAR: u32 = 0o100_000;
 const LINK: u32 = 0o120_000;
 
+/// A layer deletes a file with an entry that has this prefix, and empties a directory with the `OPAQUE` entry.
 const WHITEOUT: &str = ".wh.";
 const OPAQUE: &str = ".wh..wh..opq";
 
@@ -22,13 +24,13 @@ const TOP: usize = 0;
 const LINKS_MAX: u32 = 40;
 const PATH_MAX: usize = 4096;
 
-/// A layer need not list its folders, so one entry can name 2,000 of them. With these limits, the memory of a tree is in proportion to
-/// its entries.
+/// A layer need not list its folders, so one entry can imply 2,000 of them. These limits keep a tree's memory
+/// proportional to its number of entries.
 const NODES_PER_ENTRY_MAX: usize = 4;
 const SPARE_NODES: usize = 50_000;
 
 pub(super) struct Tree<'a> {
-    /// Without one, nothing is written.
+    /// Where the files' contents are written. With `None`, the layers are only verified.
     folder: Option<&'a Path>,
     /// Every node of the tree, including the ones that no longer have a name.
     nodes: Vec<Node>,
@@ -40,7 +42,7 @@ pub(super) struct Tree<'a> {
 
 struct Node {
     file: ImageFile,
-    /// The node of each name, with the last layer that has it.
+    /// For each name in a directory, the index of its node and the last layer that contained it.
     entries: BTreeMap<String, (usize, usize)>,
 }
 
@@ -63,9 +65,10 @@ impl<'a> Tree<'a> {
             return Err(ImageError::TooDeep);
         }
         self.added += 1;
-        let (path, target) =
-            (checked(&entry.path_bytes())?, checked(&entry.link_name_bytes().unwrap_or_default())?);
-        let (kind, mut names) = (entry.header().entry_type(), names_of(&path));
+        let path = checked(&entry.path_bytes())?;
+        let target = checked(&entry.link_name_bytes().unwrap_or_default())?;
+        let kind = entry.header().entry_type();
+        let mut names = names_of(&path);
         let name = match names.pop() {
             _ if kind.is_pax_global_extensions() => return Ok(()),
             Some(name) => name,
@@ -152,19 +155,21 @@ impl<'a> Tree<'a> {
     }
 
     fn set_attributes(&mut self, node: usize, entry: &LayerEntry<'_, '_>) -> Result<()> {
-        let (header, kind) = (entry.header(), self.kind(node));
+        let header = entry.header();
+        let kind = self.kind(node);
         let file = &mut self.nodes[node].file;
         file.mode = kind | if kind == LINK { 0o777 } else { header.mode()? & 0o7777 };
-        let [user, group, time] =
-            [header.uid(), header.gid(), header.mtime()].map(|field| field.unwrap_or(0) as u32);
-        (file.owner, file.time) = ([user, group], time);
+        file.owner = [header.uid().unwrap_or(0) as u32, header.gid().unwrap_or(0) as u32];
+        file.time = header.mtime().unwrap_or(0) as u32;
         Ok(())
     }
 
-    /// Follows links inside the image. With `creates`, the directories on the way belong to this layer.
+    /// Resolves a path to a directory, following links inside the image. With `creates`, missing directories are
+    /// created, and all on the way count as part of this layer.
     fn directory(&mut self, names: &[&str], creates: bool) -> Option<usize> {
         let mut pending = Vec::from_iter(names.iter().rev().map(|name| (*name).to_owned()));
-        let (mut way, mut links) = (Vec::new(), 0);
+        let mut way = Vec::new();
+        let mut links = 0;
         while let Some(name) = pending.pop() {
             if matches!(name.as_str(), "" | "." | "..") {
                 way.pop_if(|_| name == "..");
@@ -194,14 +199,16 @@ impl<'a> Tree<'a> {
 
     fn linked(&mut self, target: &str) -> Option<usize> {
         let mut names = names_of(target);
-        let (name, directory) = (names.pop()?, self.directory(&names, false)?);
+        let name = names.pop()?;
+        let directory = self.directory(&names, false)?;
         Some(self.nodes[directory].entries.get(name)?.0).filter(|node| self.kind(*node) != DIRECTORY)
     }
 
-    /// A whiteout removes only what the lower layers have, wherever it stands in its own.
+    /// Applies a whiteout. It removes only what comes from lower layers, wherever it appears within its own layer.
     fn white_out(&mut self, directory: &[&str], whiteout: &str) {
         let Some(directory) = self.directory(directory, false) else { return };
-        let (name, entries) = (&whiteout[WHITEOUT.len()..], &mut self.nodes[directory].entries);
+        let name = &whiteout[WHITEOUT.len()..];
+        let entries = &mut self.nodes[directory].entries;
         let mut pending = match entries.get(name) {
             _ if whiteout == OPAQUE => vec![directory],
             Some((node, layer)) if *layer == self.layer => vec![*node],
@@ -226,11 +233,15 @@ fn checked(path: &[u8]) -> Result<String> {
     Ok(text_of(path))
 }
 
-/// Each `..` removes the name before it, if there is one.
+/// Splits a path into names. Each `..` removes the name before it, if there is one.
 fn names_of(path: &str) -> Vec<&str> {
     let mut names = Vec::new();
     for name in path.split('/').filter(|name| !matches!(*name, "" | ".")) {
-        if name == ".." { _ = names.pop() } else { names.push(name) }
+        if name == ".." {
+            names.pop();
+        } else {
+            names.push(name);
+        }
     }
     names
 }

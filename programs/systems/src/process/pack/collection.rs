@@ -22,7 +22,7 @@ pub struct Collection {
 }
 
 impl Collection {
-    /// The strings are the paths of the system file and of its old version.
+    /// Collects what a run's `lookups` found. `new` and `old` are the paths of the system file and of its old version.
     pub fn of(
         (new, old): (&str, Option<&str>),
         lookups: &BTreeSet<(Version, Lookup)>,
@@ -34,8 +34,8 @@ impl Collection {
             let own = lookups.iter().filter(|(other, _)| *other == version).map(|(_, lookup)| lookup);
             PackedSystem::of(file, own, &mut numbers, &mut secrets)
         };
-        let (system, old_system) =
-            (collect(new, Version::New)?, old.map(|old| collect(old, Version::Old)).transpose()?);
+        let system = collect(new, Version::New)?;
+        let old_system = old.map(|old| collect(old, Version::Old)).transpose()?;
         let mut files = vec![PathBuf::new(); numbers.len()];
         numbers.into_iter().for_each(|(path, number)| files[number] = path);
         let sizes = files.iter().map(|path| Ok(path.metadata()?.len())).collect::<io::Result<_>>()?;
@@ -64,7 +64,7 @@ impl Collection {
             .collect()
     }
 
-    /// `saved` is the folder of the saved failure.
+    /// Writes the pack to `file`. `saved` is the folder of the saved failure.
     pub fn write(&self, saved: &Path, file: &mut dyn Write) -> io::Result<()> {
         let mut encoder = zstd::Encoder::new(file, COMPRESSION_LEVEL)?;
         encoder.include_checksum(true)?;

@@ -1,4 +1,4 @@
-//! A pack is one file with a failure of a system file, and with all that its run has learnt from real files.
+//! A pack is a single file that holds a failure of a system file, and everything that its run learned from real files.
 //!
 //! It is a tar archive, compressed with zstd: first the [`Index`], then the files of the saved failure, then the bytes of each input,
 //! named by a number. Paths and links are only data in the index, from which hosts answer. So unpacking creates none of them.
@@ -36,7 +36,7 @@ struct Index {
     /// The system given with `--upgrade-from`.
     old_system: Option<PackedSystem>,
     checks: Checks,
-    /// The bytes of each input, by its number.
+    /// The size of each input in bytes, by its number.
     sizes: Vec<u64>,
 }
 

@@ -11,7 +11,7 @@ use std::io::{self, Read};
 use std::path::Path;
 use tempfile::TempDir;
 
-/// An archive ends with zeros.
+/// The most padding that may follow the last entry. A tar archive ends with zeros.
 const PADDING_MAX: u64 = 64 << 10;
 
 #[derive(Debug)]
@@ -62,7 +62,8 @@ impl Unpacked {
         let mut builder = tempfile::Builder::new();
         #[cfg(unix)]
         builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
-        let (folder, mut bytes_left) = (builder.prefix("seaworthy-pack-").tempdir()?, BYTES_MAX);
+        let folder = builder.prefix("seaworthy-pack-").tempdir()?;
+        let mut bytes_left = BYTES_MAX;
         let inputs = index.sizes.iter().enumerate().map(|(number, size)| (number.to_string(), Some(*size)));
         for (name, size) in SAVED.map(|name| (name.to_owned(), None)).into_iter().chain(inputs) {
             let mut entry = next(&name, bytes_left)?;
@@ -73,7 +74,7 @@ impl Unpacked {
                 return Err(io::Error::other(format!("its file {name} has the wrong size")));
             }
         }
-        // The decoder compares its checksum at the end.
+        // Reading to the end also makes the decoder verify its checksum.
         if entries.next().transpose()?.is_some()
             || io::copy(&mut archive.into_inner().take(PADDING_MAX), &mut io::sink())? == PADDING_MAX
         {
@@ -113,10 +114,13 @@ impl Index {
             return Err(too_large());
         }
         for PackedSystem { inputs, .. } in index.systems() {
-            for (path, number) in inputs.contents.iter().filter_map(|(path, number)| Some((path, (*number)?)))
-            {
-                if !matches!(inputs.entries.get(path), Some(Entry::File { size, .. }) if index.sizes.get(number) == Some(size))
-                {
+            for (path, number) in &inputs.contents {
+                let Some(number) = number else { continue };
+                let has_listed_size = match inputs.entries.get(path) {
+                    Some(Entry::File { size, .. }) => index.sizes.get(*number) == Some(size),
+                    _ => false,
+                };
+                if !has_listed_size {
                     return Err(io::Error::other(format!("its index contradicts itself about {path}")));
                 }
             }

@@ -1,4 +1,5 @@
-//! Checks the keys of containers, and completes them: a role takes what it lacks from the whole file, and then from its image.
+//! Validates the container settings of a system file, and fills in the missing ones. A role inherits them from the top
+//! level of the file, and then from its image.
 
 use super::Mistake;
 use super::document::Document;
@@ -16,19 +17,19 @@ use std::path::{Component, Path};
 
 const MOUNTS_MAX: usize = 200;
 
-/// A mistake at a key of a role, or else at that of the whole file.
+/// A mistake at one key, which is looked up in the role first and then at the top level of the file.
 struct Problem {
     key: &'static str,
     message: String,
     help: String,
 }
 
-/// Where the files of containers are.
+/// Finds the real files that containers use.
 struct Files<'a> {
     folder: &'a Path,
-    /// See [`PackedInputs::images`]. With a pack, no real file counts.
+    /// The images of a pack, which replace all real files. See [`PackedInputs::images`].
     packed: Option<BTreeMap<String, Image>>,
-    /// What counts as each image, if the images are not saved yet.
+    /// A placeholder for every image, if the images have not been saved yet.
     stand_in: Option<&'a Image>,
     images: Images,
 }
@@ -43,7 +44,7 @@ pub(super) fn complete(document: &mut Document<'_>, stand_in: Option<&Image>) ->
     })
 }
 
-/// An error has the position of its role.
+/// Completes every role, and then the top level. An error comes with the index of its role.
 fn complete_all(commands: &mut Commands, stand_in: Option<&Image>) -> Result<(), (Option<usize>, Problem)> {
     let read = |path: &Path| serde_json::from_slice::<PackedInputs>(&std::fs::read(path).ok()?).ok();
     let packed = commands.packed_inputs.as_deref().map(|path| read(path).unwrap_or_default().images);
@@ -62,7 +63,8 @@ fn complete_all(commands: &mut Commands, stand_in: Option<&Image>) -> Result<(),
             role.start = command_of(own);
         }
         if role.service.is_suite() {
-            // The checks of the file and of the image ask a server, which does not run.
+            // A suite needs no readiness check. The checks of the file and of the image ask a server, which does not
+            // run there.
             role.service.ready.get_or_insert(CommandLine::Arguments(Vec::new()));
         }
         if role.service.ready.is_none() && commands.ready.is_none() && !role.service.job {
@@ -85,17 +87,17 @@ fn complete_all(commands: &mut Commands, stand_in: Option<&Image>) -> Result<(),
     Ok(())
 }
 
-/// The images of the nodes. `commands` must be complete.
+/// The images that the nodes use. `commands` must already be complete.
 pub(super) fn used_images(commands: &Commands) -> BTreeSet<UsedImage> {
-    let of_roles = commands.roles.iter().map(|role| (role.name.as_str(), &role.container));
+    let roles = commands.roles.iter().map(|role| (role.name.as_str(), &role.container));
     let used = |(role, container): (&str, &Container)| {
         let id = container.unpacked.as_ref()?.folder.file_name()?.to_string_lossy().into_owned();
         let name =
             container.image.clone().or_else(|| Some(container.root.as_ref()?.display().to_string()))?;
         Some(UsedImage { role: role.to_owned(), name, id })
     };
-    let of_file = commands.roles.is_empty().then_some(("", &commands.container));
-    of_roles.chain(of_file).filter_map(used).collect()
+    let top_level = commands.roles.is_empty().then_some(("", &commands.container));
+    roles.chain(top_level).filter_map(used).collect()
 }
 
 /// All nodes that share a volume must find the same files in it.
@@ -116,6 +118,7 @@ fn check_sources_of_volumes(roles: &[Role]) -> Result<(), (Option<usize>, Proble
     Ok(())
 }
 
+/// Fills in what a role's `own` container lacks from the `whole` file's.
 fn inheriting(own: Container, whole: Container) -> Container {
     Container {
         unpacked: None,
@@ -163,20 +166,23 @@ fn health_check_of(container: &Container) -> Option<CommandLine> {
     }
 }
 
-/// In microseconds. Docker merges a health check field by field, so this also limits a command that replaces that of the image.
+/// The timeout of the image's health check, in microseconds. Docker merges a health check field by field, so this also
+/// limits a command that replaces the image's.
 fn health_timeout_of(container: &Container) -> Option<u64> {
     let timeout = container.unpacked.as_ref()?.config.healthcheck.as_ref()?.timeout?;
     let nanoseconds = u64::try_from(timeout).ok().filter(|time| 0 < *time)?;
     Some(nanoseconds.min(MAX_SPAN.0).div_ceil(1_000))
 }
 
-/// A volume of an image shows the image's files and keeps its changes, even inside another mount. Elsewhere the root does both.
+/// Adds a mount for each of the image's volumes that lies inside another mount. Such a volume must still show the
+/// image's files and keep its changes, which elsewhere the root does.
 fn add_nested_volumes(container: &mut Container) {
     let paths = container.uncovered_volumes();
     let Some(mounts) = &mut container.mounts else { return };
     for (number, path) in (1..).zip(paths) {
         if mounts.iter().any(|mount| path.starts_with(&mount.target)) {
-            let (target, volume) = (path.to_string_lossy().into_owned(), Some(format!("of-image.{number}")));
+            let target = path.to_string_lossy().into_owned();
+            let volume = Some(format!("of-image.{number}"));
             mounts.push(Mount { target, volume, per_node: true, ..Mount::default() });
         }
     }
@@ -236,41 +242,34 @@ impl Files<'_> {
         })
     }
 
+    /// What is wrong with a mount, as the end of a sentence about it.
     fn problem_of(&self, mount: &Mount, earlier: &[Mount]) -> Option<String> {
-        let (target, kinds) = (
-            Path::new(&mount.target),
-            [mount.source.is_some() || mount.volume.is_some(), mount.tmpfs, mount.file.is_some()],
-        );
+        let target = Path::new(&mount.target);
+        let kinds = [mount.source.is_some() || mount.volume.is_some(), mount.tmpfs, mount.file.is_some()];
         let source =
             mount.source.as_ref().map(|source| self.folder.join(source)).filter(|_| self.packed.is_none());
-        Some(
-            if !target.has_root()
-                || target.parent().is_none()
-                || target.components().any(|part| part == Component::ParentDir)
-            {
-                "needs an absolute `target` below /, without `..`".into()
-            } else if target == Path::new("/dev") || target.starts_with("/proc") {
-                "would hide files that the host needs".into()
-            } else if kinds.into_iter().filter(|is_set| *is_set).count() != 1 {
-                "needs exactly one of `source`, `volume`, `tmpfs` and `file`, or else a `volume` with its `source`".into()
-            } else if mount.per_node && mount.volume.is_none() {
-                "sets `per_node`, which applies only to a `volume`".into()
-            } else if earlier.iter().any(|other| Path::new(&other.target) == target) {
-                "has the same `target` as another mount".into()
-            } else if mount.volume.is_some() && earlier.iter().any(|other| other.volume == mount.volume) {
-                "has the same `volume` as another mount".into()
-            } else if mount.volume.as_ref().is_some_and(|name| name.contains('/') || 200 < name.len()) {
-                "needs a `volume` name of at most 200 bytes with no slashes; to mount a path, use `source`"
-                    .into()
-            } else if MOUNTS_MAX <= earlier.len() {
-                format!("exceeds the limit of {MOUNTS_MAX} mounts")
-            } else {
-                format!(
-                    "refers to {}, which is not a file or folder",
-                    source.filter(|path| !path.is_dir() && !path.is_file())?.display()
-                )
-            },
-        )
+        let has_parent_step = target.components().any(|part| part == Component::ParentDir);
+        let problem = if !target.has_root() || target.parent().is_none() || has_parent_step {
+            "needs an absolute `target` below /, without `..`".into()
+        } else if target == Path::new("/dev") || target.starts_with("/proc") {
+            "would hide files that the host needs".into()
+        } else if kinds.into_iter().filter(|is_set| *is_set).count() != 1 {
+            "needs exactly one of `source`, `volume`, `tmpfs` and `file`, or else a `volume` with its `source`".into()
+        } else if mount.per_node && mount.volume.is_none() {
+            "sets `per_node`, which applies only to a `volume`".into()
+        } else if earlier.iter().any(|other| Path::new(&other.target) == target) {
+            "has the same `target` as another mount".into()
+        } else if mount.volume.is_some() && earlier.iter().any(|other| other.volume == mount.volume) {
+            "has the same `volume` as another mount".into()
+        } else if mount.volume.as_ref().is_some_and(|name| name.contains('/') || 200 < name.len()) {
+            "needs a `volume` name of at most 200 bytes with no slashes; to mount a path, use `source`".into()
+        } else if MOUNTS_MAX <= earlier.len() {
+            format!("exceeds the limit of {MOUNTS_MAX} mounts")
+        } else {
+            let missing = source.filter(|path| !path.is_dir() && !path.is_file())?;
+            format!("refers to {}, which is not a file or folder", missing.display())
+        };
+        Some(problem)
     }
 }
 

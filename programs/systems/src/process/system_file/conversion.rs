@@ -1,4 +1,5 @@
-//! Checks a document against the JSON Schema of system files, and turns it into JSON. The remedies are the schema's examples.
+//! Validates a parsed system file against its JSON Schema, and converts it from TOML to JSON. An error suggests the
+//! schema's example for its key.
 
 use super::Mistake;
 use super::schema::{SCHEMA, example, is_of_top, takes_text};
@@ -11,7 +12,7 @@ use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// An hour, in microseconds.
+/// The longest duration that a system file accepts: one hour, in microseconds.
 const TIME_MAX: u64 = 3_600_000_000;
 
 pub(super) fn convert(document: &DeTable<'_>) -> Result<Value, Vec<Mistake>> {
@@ -20,7 +21,7 @@ pub(super) fn convert(document: &DeTable<'_>) -> Result<Value, Vec<Mistake>> {
     if converter.mistakes.is_empty() { Ok(fields) } else { Err(converter.mistakes) }
 }
 
-/// The remedy for a key of the top level in a table. In TOML, all keys below a header belong to its table.
+/// The remedy for a top-level key that was found inside a table. In TOML, all keys below a header belong to its table.
 pub(super) fn move_up(key: &str) -> String {
     format!("move `{key}` above the first table header")
 }
@@ -30,7 +31,7 @@ struct Converter {
 }
 
 impl Converter {
-    /// `path` has the keys that lead to the value, with dots between them.
+    /// Converts one value, and records its mistakes. `path` holds the keys that lead to it, separated by dots.
     fn value(&mut self, value: &Spanned<DeValue<'_>>, schema: &Value, path: &str) -> Value {
         let span = value.span();
         if let DeValue::Datetime(date) = value.get_ref()
@@ -122,13 +123,16 @@ impl Converter {
         let known = Vec::from_iter(
             schema["properties"].as_object().into_iter().flat_map(Map::keys).map(String::as_str),
         );
-        let (mut fields, mut misspelled) = (Map::new(), Vec::new());
+        let mut fields = Map::new();
+        let mut misspelled = Vec::new();
         for (key, value) in table {
             let name: &str = key.get_ref();
-            let of_value = schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);
-            let is_of_top = !path.is_empty() && is_of_top(name);
-            let is_no_text = takes_text(of_value) && !value.get_ref().is_str();
-            if *of_value == false || is_of_top && is_no_text && !known.contains(&name) {
+            let value_schema = schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);
+            let is_top_level = !path.is_empty() && is_of_top(name);
+            let is_no_text = takes_text(value_schema) && !value.get_ref().is_str();
+            // A table with free names would accept a misplaced top-level key, unless its value has the wrong type.
+            let is_misplaced = is_top_level && is_no_text && !known.contains(&name);
+            if *value_schema == false || is_misplaced {
                 misspelled.extend(right_spelling(name, &known));
                 let help = match right_spelling(name, &known) {
                     _ if ["tls", "ssl", "https"].iter().any(|start| name.starts_with(start)) => {
@@ -136,13 +140,13 @@ impl Converter {
                             .into()
                     }
                     _ if name == "value" && known.contains(&"answer") => "write `answer`".into(),
-                    _ if is_of_top => move_up(name),
+                    _ if is_top_level => move_up(name),
                     Some(right) => format!("write `{right}`"),
                     None => format!("the keys are: {}", known.join(", ")),
                 };
                 self.mistakes.push(Mistake::at(key.span(), format!("unknown key `{}`", below(name)), help));
             } else {
-                fields.insert(name.to_owned(), self.value(value, of_value, &below(name)));
+                fields.insert(name.to_owned(), self.value(value, value_schema, &below(name)));
             }
         }
         for name in names(&schema["required"]) {
@@ -153,6 +157,7 @@ impl Converter {
         fields.into()
     }
 
+    /// Records a mistake, and returns null in place of the value.
     fn wrong(&mut self, span: Range<usize>, path: &str, how: &str) -> Value {
         let help = format!("for example: {}", example(path));
         self.mistakes.push(Mistake::at(span, format!("`{path}` {how}"), help));
@@ -181,7 +186,8 @@ fn microseconds(text: &str) -> Option<u64> {
     u64::try_from(time.as_micros()).ok().filter(|time| (1..=TIME_MAX).contains(time))
 }
 
-/// The microseconds from 1970 to 23:00 of a day. At that hour, a certificate that was made on the same day is valid already.
+/// The microseconds from 1970 to 23:00 on a day. By that hour, a certificate that was made on the same day is already
+/// valid.
 fn start_of_run_on(day: &str) -> Option<u64> {
     let nanoseconds = nanoseconds_since_1970(&format!("{day}T23:00:00Z"))?;
     ("1971-01-01"..="2099-12-31").contains(&day).then_some(nanoseconds / 1_000)

@@ -1,4 +1,5 @@
-//! Turns the keys of a valid system file into the fields of `hello`.
+//! Derives the `hello` message, in which a system declares itself to the simulator, from the keys of a valid system
+//! file.
 
 use super::keys::Keys;
 use super::{overridden_settings, services, workloads};
@@ -10,20 +11,20 @@ use seaworthy_wire::process_end::FINISHED;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The operations of a file without workloads that need no description, with their commands.
+/// The operations that a file without workloads may use without describing them, each with its command template.
 pub(super) const BUILT_IN: [(&str, &str); 3] = [
     ("read", r#"{"type":"read","key":"$key"}"#),
     ("write", r#"{"type":"write","key":"$key","value":"$random"}"#),
     ("cas", r#"{"type":"cas","key":"$key","from":"$small","to":"$small"}"#),
 ];
 
-/// The revision of the protocol of servers that a host speaks.
+/// The revision of the server protocol that a host speaks.
 const REVISION: u64 = 5;
 
 pub(super) fn of(keys: &Keys, idle_checks: &BTreeMap<&str, Excuse>) -> Value {
     let host = &keys.host;
     let mut hello = without_nulls(json!(keys.hello));
-    // Two versions of a system may differ in the command of a property.
+    // A property's command is left out, because it may differ between two versions of a system.
     let property = |Property { name, holds, .. }: &Property| json!({"name": name, "holds": holds});
     set_list(
         &mut hello,
@@ -32,8 +33,10 @@ pub(super) fn of(keys: &Keys, idle_checks: &BTreeMap<&str, Excuse>) -> Value {
     );
     set_list(&mut hello, "properties", host.properties.iter().map(property));
     declare_stalls(&mut hello, host);
-    (hello["protocol"], hello["server"]) = (1.into(), server(keys));
-    (hello["guarantee"], hello["clients"]) = (json!(host.guarantee), host.has_clients().into());
+    hello["protocol"] = 1.into();
+    hello["server"] = server(keys);
+    hello["guarantee"] = json!(host.guarantee);
+    hello["clients"] = host.has_clients().into();
     if host.has_clients() && !host.has_workloads {
         hello["commands"] = templates(keys).into();
     }
@@ -90,7 +93,7 @@ fn server(keys: &Keys) -> Value {
     if host.has_workloads {
         server["workloads"] = workloads::declared(&keys.workloads, host).into();
     }
-    // Such a property is judged only once its check has given a result, like an assertion once it is reached.
+    // A watched property is treated like an assertion: it is judged only once its check has given a result.
     let watched = host.properties.iter().filter(|it| !it.is_eventual()).map(|it| &it.name);
     let assertions =
         BTreeSet::from_iter(keys.assertions.iter().chain(host.forbidden_lines.keys()).chain(watched));
@@ -106,19 +109,21 @@ fn server(keys: &Keys) -> Value {
     server
 }
 
-/// Whether an operation starts a process each time. That of `subscribe` serves many.
+/// Whether some operation starts a new process each time. `subscribe` doesn't count, because its process serves many
+/// operations.
 pub(super) fn starts_processes(host: &Commands) -> bool {
     host.operations
         .iter()
         .any(|(name, task)| task.command().is_some() && !(host.has_workloads && name == "subscribe"))
 }
 
-/// The variables for the fields of an operation, and those of them without which it cannot do its job.
+/// Returns the variables that carry an operation's fields, and the subset that it must use to do its job.
 pub(super) fn fields_of(keys: &Keys, name: &str) -> (Vec<String>, Vec<String>) {
     let row = workloads::operation_named(name).filter(|_| !keys.host.has_own_operations());
     let mut fields = Vec::from_iter(row.iter().flat_map(|row| row.fields).map(|field| field.to_uppercase()));
-    // The key of an append only spreads the entries, a client may know what it has taken, and `commands` may fix the key.
-    // A lock may have a fixed lease, and know its holder by the owner or by the token.
+    // Some fields are optional. The key of an append only spreads the entries, a client may know what it has taken, and
+    // `commands` may fix the key. A lock may have a fixed lease, and may identify its holder by either the owner or the
+    // token.
     let is_required = |field: &&String| match (name, field.as_str()) {
         (_, "WAIT_MS" | "LEASE_MS" | "OWNER" | "TOKEN") | ("append", "KEY") | ("confirm", _) => false,
         (_, "KEY") => keys.commands.is_none(),
@@ -141,7 +146,7 @@ fn without_nulls(mut object: Value) -> Value {
     object
 }
 
-/// An empty list is left out.
+/// Sets a field to a list, unless the list is empty.
 fn set_list(object: &mut Value, field: &str, items: impl Iterator<Item = impl Into<Value>>) {
     let items = Vec::from_iter(items.map(Into::into));
     if !items.is_empty() {
@@ -149,7 +154,8 @@ fn set_list(object: &mut Value, field: &str, items: impl Iterator<Item = impl In
     }
 }
 
-/// The simulator knows stalls only as fault points, so `unsupported_faults` must not pass them on.
+/// Declares the fault points and the unsupported faults. The simulator knows stalls only as fault points, so they must
+/// not appear among the unsupported faults.
 fn declare_stalls(hello: &mut Value, host: &Commands) {
     let own = host.fault_points.iter().map(String::as_str);
     let stalls = host.stall_points(None);

@@ -1,4 +1,5 @@
-//! A system file whose keys have the right types, with the place of each key in the text.
+//! A parsed system file whose keys have the right types. It remembers where each key is in the text, so that errors can
+//! point there.
 
 use super::Mistake;
 use super::conversion::convert;
@@ -11,7 +12,7 @@ use std::path::Path;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// Another name for the fault `crash`, which is easily taken for a crash of the program.
+/// An alias for the fault `crash`, whose name is easily mistaken for a crash of the program.
 const POWER_LOSS: &str = "power_loss";
 
 pub(super) struct Document<'a> {
@@ -20,7 +21,7 @@ pub(super) struct Document<'a> {
 }
 
 impl<'a> Document<'a> {
-    /// `path` is the real path of the file.
+    /// Parses a system file's `text`. `path` is its real path.
     pub(super) fn parse(text: &'a str, path: &Path) -> Result<Self, Vec<Mistake>> {
         let table = DeTable::parse(text).map(Spanned::into_inner).map_err(|error| {
             let help = "the file must be valid TOML: put each command in quotes, such as start = 'my-server --dir \
@@ -32,9 +33,9 @@ impl<'a> Document<'a> {
         host.path = path.to_string_lossy().into_owned();
         host.project.clone_from(&keys.hello.name);
         host.folder = path.parent().unwrap_or(path).to_owned();
-        let of_roles = host.roles.iter_mut().map(|role| &mut role.service.unsupported_faults);
+        let role_faults = host.roles.iter_mut().map(|role| &mut role.service.unsupported_faults);
         for name in
-            of_roles.chain([&mut host.unsupported_faults]).flatten().filter(|name| *name == POWER_LOSS)
+            role_faults.chain([&mut host.unsupported_faults]).flatten().filter(|name| *name == POWER_LOSS)
         {
             FaultKind::Crash.name().clone_into(name);
         }
@@ -55,7 +56,7 @@ impl<'a> Document<'a> {
         self.find(path).is_some()
     }
 
-    /// The bytes of the last key of a path; the start of the file if there is no such key.
+    /// The byte range of the last key in `path`, or the start of the file if there is no such key.
     pub(super) fn key(&self, path: &[&str]) -> Range<usize> {
         let span = || {
             let (last, parents) = path.split_last()?;

@@ -1,5 +1,5 @@
-//! All keys of a system file. The comment of a key is its description in the schema, and its example is the remedy for a mistake.
-//! Times are microseconds.
+//! Defines all keys of a system file. A key's doc comment becomes its description in the schema, and its example is
+//! suggested after a mistake. All times are in microseconds.
 
 use super::workloads;
 use schemars::JsonSchema;

@@ -1,5 +1,7 @@
-//! A system file as a system: a TOML file with the commands that run a system, and with its declarations. `docs/programs.md` is the
-//! guide. The program `seaworthy` is the host of its Linux programs, and gets only the commands.
+//! Loads a system file, which is a TOML file with a system's commands and declarations, and starts it as a
+//! [`ProcessSystem`]. `docs/programs.md` is the guide.
+//!
+//! The `seaworthy` program itself acts as the host that runs the Linux programs. It receives only the commands.
 #![allow(clippy::disallowed_methods, reason = "the environment names the program; no run sees it")]
 
 mod text;
@@ -42,11 +44,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-/// The first argument with which `seaworthy` is a host.
+/// The first argument that makes `seaworthy` act as a host.
 #[doc(hidden)]
 pub const HOST_ARGUMENT: &str = "linux-host";
 
-/// The default for the time of one step. A runtime may compile for seconds before it first waits.
+/// The default time limit for one step. A runtime may compile for seconds before it first waits.
 pub const FILE_TIMEOUT: Duration = Duration::from_secs(20);
 
 const CODE: &str = "E0401";
@@ -69,7 +71,7 @@ pub struct SystemFile {
     pub timeout: Duration,
     /// Whether each system call is a line of the log.
     pub traces_calls: bool,
-    /// With it, `path` is only a name for messages.
+    /// The file's content, if it comes from a pack. `path` is then only a name for messages.
     pub packed: Option<PackedFile>,
 }
 
@@ -110,9 +112,9 @@ struct Content {
 #[derive(Debug)]
 struct Mistake {
     message: String,
-    /// What would be right.
+    /// The suggested remedy.
     help: String,
-    /// The bytes of the text; `None` if the file has no text.
+    /// The byte range in the file's text, or `None` if the text could not be read.
     span: Option<Range<usize>>,
 }
 
@@ -132,7 +134,8 @@ impl SystemFile {
         files
     }
 
-    /// The variable `SEAWORTHY` names the `seaworthy` program, for a `Sweep` of a system file and for the SDKs' tests.
+    /// Loads the file and starts its host. A program other than `seaworthy`, such as a test that uses `Sweep` or an
+    /// SDK, finds the host through the `SEAWORTHY` variable.
     pub fn start(&self) -> Result<ProcessSystem, FileError> {
         let content = Content::read(&self.path, self.packed.as_ref())?;
         let files = Arc::new(self.real_files(&content));
@@ -175,10 +178,12 @@ impl SystemFile {
     }
 }
 
-/// The JSON of the commands, or the path of a file that has it for as long as this process lives.
+/// Returns what to pass to the host: the JSON of the commands itself, or the path of a file that holds it while this
+/// process lives.
 #[cfg_attr(not(unix), expect(unused_variables, reason = "no host runs there"))]
 fn passable(commands: String, has_secrets: bool) -> io::Result<String> {
-    // Every user can see the arguments of a program. Linux also limits each to 128 KiB, and `hello` is in the same one.
+    // A file is safer, because every user can see a program's arguments. Linux also limits each argument to 128 KiB,
+    // which the commands share with `hello`.
     #[cfg(unix)]
     if has_secrets || 64 << 10 < Shell::Posix.word(&commands).len() {
         use std::io::Write;
@@ -190,8 +195,8 @@ fn passable(commands: String, has_secrets: bool) -> io::Result<String> {
     Ok(commands)
 }
 
-/// Loads a text as the file at this real path would be loaded, before its images are saved. Each image is taken to have a command and
-/// a health check. `secrets` is the text of the file that its `secrets` key names.
+/// Validates a system file's `text` before its images are saved. Each image is assumed to have a command and a health
+/// check. `secrets` is the text of the file that the `secrets` key names.
 pub(crate) fn check_without_images(
     name: &str,
     text: &str,
@@ -212,7 +217,7 @@ fn refusal(name: &str, text: &str, mut mistakes: Vec<Mistake>) -> Diagnostics {
     Diagnostics::of_other_file(name, text, mistakes.into_iter().map(|mistake| mistake.with_code(CODE)))
 }
 
-/// What a pack holds of a system file.
+/// The text and the real path of a system file, which a pack stores.
 pub(crate) fn text_and_real_path(name: &str) -> Result<(String, PathBuf), String> {
     text::read(Path::new(name)).map_err(|mistake| format!("{name}: {}", mistake.message))
 }
@@ -247,7 +252,7 @@ impl Content {
         Self::of(text, Document::parse(text, path)?, None, None)
     }
 
-    /// With a `stand_in`, that counts as each image. With `secrets`, that counts as the text of the secrets file.
+    /// Validates a document. A `stand_in` replaces every image, and `secrets` replaces the text of the secrets file.
     fn of(
         text: &str,
         mut document: Document<'_>,
@@ -260,9 +265,9 @@ impl Content {
         if !mistakes.is_empty() {
             return Err(mistakes);
         }
-        let of_requests = requests::check(&document);
-        if !of_requests.mistakes.is_empty() {
-            return Err(of_requests.mistakes);
+        let request_findings = requests::check(&document);
+        if !request_findings.mistakes.is_empty() {
+            return Err(request_findings.mistakes);
         }
         let hello = declaration::of(&document.keys, &warnings::idle_checks(&document));
         // A field of `hello` has the name of its key.
@@ -273,10 +278,10 @@ impl Content {
                 "`seaworthy explain system-file` describes the keys",
             )]);
         }
-        // They rest on the real scripts beside the file.
+        // The warnings depend on the real scripts beside the file, which a pack doesn't have.
         let mut warnings =
             if document.keys.host.packed_inputs.is_none() { warnings::check(&document) } else { Vec::new() };
-        warnings.extend(of_requests.warnings);
+        warnings.extend(request_findings.warnings);
         let allows_breakpoints = document.keys.code_coverage != Some(false);
         Ok(Self {
             text: text.to_owned(),

@@ -12,7 +12,7 @@ pub(super) fn places(commands: &Commands) -> BTreeMap<&str, Vec<String>> {
     all.filter(|(_, places)| !places.is_empty()).collect()
 }
 
-/// An override is no error, because one role may be meant to keep a fixed value.
+/// Warns about each overridden setting. It is not an error, because one role may be meant to keep a fixed value.
 pub(super) fn warnings(document: &Document<'_>) -> Vec<Mistake> {
     let warning = |(name, places): (&str, Vec<String>)| {
         Mistake::at(

@@ -1,4 +1,5 @@
-//! What the requests of a system file must keep besides its schema.
+//! Validates the requests in a system file, which are the operations written as HTTP, Redis or PostgreSQL messages. It
+//! checks what the schema can't express.
 
 use super::Mistake;
 use super::declaration::fields_of;
@@ -9,11 +10,11 @@ use seaworthy_wire::requests::{Body, Message, Protocol, Request, Statement, Synt
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The variables that each request has.
-const OF_ALL: [&str; 5] = ["ID", "IP", "IDS", "IPS", "BUGS"];
+/// The variables that every request can use.
+const COMMON_VARIABLES: [&str; 5] = ["ID", "IP", "IDS", "IPS", "BUGS"];
 
-/// The keys that only some operations can have.
-const OWNERS: [(&str, &[&str]); 6] = [
+/// The keys that only some operations can have, each with those operations.
+const RESTRICTED_KEYS: [(&str, &[&str]); 6] = [
     ("if_missing", &["cas"]),
     ("mismatch", &["cas", "acquire", "renew"]),
     ("read", &["transaction"]),
@@ -67,8 +68,9 @@ pub(super) fn check(document: &Document<'_>) -> Findings {
 struct Checker<'a> {
     document: &'a Document<'a>,
     findings: Findings,
-    /// The variables of the current request besides [`OF_ALL`], and those that it uses.
+    /// The variables that the current request can use, besides [`COMMON_VARIABLES`].
     given: Vec<String>,
+    /// The variables that the current request does use.
     used: BTreeSet<String>,
 }
 
@@ -83,10 +85,13 @@ impl Checker<'_> {
             let help = "write a command that keeps running and prints a line for each entry";
             return self.at_key(path, "`subscribe` cannot be a request", help);
         }
-        let is_of_user = path[0] == "operations" && keys.host.has_own_operations();
-        for (key, owners) in OWNERS {
-            let is_allowed =
-                if is_of_user { ["missing", "equals"].contains(&key) } else { owners.contains(&name) };
+        let is_custom_operation = path[0] == "operations" && keys.host.has_own_operations();
+        for (key, owners) in RESTRICTED_KEYS {
+            let is_allowed = if is_custom_operation {
+                ["missing", "equals"].contains(&key)
+            } else {
+                owners.contains(&name)
+            };
             if !is_allowed && self.document.has_path(&below(path, key)) {
                 let help = format!("remove it; it applies only to: {}", owners.join(", "));
                 self.at_key(&below(path, key), format!("`{key}` does not apply to `{name}`"), help);
@@ -115,6 +120,7 @@ impl Checker<'_> {
         }
     }
 
+    /// Checks the `read` and `append` statements of a transaction, which `$ACCESSES` stands for.
     fn accesses(&mut self, path: &[&str], request: &Request, protocol: Protocol, has_accesses: bool) {
         for (key, text, fields) in
             [("read", &request.read, &["KEY"][..]), ("append", &request.append, &["KEY", "VALUE"])]
@@ -190,7 +196,7 @@ impl Checker<'_> {
         }
     }
 
-    /// `key` has their text.
+    /// Checks the variables in the statements that are written at `key`.
     fn statements(&mut self, path: &[&str], key: &str, statements: &[Statement]) {
         self.used.clear();
         for statement in statements {
@@ -215,7 +221,8 @@ impl Checker<'_> {
 
     fn body(&mut self, path: &[&str], body: Body, template: &Template) {
         self.variables(path, template.variables());
-        // Unlike a number, a word is valid only as a whole value or within a string.
+        // Each variable is filled with a word to test the JSON. Unlike a number, a word is valid only as a whole value
+        // or within a string.
         match (body, serde_json::from_str::<Value>(&template.json(&|_| "x".into()))) {
             (Body::Json, Err(error)) => self.at_value(
                 path,
@@ -252,7 +259,8 @@ impl Checker<'_> {
     fn variables(&mut self, path: &[&str], names: Vec<&str>) {
         for name in names {
             let declared = self.document.keys.host.declared_variables();
-            let known = Vec::from_iter(self.given.iter().chain(declared).map(String::as_str).chain(OF_ALL));
+            let known =
+                Vec::from_iter(self.given.iter().chain(declared).map(String::as_str).chain(COMMON_VARIABLES));
             if self.used.insert(name.to_owned()) && !known.contains(&name) {
                 let help = match right_spelling(name, &known) {
                     Some(meant) => format!("write `${meant}`"),
@@ -266,6 +274,7 @@ impl Checker<'_> {
         }
     }
 
+    /// Warns if the request doesn't use one of the `required` variables.
     fn unused(&mut self, path: &[&str], required: &[String]) {
         let declared =
             Vec::from_iter(self.used.iter().filter_map(|name| self.document.keys.host.variables.get(name)));
@@ -281,7 +290,7 @@ impl Checker<'_> {
         }
     }
 
-    /// The path of keys that stand in a request, or else in `connection`.
+    /// The full path of `keys`, which are either in the request at `path` or else in `connection`.
     fn own_or_shared<'k>(&self, path: &[&'k str], keys: &[&'k str]) -> Vec<&'k str> {
         let own = [path, keys].concat();
         if self.document.has_path(&own) { own } else { [&["connection"], keys].concat() }
@@ -291,15 +300,11 @@ impl Checker<'_> {
         self.findings.mistakes.push(Mistake::at(self.document.key(path), message, help));
     }
 
-    /// Many requests may share one mistake of `connection`.
+    /// Records a mistake at a value, but only once, because many requests may share one mistake in `connection`.
     fn at_value(&mut self, path: &[&str], message: impl Into<String>, help: impl Into<String>) {
         let mistake = Mistake::at(self.document.value(path), message, help);
-        if self
-            .findings
-            .mistakes
-            .iter()
-            .all(|it| (&it.span, &it.message) != (&mistake.span, &mistake.message))
-        {
+        let is_same = |other: &Mistake| other.span == mistake.span && other.message == mistake.message;
+        if !self.findings.mistakes.iter().any(is_same) {
             self.findings.mistakes.push(mistake);
         }
     }

@@ -1,4 +1,4 @@
-//! What a system file must keep besides its schema: the keys that need or exclude each other.
+//! Validates what the schema of a system file can't express, such as keys that require or exclude each other.
 
 use super::conversion::move_up;
 use super::declaration::{BUILT_IN, command_types, starts_processes};
@@ -17,17 +17,19 @@ use seaworthy_wire::commands::services::SuiteCommand;
 use seaworthy_wire::commands::{Commands, Guarantee, Role};
 use std::ops::Range;
 
-/// The longest value that a command gets. Linux limits a variable to 128 KiB.
+/// The longest value that can be passed to a command. Linux limits a variable to 128 KiB.
 const VALUE_SIZE_MAX: u64 = 130_000;
 
-/// The keys of the whole file that no table of free names may use. It must not grow: a file may have a variable named `user`.
+/// The top-level keys that are rejected as names in tables such as `variables`, where they are probably misplaced.
+/// Don't add to this list, because existing files may have a variable named `user`, for example.
 const RESERVED_NAMES: &str = "after_faults client client_timeout date guarantee install leads name ready recovery_time requests root start value";
 
 /// The variables that tell a node who it is.
-const OF_NODES: &str = "ID IP ROLE FAULT_POINTS MEMBER_IDS MEMBER_IPS JOINS";
+const NODE_VARIABLES: &str = "ID IP ROLE FAULT_POINTS MEMBER_IDS MEMBER_IPS JOINS";
 
 pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
-    let (keys, commands) = (&document.keys, &document.keys.host);
+    let keys = &document.keys;
+    let commands = &document.keys.host;
     let mut rules = Rules { document, keys, commands, mistakes: services::check(document) };
     rules.nodes();
     rules.clients();
@@ -95,10 +97,10 @@ impl Rules<'_> {
         if client.is_some() && !operations.is_empty() {
             self.add(self.key("client"), "the file has both `client` and `operations`", "remove one of them");
         }
-        let of_clients =
+        let client_keys =
             ["workloads", "commands", "requests", "client_timeout"].map(|key| (key, self.document.has(key)));
         let is_about_answers = matches!(guarantee, Some(Guarantee::Linearizability | Guarantee::None));
-        for (key, is_set) in of_clients.into_iter().chain([("guarantee", is_about_answers)]) {
+        for (key, is_set) in client_keys.into_iter().chain([("guarantee", is_about_answers)]) {
             if is_set && !self.commands.has_clients() {
                 let help = format!("add a `client`, or: {}", example("operations"));
                 self.add(self.key(key), format!("this `{key}` needs clients"), help);
@@ -136,7 +138,8 @@ impl Rules<'_> {
             let help = format!("write at most {VALUE_SIZE_MAX}, or use a `client`");
             self.add(self.key("max_value_size"), "a value this long does not fit in a variable", help);
         }
-        let (declared, all) = (declared(&self.keys.workloads, self.commands), operation_names());
+        let declared = declared(&self.keys.workloads, self.commands);
+        let all = operation_names();
         let misspelled = operations.keys().filter(|name| operation_named(name).is_none());
         let meant = Vec::from_iter(misspelled.filter_map(|name| right_spelling(name, &all)));
         for operation @ Operation { name, workload, is_optional, .. } in with_commands() {
@@ -153,7 +156,8 @@ impl Rules<'_> {
     }
 
     fn operations_of_workloads(&mut self) {
-        let (declared, all) = (declared(&self.keys.workloads, self.commands), operation_names());
+        let declared = declared(&self.keys.workloads, self.commands);
+        let all = operation_names();
         for name in self.commands.operations.keys() {
             let unknown = format!("unknown operation `{name}`");
             let (message, help) = match operation_named(name).map(|operation| operation.workload.name()) {
@@ -199,7 +203,8 @@ impl Rules<'_> {
 
     fn types_of_commands(&mut self) {
         let Commands { operations, guarantee, .. } = self.commands;
-        let (built_in, listed) = (BUILT_IN.map(|(name, _)| name), &self.keys.commands);
+        let built_in = BUILT_IN.map(|(name, _)| name);
+        let listed = &self.keys.commands;
         let as_table =
             |name: &str| format!("commands = [\"read\", {{ type = {name:?}, value = \"$random\" }}]");
         let unknown = |name: &str| match right_spelling(name, &built_in) {
@@ -253,7 +258,8 @@ impl Rules<'_> {
                 );
             }
         }
-        // Such a line would silently become a variable, a command of the operator or a forbidden line.
+        // A top-level key that is written too far down would silently become a variable, an operator's command or a
+        // forbidden line.
         let tables = [
             ("variables", Vec::from_iter(self.commands.variables.keys())),
             ("operator_commands", Vec::from_iter(self.commands.operator_commands.keys())),
@@ -276,7 +282,7 @@ impl Rules<'_> {
             let is_name = name.starts_with(|first: char| !first.is_ascii_digit())
                 && name.chars().all(|next| next.is_ascii_alphanumeric() || next == '_');
             let is_given =
-                [OF_ALL, OF_NODES].iter().any(|names| names.split_whitespace().any(|it| it == name));
+                [OF_ALL, NODE_VARIABLES].iter().any(|names| names.split_whitespace().any(|it| it == name));
             let (message, help) = if !is_name {
                 (format!("{name:?} is not a valid variable name"), "use letters, digits and underscores")
             } else if self.commands.variables.contains_key(name) {
@@ -293,12 +299,13 @@ impl Rules<'_> {
         }
     }
 
-    /// The lists whose items are names that the simulator knows.
+    /// Checks the lists whose items must be names that the simulator knows.
     fn names(&mut self) {
         let faults = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()).chain(STALL_POINTS));
         for (position, name) in self.commands.unsupported_faults.iter().enumerate() {
             if !faults.contains(&name.as_str()) {
-                let (span, help) = (self.item("unsupported_faults", position), faults.join(", "));
+                let span = self.item("unsupported_faults", position);
+                let help = faults.join(", ");
                 self.add(span, format!("unknown fault `{name}`"), format!("write one of {help}"));
             }
         }
@@ -344,7 +351,7 @@ fn operation_names() -> Vec<&'static str> {
     with_commands().map(|operation| operation.name).collect()
 }
 
-/// A command with the variables of this operation.
+/// An example of a command that uses this operation's variables.
 fn example_command(Operation { name, fields, .. }: &Operation) -> String {
     let arguments = String::from_iter(fields.iter().map(|field| format!(" \"${}\"", field.to_uppercase())));
     format!("my-client $IP {name}{arguments}")

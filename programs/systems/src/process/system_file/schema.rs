@@ -22,9 +22,10 @@ pub(super) fn takes_text(schema: &Value) -> bool {
     schema["type"] == "string" || schema["type"][0] == "string"
 }
 
-/// A line with a key and its example: the innermost key of the path that has one. A path has dots between its keys.
+/// An example line of TOML for the innermost key in `path` that has an example. The path's keys are separated by dots.
 pub(super) fn example(path: &str) -> String {
-    let (mut schema, mut line) = (&*SCHEMA, String::new());
+    let mut schema = &*SCHEMA;
+    let mut line = String::new();
     for key in path.split('.') {
         schema = schema.get("items").unwrap_or(schema);
         schema = schema["properties"].get(key).unwrap_or(&schema["additionalProperties"]);
@@ -35,7 +36,8 @@ pub(super) fn example(path: &str) -> String {
     line
 }
 
-/// TOML has no null, the descriptions state the defaults, and a table has no keys but those that are listed.
+/// Adapts a generated schema to system files. TOML has no null, the descriptions already state the defaults, and a
+/// table accepts only its listed keys.
 fn fit_to_toml(schema: &mut Value) {
     let Some(keywords) = schema.as_object_mut() else { return };
     keywords.remove("default");

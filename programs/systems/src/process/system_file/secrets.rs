@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use toml::de::DeTable;
 
-/// What surrounds the name of a secret.
+/// The delimiters around the name of a secret.
 const SECRET_START: &str = "{{secret:";
 const SECRET_END: &str = "}}";
 
@@ -53,7 +53,7 @@ pub(super) fn fill_in(
     Ok(Some(SecretsFile { path, text }))
 }
 
-/// An error never quotes the file, because messages end up in the logs of CI.
+/// Parses the secrets file. An error never quotes it, because messages end up in CI logs.
 fn parse(text: &str) -> Result<Secrets, String> {
     let line = |offset: usize| 1 + text.bytes().take(offset).filter(|byte| *byte == b'\n').count();
     let table = DeTable::parse(text).map_err(|error| {
@@ -69,7 +69,8 @@ fn parse(text: &str) -> Result<Secrets, String> {
     secrets.collect()
 }
 
-/// `path` has the keys that lead to the value, each after a dot. An error is the name of a secret without a value.
+/// Fills in the secrets in all strings of `value`. `path` holds the keys that lead to it, each after a dot. The error
+/// is the name of a missing secret.
 fn replace_all(value: &mut Value, path: &str, secrets: &Secrets) -> Result<(), String> {
     match value {
         Value::String(text) => {

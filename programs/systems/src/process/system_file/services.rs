@@ -1,4 +1,4 @@
-//! The roles of a system file as services: what their keys must keep, and what the simulator learns of them.
+//! Validates the roles of a system file, and describes each to the simulator as a service.
 
 use super::Mistake;
 use super::document::Document;
@@ -12,7 +12,7 @@ use seaworthy_wire::commands::{Commands, Role};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// The limits of Linux for the name of a host, and of DNS for any other.
+/// The longest host name in Linux, and the longest name in DNS.
 const HOSTNAME_MAX: usize = 64;
 const NAME_MAX: usize = 253;
 
@@ -21,9 +21,10 @@ pub(super) fn fixed_size(host: &Commands) -> Option<u64> {
     host.roles.iter().map(|role| role.count).sum::<Option<u64>>().filter(|size| 0 < *size)
 }
 
-/// A role as `hello` has it. Two versions of a system may differ in its commands.
+/// Describes a role for `hello`. Its commands are left out, because they may differ between two versions of a system.
 pub(super) fn declared(host: &Commands, role: &Role) -> Value {
-    // The simulator gives all remaining nodes to the last role, and needs a role with clients and one with a state.
+    // The simulator gives all remaining nodes to the last role. It also needs at least one role with clients and one
+    // with state, so a job lacks them only if another role has them.
     let is_last = host.roles.last().is_some_and(|last| std::ptr::eq(last, role));
     let unless_job = |key: fn(&Role) -> Option<bool>| {
         let has_other = host.roles.iter().any(|other| key(other).unwrap_or(!other.service.job));
@@ -63,7 +64,8 @@ fn deployment(host: &Commands, role: &Role) -> Deployment {
 }
 
 pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
-    let (host, mut mistakes) = (&document.keys.host, Vec::new());
+    let host = &document.keys.host;
+    let mut mistakes = Vec::new();
     for (position, role) in host.roles.iter().enumerate() {
         let mut rules = RoleRules { document, host, position, role, mistakes: &mut mistakes };
         rules.count();
@@ -78,10 +80,8 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
     if let Some((size, listed)) = fixed_size(host).zip(document.keys.hello.cluster_sizes.as_ref())
         && *listed != [size]
     {
-        let (message, help) = (
-            format!("the counts of the roles add up to {size}"),
-            "remove `cluster_sizes`, or the `count` of the last role",
-        );
+        let message = format!("the counts of the roles add up to {size}");
+        let help = "remove `cluster_sizes`, or the `count` of the last role";
         mistakes.push(Mistake::at(document.key(&["cluster_sizes"]), message, help));
     }
     if let Some(size) = fixed_size(host).filter(|size| MAX_NODES < *size) {
@@ -114,8 +114,8 @@ impl RoleRules<'_> {
 
     fn names(&mut self) {
         let Service { aliases, hostname, variables, .. } = &self.role.service;
-        let of_host = hostname.iter().map(|name| ("hostname", name, HOSTNAME_MAX));
-        for (key, name, most) in aliases.iter().map(|name| ("aliases", name, NAME_MAX)).chain(of_host) {
+        let own_name = hostname.iter().map(|name| ("hostname", name, HOSTNAME_MAX));
+        for (key, name, most) in aliases.iter().map(|name| ("aliases", name, NAME_MAX)).chain(own_name) {
             let is_label = |label: &str| {
                 (1..64).contains(&label.len())
                     && label.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
@@ -254,9 +254,10 @@ impl RoleRules<'_> {
     }
 }
 
-/// The names of the roles that start before this one, also through others.
+/// The names of the roles that must start before this one, directly or indirectly.
 fn awaited_roles<'a>(host: &'a Commands, role: &'a Role) -> BTreeSet<&'a str> {
-    let (mut found, mut open) = (BTreeSet::new(), vec![role]);
+    let mut found = BTreeSet::new();
+    let mut open = vec![role];
     while let Some(role) = open.pop() {
         for name in role.service.after.keys().filter(|name| found.insert(name.as_str())) {
             open.extend(host.roles.iter().find(|other| other.name == *name));

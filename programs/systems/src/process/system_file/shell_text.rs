@@ -1,4 +1,4 @@
-//! What can be told of a shell command without running it: the variables that it needs, and the files that it names.
+//! Analyzes a shell command without running it, to find the variables that it needs and the files that it names.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -10,7 +10,7 @@ const BYTES_MAX: u64 = 8 << 20;
 
 /// A file in the folder of the system file, or below it.
 pub(super) struct NamedFile {
-    /// Relative to that folder.
+    /// The file's path, relative to the system file's folder.
     pub(super) path: PathBuf,
     pub(super) text: String,
 }
@@ -32,9 +32,11 @@ pub(super) fn needed_variables(script: &str) -> BTreeSet<&str> {
         return BTreeSet::new();
     }
     let is_expanded_at = |start: usize| script[..start].ends_with('$') || script[..start].ends_with("${");
+    // A name may be set if it appears without `$`, or has a default as in `${NAME:-x}`.
     let may_be_set = |name: &str| {
-        let is_word =
-            |start: &usize| !script[..*start].ends_with(is_of_name) && name_at(&script[*start..]) == name;
+        let is_word = |start: &usize| {
+            !script[..*start].ends_with(is_name_character) && name_at(&script[*start..]) == name
+        };
         script.match_indices(name).map(|(start, _)| start).filter(is_word).any(|start| {
             !is_expanded_at(start)
                 || script[start + name.len()..].starts_with([':', '=']) && script[..start].ends_with("${")
@@ -46,9 +48,11 @@ pub(super) fn needed_variables(script: &str) -> BTreeSet<&str> {
 /// The variables expanded as `$NAME` or `${NAME}`, outside single quotes and comments. The search stops where other
 /// quoting rules take over.
 fn expanded_variables(script: &str) -> Vec<&str> {
-    let (mut names, mut rest) = (Vec::new(), script);
+    let mut names = Vec::new();
+    let mut rest = script;
+    let mut is_quoted = false;
     // For each open parenthesis, whether it stands between double quotes.
-    let (mut is_quoted, mut outer) = (false, Vec::new());
+    let mut outer = Vec::new();
     let mut previous = ' ';
     while let Some(next) = rest.chars().next() {
         rest = &rest[next.len_utf8()..];
@@ -100,24 +104,24 @@ fn add_files(script: &str, folder: &Path, files: &mut Vec<NamedFile>) {
 
 fn read_start(path: &Path) -> Option<String> {
     let mut bytes = Vec::new();
-    std::fs::File::open(path.is_file().then_some(path)?)
-        .ok()?
-        .take(BYTES_MAX)
-        .read_to_end(&mut bytes)
-        .ok()?;
+    if !path.is_file() {
+        return None;
+    }
+    let file = std::fs::File::open(path).ok()?;
+    file.take(BYTES_MAX).read_to_end(&mut bytes).ok()?;
     Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// The parts of a text that could be names of variables.
 pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|next| !is_of_name(next))
+    text.split(|next| !is_name_character(next))
 }
 
 fn name_at(text: &str) -> &str {
     words(text).next().unwrap_or_default()
 }
 
-fn is_of_name(character: char) -> bool {
+fn is_name_character(character: char) -> bool {
     character.is_ascii_alphanumeric() || character == '_'
 }
 

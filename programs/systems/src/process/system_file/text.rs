@@ -7,10 +7,10 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-/// Each start of a host reads all commands again.
+/// The largest system file. It is limited because each start of a host reads all commands again.
 const BYTES_MAX: u64 = 1 << 20;
 
-/// The text, and the absolute path of the file.
+/// Returns the file's text and its absolute path.
 pub(super) fn read(path: &Path) -> Result<(String, PathBuf), Mistake> {
     let mistake = |message: String, help: &str| Mistake { message, help: help.into(), span: None };
     let unreadable = |error| {
@@ -44,7 +44,8 @@ pub(super) fn check_size(bytes: &[u8]) -> Result<(), Mistake> {
     })
 }
 
-/// A shell would take the carriage return of a line break for a part of the last word.
+/// Decodes a file, and normalizes its line endings. A shell would treat a carriage return as part of the line's last
+/// word.
 pub(super) fn decode(bytes: &[u8]) -> Result<String, EncodingError> {
     Ok(decode_text(bytes)?.replace("\r\n", "\n"))
 }

@@ -1,4 +1,5 @@
-//! What is probably a mistake in a valid system file. Each has a legal reading too, so the file runs as it is written.
+//! Warns about probable mistakes in a valid system file. Each could also be intended, so the file still runs as
+//! written.
 
 use super::declaration::fields_of;
 use super::document::Document;
@@ -21,7 +22,7 @@ pub(super) const OF_ALL: &str = "IDS IPS BUGS PATH PWD HOME USER HOSTNAME TZ LSA
 struct Command<'a> {
     span: Range<usize>,
     script: &'a str,
-    /// The variables that it gets besides [`OF_ALL`], with spaces between them.
+    /// The variables that the command receives besides [`OF_ALL`], separated by spaces.
     given: String,
     /// The given variables that the command can't do its job without.
     required: Vec<String>,
@@ -51,7 +52,7 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
     warnings
 }
 
-/// The checks that these warnings show to be unable to fail. They leave every run of the file unchecked.
+/// The checks that, according to these warnings, can never fail. They make every run of the file count as unchecked.
 pub(super) fn idle_checks<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Excuse> {
     let lines = document.keys.host.forbidden_lines.iter();
     let lines = lines.filter(|(_, text)| sign_of_regular_expression(text).is_some());
@@ -76,6 +77,7 @@ fn unjudged_operation(document: &Document<'_>) -> Option<Mistake> {
     Some(Mistake::at(document.key(&["operations", operation.name]), message, help))
 }
 
+/// Warns about patterns that look like regular expressions, although only `*` is special.
 fn patterns(document: &Document<'_>) -> Vec<Mistake> {
     let host = &document.keys.host;
     let warning = |span, sign: &str, instead: &str| {
@@ -97,7 +99,8 @@ fn patterns(document: &Document<'_>) -> Vec<Mistake> {
     lines.chain(paths).collect()
 }
 
-/// A part that regular expressions have, and the lines of a log rarely do. `[ERROR]` and `| ERROR |` are such lines.
+/// Finds a piece of syntax that is common in regular expressions but rare in log lines. Texts such as `[ERROR]` and `|
+/// ERROR |` don't count.
 fn sign_of_regular_expression(text: &str) -> Option<&str> {
     const SIGNS: [&str; 22] = [
         ".*", ".+", "(?", ")?", ")+", "]+", "]?", "]{", "[^", "[[:", "0-9", "a-z", "A-Z", r"\d", r"\w",
@@ -119,9 +122,9 @@ fn unset_variables(command: &Command<'_>, host: &Commands) -> Vec<Mistake> {
     let own =
         Vec::from_iter(command.given.split_whitespace().chain(host.declared_variables().map(String::as_str)));
     let containers = host.roles.iter().map(|role| &role.container).chain([&host.container]);
-    let of_images = containers.filter_map(|it| it.unpacked.as_ref()?.config.env.as_ref()).flatten();
-    let of_images = of_images.filter_map(|pair| pair.split('=').next());
-    let known = Vec::from_iter(own.iter().copied().chain(OF_ALL.split(' ')).chain(of_images));
+    let image_variables = containers.filter_map(|it| it.unpacked.as_ref()?.config.env.as_ref()).flatten();
+    let image_variables = image_variables.filter_map(|pair| pair.split('=').next());
+    let known = Vec::from_iter(own.iter().copied().chain(OF_ALL.split(' ')).chain(image_variables));
     let warning = |name: &str| {
         let unused = command.required.iter().find(|field| words(command.script).all(|word| word != *field));
         let help = match right_spelling(name, &known).or(unused.map(String::as_str)) {
@@ -140,7 +143,8 @@ fn unset_variables(command: &Command<'_>, host: &Commands) -> Vec<Mistake> {
     needed_variables(command.script).into_iter().filter(|name| !known.contains(name)).map(warning).collect()
 }
 
-/// A program may read a variable itself, so its name counts wherever it stands.
+/// Warns if an operation never mentions a required variable. A program may read the variable itself, so any mention in
+/// the command or its files counts.
 fn unused_field(command: &Command<'_>, host: &Commands, files: &[NamedFile]) -> Option<Mistake> {
     let is_used = |name: &str| {
         let mut texts = host.variables.values().map(String::as_str).chain([command.script]);
@@ -154,42 +158,44 @@ fn unused_field(command: &Command<'_>, host: &Commands, files: &[NamedFile]) -> 
     Some(Mistake::at(command.span.clone(), format!("this operation does not use `${name}`"), help))
 }
 
+/// Lists all shell commands of the file, with the variables that each receives.
 fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
     let host = &document.keys.host;
-    let of_members = if host.members.is_some() { " MEMBER_IDS MEMBER_IPS JOINS" } else { "" };
-    let of_nodes = |roles: &[Role]| {
+    let member_variables = if host.members.is_some() { " MEMBER_IDS MEMBER_IPS JOINS" } else { "" };
+    let variables_of_roles = |roles: &[Role]| {
         let own = roles.iter().flat_map(|role| role.service.variables.keys()).map(|name| format!(" {name}"));
-        format!("ID IP ROLE FAULT_POINTS{of_members}{}", String::from_iter(own))
+        format!("ID IP ROLE FAULT_POINTS{member_variables}{}", String::from_iter(own))
     };
-    let of_node = of_nodes(&host.roles);
+    let node_variables = variables_of_roles(&host.roles);
     let mut all = Vec::new();
     let mut add = |path: &[&str], script: Option<&'a String>, given: &str| {
-        let (span, given) = (document.value(path), given.to_owned());
+        let span = document.value(path);
+        let given = given.to_owned();
         all.extend(script.map(|script| Command { span, script, given, required: Vec::new() }));
     };
     for (key, line) in [("start", &host.start), ("ready", &host.ready)] {
-        add(&[key], line.as_ref().and_then(CommandLine::script), &of_node);
+        add(&[key], line.as_ref().and_then(CommandLine::script), &node_variables);
     }
     for (key, script) in [("install", &host.install), ("value", &host.value)] {
-        add(&[key], script.as_ref(), &of_node);
+        add(&[key], script.as_ref(), &node_variables);
     }
-    add(&["leads"], host.leads.as_ref().and_then(Task::command), &of_node);
+    add(&["leads"], host.leads.as_ref().and_then(Task::command), &node_variables);
     for (position, role) in host.roles.iter().enumerate() {
-        let of_node = of_nodes(std::slice::from_ref(role));
+        let node_variables = variables_of_roles(std::slice::from_ref(role));
         add(
             &["roles", &position.to_string(), "ready"],
             role.service.ready.as_ref().and_then(CommandLine::script),
-            &of_node,
+            &node_variables,
         );
         add(
             &["roles", &position.to_string(), "start"],
             role.start.as_ref().and_then(CommandLine::script),
-            &of_node,
+            &node_variables,
         );
-        add(&["roles", &position.to_string(), "install"], role.install.as_ref(), &of_node);
+        add(&["roles", &position.to_string(), "install"], role.install.as_ref(), &node_variables);
     }
     for (position, property) in host.properties.iter().enumerate() {
-        add(&["properties", &position.to_string(), "check"], Some(&property.check), &of_node);
+        add(&["properties", &position.to_string(), "check"], Some(&property.check), &node_variables);
     }
     add(&["client"], host.client.as_ref(), "CLIENT");
     add(&["after_faults"], host.after_faults.as_ref(), "ID IP");

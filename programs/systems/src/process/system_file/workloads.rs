@@ -1,4 +1,5 @@
-//! The key `workloads` of a system file, and the operations that have commands.
+//! Defines the schema of a system file's `workloads` key, and works out which operations of each workload the file
+//! supports.
 
 use schemars::{Schema, SchemaGenerator, json_schema};
 use seaworthy_history::workloads::{OPERATIONS, Operation, Workload as Kind};
@@ -15,7 +16,8 @@ pub(super) fn operation_named(name: &str) -> Option<&'static Operation> {
     with_commands().find(|operation| operation.name == name)
 }
 
-/// The options of each named workload. With `operations`, they say which optional commands the file has.
+/// The options of each declared workload. If the file has `operations`, the options are completed to say which optional
+/// ones it defines.
 pub(super) fn declared(workloads: &Value, commands: &Commands) -> Map<String, Value> {
     let mut declared = crate::process::workloads::by_name(workloads).expect("the schema has checked it");
     for operation in OPERATIONS.iter().filter(|it| it.is_optional && !commands.operations.is_empty()) {
