@@ -1,4 +1,4 @@
-//! The line that a search prints for each failure while `examples/yardstick/measure` counts them.
+//! Prints a JSON line for each failure of a search, so that `examples/yardstick/measure` can count them.
 #![allow(clippy::disallowed_types, reason = "the time is only printed")]
 
 use crate::scenarios::Scenario;
@@ -8,8 +8,8 @@ use std::time::Instant;
 
 /// Prints one JSON object that names the injected bug behind a failed run, or `null` if no single bug explains it.
 ///
-/// With only one bug, nothing is run again. With several, finding the right one takes a few runs, and the object says how long they
-/// took, because they are no part of the search.
+/// With only one bug, nothing is run again. With several, finding the right one takes a few runs. The object says how
+/// long they took, because that time should not count towards the search.
 pub(crate) fn print(simulator: &Simulator, scenario: &Scenario, seed: u64, origin: Origin) {
     let started = Instant::now();
     let fails_with = |bugs: &[String]| {
@@ -25,7 +25,7 @@ pub(crate) fn print(simulator: &Simulator, scenario: &Scenario, seed: u64, origi
     println!("{line}");
 }
 
-/// Of `bugs` that fail a run together, one that fails it alone.
+/// Bisects `bugs`, which fail a run together, to find one that fails it alone.
 fn culprit<'a>(bugs: &'a [String], fails_with: &dyn Fn(&[String]) -> bool) -> Option<&'a String> {
     let mut suspects = bugs;
     while 1 < suspects.len() {

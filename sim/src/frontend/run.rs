@@ -27,7 +27,7 @@ impl Simulator {
 }
 
 impl Default for Simulator {
-    // A crate that tests another system then compiles no world for our Raft.
+    // Inlining means that a crate which tests another system doesn't compile a world for our Raft.
     #[inline]
     fn default() -> Self {
         Self(simulator::Simulator::default())

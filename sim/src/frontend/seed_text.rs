@@ -1,4 +1,4 @@
-//! Reads seeds as options and variables spell them. An error says what would be right.
+//! Parses the seeds in options and environment variables. Each error message says what a valid value looks like.
 
 use std::ops::Range;
 
@@ -11,11 +11,11 @@ pub(crate) fn seed(text: &str) -> Result<u64, String> {
     number.map_err(|_| format!("a seed is a whole number from 0 to {}", u64::MAX))
 }
 
-/// A range of seeds: `A..B` without B, `A..=B` with B, or `N` for the first N seeds.
+/// Parses a range of seeds: `A..B` excludes B, `A..=B` includes it, and `N` means the first N seeds.
 pub(crate) fn seeds(text: &str) -> Result<Range<u64>, String> {
-    const RIGHT: &str =
+    const HELP: &str =
         "a range of seeds is written A..B, such as 0..100 for the seeds 0 to 99, or N for the first N";
-    let wrong = |_| RIGHT.to_owned();
+    let wrong = |_| HELP.to_owned();
     let (start, end) = match text.split_once("..") {
         Some((start, end)) => match end.strip_prefix('=') {
             Some(last) => (seed(start).map_err(wrong)?, after(seed(last).map_err(wrong)?)?),

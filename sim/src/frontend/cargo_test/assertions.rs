@@ -1,4 +1,4 @@
-//! Turns the runs of a test into its result and its message.
+//! Runs the seeds of a `cargo test` assertion, prints its warnings, and builds its failure message.
 
 use super::demanded_marks::DemandedMarks;
 use super::failure_message::failure_message;
@@ -17,34 +17,35 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::sync::Mutex;
 
+/// Runs seeds until one violates `property`, and returns the violation. The error is the message for the test.
 pub(super) fn find_violation(
     simulator: &Simulator,
     batches: &[Batch],
     effort: Effort,
     property: Property,
 ) -> Result<FoundViolation, String> {
-    let mut other = String::new();
+    let mut other_violation = String::new();
     let violates = |report: &RunReport| report.violated() == Some(property);
-    // The violation may be that runs differ, so a repetition must not take its place.
+    // The property may be determinism itself, so the built-in repetition check must not report the difference first.
     let effort = Effort { repeats: Repeats::None, ..effort };
     let first = TestRuns { simulator, batches, effort, ends_test: &violates }.make(&mut |_, report| {
         if let Some(found) = report.violation.clone() {
-            other = format!("; seed {} violates {found}", report.seed);
+            other_violation = format!("; seed {} violates {found}", report.seed);
         }
     })?;
     match first {
         Some((_, _, Outcome::Finished(RunReport { violation: Some(found), .. }))) => Ok(found),
         Some(run) => Err(failure_message(simulator, run, &out_of_environment(), &mut print_now)),
-        None => Err(format!("no run violates {property}{other}")),
+        None => Err(format!("no run violates {property}{other_violation}")),
     }
 }
 
-/// What a test demands besides that every run passes.
+/// What a test requires, in addition to every run passing.
 #[derive(Default)]
 pub(super) struct Demands {
     pub(super) marks: DemandedMarks,
     pub(super) no_suspects: bool,
-    /// Whether the test has chosen each event itself, so that it needs no warning about what else it could have tested.
+    /// Whether the test chose each event itself. Such a test gets no warnings about what it left untested.
     pub(super) is_by_hand: bool,
 }
 
@@ -63,33 +64,39 @@ pub(super) fn check(
     let mut summary = Summary::of_system(simulator.system(), batches, known);
     let fails = |report: &RunReport| report.verdict != Verdict::Ok && !known.covers(report);
     let mut suspects = SuspectSources::default();
-    let first =
-        TestRuns { simulator, batches, effort, ends_test: &fails }.make(&mut |position, report| {
-            let source = &batches[position].source;
-            suspects.note(source, report);
-            match known.covers(report) {
-                true => summary.count_known_run(position, source, report),
-                false => summary.count_report(position, source.argument(), report),
-            }
-        })?;
+    let runs = TestRuns { simulator, batches, effort, ends_test: &fails };
+    let first_failure = runs.make(&mut |position, report| {
+        let source = &batches[position].source;
+        suspects.note(source, report);
+        if known.covers(report) {
+            summary.count_known_run(position, source, report);
+        } else {
+            summary.count_report(position, source.argument(), report);
+        }
+    })?;
+    let has_passed = first_failure.is_none();
     summary.fail_on_suspects = demands.no_suspects;
     summary.mark_known_suspects();
     let findings = summary.findings();
-    let test = Some(test_name()).filter(|name| !name.is_empty()).map_or_else(String::new, |name| name + ": ");
-    // After a failure, the other causes may not have had their runs.
-    for (id, cause) in summary.known_causes.iter().filter(|(_, cause)| first.is_none() || 0 < cause.runs) {
+    let name = test_name();
+    let test = if name.is_empty() { name } else { name + ": " };
+    // A failure stops the sweep early, so a known cause without runs is only worth mentioning if all runs passed.
+    for (id, cause) in summary.known_causes.iter().filter(|(_, cause)| has_passed || 0 < cause.runs) {
         print_now(&format!("{test}{}", cause.text(id)));
     }
     for advice in summary.suspects().iter().filter_map(|suspect| suspect.replacement()) {
         print_once(format!("warning: {test}{advice}"));
     }
-    let failure = first.as_ref().and_then(|(source, seed, outcome)| Failure::of_run(source, *seed, outcome));
-    known.warnings(failure.as_slice()).iter().for_each(|text| print_once(format!("warning: {test}{text}")));
-    if first.is_none() {
+    let failure =
+        first_failure.as_ref().and_then(|(source, seed, outcome)| Failure::of_run(source, *seed, outcome));
+    for warning in known.warnings(failure.as_slice()) {
+        print_once(format!("warning: {test}{warning}"));
+    }
+    if has_passed {
         let system = simulator.system();
-        MissingChecks::note(system.name(), &system.declaration.missing_checks())
-            .into_iter()
-            .for_each(print_once);
+        if let Some(note) = MissingChecks::note(system.name(), &system.declaration.missing_checks()) {
+            print_once(note);
+        }
         let gaps = summary.reached.gaps(summary.tally.runs);
         for gap in gaps.iter().filter(|gap| !demands.is_by_hand && !findings.reasons().contains(gap)) {
             print_once(format!("warning: {test}{gap}"));
@@ -103,12 +110,12 @@ pub(super) fn check(
         for (position, batch) in batches.iter().enumerate() {
             summary.unused_warnings(position, &batch.source).inspect(|all| print_now(&all.to_string()));
         }
-        if let Some(text) = summary.reached.not_judged.text().filter(|_| first.is_none()) {
+        if let Some(text) = summary.reached.not_judged.text().filter(|_| has_passed) {
             // The test harness shows this only on request, because the test has passed.
             eprintln!("never judged: {}", safe_text(&text));
         }
     }
-    let result = match first {
+    let result = match first_failure {
         Some(run) if assertion.fails_again() => Err(assertion.short_message(simulator, run, out)),
         Some(run) => Err(failure_message(simulator, run, out, &mut print_now)),
         None if findings.conclusion() != Conclusion::Ok => Err(message_without_failure(&summary, &findings)),
@@ -136,9 +143,9 @@ fn print_once(text: String) {
     }
 }
 
-/// Prints a line at once. The test harness would hold back that of `eprintln!` until the test has ended, and drop it if the test
-/// passes.
+/// Prints a line immediately. With `eprintln!`, the test harness would hold the line back until the test ends, and
+/// drop it if the test passes.
 pub(super) fn print_now(line: &str) {
-    // The result of the test does not depend on it.
+    // A failed write must not change the result of the test.
     let _ = writeln!(io::stderr(), "{}", safe_text(line));
 }

@@ -10,14 +10,14 @@ use std::thread::available_parallelism;
 /// The threads that a sweep asks for.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Jobs {
-    /// So many, whatever other sweeps do.
+    /// Exactly this many threads, whatever other sweeps are doing.
     Own(NonZeroUsize),
-    /// A fair part of so many.
+    /// A fair share of this many threads.
     Shared(NonZeroUsize),
 }
 
 impl Jobs {
-    /// A part of `cores`, or else of the machine's.
+    /// A share of `cores`, which defaults to all of the machine's cores.
     pub(super) fn shared(cores: Option<NonZeroUsize>) -> Self {
         Self::Shared(cores.or_else(|| available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN))
     }

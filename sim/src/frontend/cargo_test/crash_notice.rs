@@ -1,6 +1,7 @@
-//! Names the runs of a test if the process ends during them, as at a segmentation fault.
+//! Tells the user which runs were in progress if the test process dies, for example from a segmentation fault.
 //!
-//! A test cannot be moved to another process. So a shell waits until a pipe from this one is closed, and then prints a file.
+//! A test can't be moved into a supervised child process. Instead, we keep a notice about the current runs in a file,
+//! and start a shell that prints the file when its pipe from this process closes.
 
 use crate::base::program::{command_of_test, test_name};
 use crate::base::short_text::printable;
@@ -12,7 +13,7 @@ use std::sync::Mutex;
 const SCRIPT: &str =
     r#"read -r _; while read -r line && [ -n "$line" ]; do printf '%s\n' "$line"; done <&1 >&2"#;
 
-/// Prints nothing once it is dropped, and on a machine without a shell.
+/// The notice and its watcher. Nothing is printed after it is dropped, or on a machine without a shell.
 pub(super) struct CrashNotice {
     watcher: Option<(Child, File)>,
     test: String,
@@ -21,14 +22,16 @@ pub(super) struct CrashNotice {
 }
 
 impl CrashNotice {
-    /// Call it on the thread of the test, which has its name.
+    /// Must be called on the test's own thread, because the thread's name is the test's name.
     pub(super) fn new() -> Self {
         Self { watcher: start_watcher(), test: test_name(), runs: Mutex::default() }
     }
 
-    /// Names a run until the result is dropped. We can't tell which thread has ended the process, so the notice has every such run.
+    /// Adds a run to the notice until the result is dropped. We can't tell which thread crashed the process, so the
+    /// notice lists every run in progress.
     pub(super) fn begin(&self, scenario: &str, seed: u64) -> NamedRun<'_> {
-        let (scenario, replay) = (printable(scenario, usize::MAX), command_of_test(&self.test, seed));
+        let scenario = printable(scenario, usize::MAX);
+        let replay = command_of_test(&self.test, seed);
         let lines =
             format!("{scenario} seed {seed}: CRASH the process ended during this run\nReplay:  {replay}\n");
         self.change(|runs| runs.push(lines.clone()));
@@ -62,7 +65,7 @@ impl Drop for NamedRun<'_> {
 impl Drop for CrashNotice {
     fn drop(&mut self) {
         if let Some((shell, _)) = &mut self.watcher {
-            // A shell that has ended already needs neither.
+            // An error only means that the shell has already exited.
             let _ = shell.kill().and_then(|()| shell.wait());
         }
     }
@@ -77,10 +80,10 @@ fn start_watcher() -> Option<(Child, File)> {
     Command::new("/bin/sh").args(["-c", SCRIPT]).stdin(Stdio::piped()).stdout(stdout).spawn().ok().zip(file)
 }
 
-/// The shell shares the position in the file, and another thread can end the process at any moment, so the position must never move.
+/// Writes without moving the file position. The shell shares that position, and may start reading at any moment.
 #[cfg(unix)]
 fn overwrite(file: &File, text: &str) {
-    // The test matters more than its notice.
+    // A failure to write the notice must not fail the test.
     let _ = std::os::unix::fs::FileExt::write_all_at(file, text.as_bytes(), 0);
 }
 

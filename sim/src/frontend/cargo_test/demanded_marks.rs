@@ -1,4 +1,4 @@
-//! The marks that a test demands of its sweep.
+//! Checks that a sweep reached the coverage marks that its test requires.
 
 use crate::base::nearest_name::nearest;
 use crate::engine::report::Reached;
@@ -19,9 +19,9 @@ impl DemandedMarks {
             return Err("all marks are required, but `Replica::MARKS` declares none".to_owned());
         }
         let mut missing: Vec<&str> = self.names.iter().map(String::as_str).collect();
-        missing.extend(
-            declared.iter().filter(|name| self.all && !self.names.iter().any(|other| other == *name)),
-        );
+        if self.all {
+            missing.extend(declared.iter().filter(|name| !self.names.iter().any(|other| other == *name)));
+        }
         missing.retain(|name| reached.marks.get(*name).is_none_or(|count| *count == 0));
         if missing.is_empty() {
             return Ok(());

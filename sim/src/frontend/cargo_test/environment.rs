@@ -1,4 +1,4 @@
-//! The variables that choose the runs of a test, and its threads.
+//! Reads the environment variables that override a test's seeds, duration and number of threads.
 
 use crate::base::time::Span;
 use crate::frontend::seed_text;
@@ -53,6 +53,6 @@ fn variable<T>(name: &str, parse: impl Fn(&str) -> Result<T, String>) -> Result<
         Err(VarError::NotPresent) => Ok(None),
         Err(VarError::NotUnicode(text)) => Err(format!("{name} is {text:?}, which is not valid Unicode")),
         Ok(text) if text.is_empty() => Ok(None),
-        Ok(text) => parse(&text).map(Some).map_err(|right| format!("{name} is {text:?}: {right}")),
+        Ok(text) => parse(&text).map(Some).map_err(|problem| format!("{name} is {text:?}: {problem}")),
     }
 }

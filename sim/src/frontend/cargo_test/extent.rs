@@ -1,4 +1,4 @@
-//! Combines how much a test asks for with how much the environment does.
+//! Decides how many seeds and threads a test uses, by combining its own settings with the environment variables.
 
 use super::cores::Jobs;
 use super::environment::{Environment, MoreSeeds};
@@ -26,13 +26,13 @@ impl Extent {
             Some(_) => u64::from(!is_mix),
             None => self.seeds.end.saturating_sub(self.seeds.start),
         };
-        // A test with a single seed is about that very run, as each case of a property test is.
+        // A test with a single seed is about that one run, like a case of a property test, so it never gets more seeds.
         let can_grow = has_further_seeds && (is_mix || time.is_some() || 1 < own_count);
         let raised_time = environment.time.filter(|_| can_grow);
         let (start, count) = match environment.seeds.as_ref().filter(|_| can_grow) {
             None => (self.seeds.start, own_count),
             Some(MoreSeeds::AtLeast(count)) => (self.seeds.start, own_count.max(*count)),
-            // A range for a time is usually far too long to finish.
+            // With a time limit, only the start of the range matters, because the range is usually far too long to finish.
             Some(MoreSeeds::Instead(seeds)) if raised_time.or(time).is_some() => (seeds.start, own_count),
             Some(MoreSeeds::Instead(seeds)) => (seeds.start, seeds.end - seeds.start),
         };
@@ -43,16 +43,8 @@ impl Extent {
             has_mutants: time.is_some() || raised_time.is_some() || environment.seed.is_some(),
         };
         let jobs = self.jobs.map_or_else(|| Jobs::shared(environment.cores), Jobs::Own);
-        (
-            selection,
-            Effort {
-                time,
-                raised_time,
-                jobs,
-                repeats: self.repeats,
-                is_thorough: environment.seed.is_some(),
-            },
-        )
+        let is_thorough = environment.seed.is_some();
+        (selection, Effort { time, raised_time, jobs, repeats: self.repeats, is_thorough })
     }
 }
 

@@ -1,4 +1,4 @@
-//! The message of a test that fails, and the files that it names.
+//! Builds the message of a failing test, and saves the files that the message points to.
 
 use super::crash_notice::CrashNotice;
 use crate::base::program::test_command;
@@ -21,7 +21,7 @@ use std::time::Duration;
 /// How long a failing test looks for a smaller scenario.
 const SHRINK_TIME: Duration = Duration::from_secs(10);
 
-/// Records, saves, shrinks and explains a run that is not ok. A failure is announced first.
+/// Records, saves, shrinks and explains a run that did not pass. That takes a while, so it calls `announce` first.
 pub(super) fn failure_message(
     simulator: &Simulator,
     (source, seed, outcome): (&Source, u64, Outcome),
@@ -42,13 +42,15 @@ pub(super) fn failure_message(
         lines.extend([format!("{word} {rest}"), run_identity(report)]);
     }
     if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
-        let violated = folder.as_ref().filter(|_| report.verdict == Verdict::Violation);
-        let shrunk = violated
+        let violation_folder = folder.as_ref().filter(|_| report.verdict == Verdict::Violation);
+        let shrunk = violation_folder
             .and_then(|folder| save_shrunk(simulator, (&source.scenario(seed), seed), recording, folder));
-        let whole = || Some(explanation(Some(source), run.explained()?, recording));
-        lines.extend(shrunk.or_else(whole).unwrap_or_default());
+        let explain_original = || Some(explanation(Some(source), run.explained()?, recording));
+        lines.extend(shrunk.or_else(explain_original).unwrap_or_default());
         let breaks_rule = report.evidence().can_be_followed();
-        lines.extend(violated.filter(|_| breaks_rule).map(|folder| harm_line(simulator.system(), folder)));
+        if breaks_rule && let Some(folder) = violation_folder {
+            lines.push(harm_line(simulator.system(), folder));
+        }
     }
     lines.extend(cause_line(&run));
     lines.extend(run.advice());
@@ -63,7 +65,7 @@ pub(super) fn cause_line(run: &ExaminedRun<'_>) -> Option<String> {
     Some(format!("Cause:   {}", failure.cause_id()?))
 }
 
-/// A test may run in another folder than its reader.
+/// The absolute path of the saved run, because the test's working directory may differ from the user's.
 pub(super) fn absolute_folder(run: &ExaminedRun<'_>) -> Option<PathBuf> {
     run.folder().map(absolute)
 }
@@ -74,7 +76,7 @@ pub(super) fn absolute(folder: &Path) -> PathBuf {
     absolute.unwrap_or_else(|_| folder.to_owned())
 }
 
-/// The command that follows a broken rule to its harm, with the checks of this test.
+/// Suggests a `harm` command for the saved run, with the same checks disabled as in this test.
 fn harm_line(system: &SystemDescription, folder: &Path) -> String {
     let Unchecked { by_user, rules, .. } = &system.declaration.unchecked;
     let names = by_user.iter().map(|property| property.name()).chain(rules.iter().map(|rule| rule.name));
@@ -83,7 +85,7 @@ fn harm_line(system: &SystemDescription, folder: &Path) -> String {
     format!("Harm:    {}", command_line(system, arguments.trim_start()))
 }
 
-/// The command that passes these arguments to the command line of the system.
+/// A shell command that runs the system's command-line program with these arguments.
 pub(super) fn command_line(system: &SystemDescription, arguments: &str) -> String {
     match system.program {
         Some(program) => format!("{program} {arguments}"),
@@ -112,7 +114,7 @@ fn save_shrunk(
     let regression = shrunk.regression(simulator, &|| 2 * SHRINK_TIME <= started.elapsed());
     let (report, mut recording) = simulator
         .execute(RunRequest::new(&regression, shrunk.seed).recorded_within(RecordingLimit::END_ONLY));
-    // This stays if shrinking has removed the old version.
+    // Keep the original run's single-version comparison, in case shrinking has removed the old version.
     recording.with_one_version.clone_from(&whole.with_one_version);
     compare_with_controls(simulator, &regression, &report, &mut recording);
     let save = |name: &str, kind: OutputKind, text: String| {

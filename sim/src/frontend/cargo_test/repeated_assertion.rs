@@ -1,8 +1,8 @@
-//! An assertion that one test makes many times, as a property test does for its generated scenarios.
+//! Handles an assertion that one test executes many times, as a property test does with generated scenarios.
 //!
-//! Such a test catches the panic of a failure, and tries hundreds of smaller inputs. Recording and shrinking each of them would take
-//! far longer than its run. So only the first failure gets a whole report. The others are saved without a trace, each in place of
-//! the one before, and the last one is that of the smallest input.
+//! Such a test catches the panic of a failure, and then tries hundreds of smaller inputs. Recording and shrinking each
+//! of them would take far longer than running it, so only the first failure gets a full report. Each later failure is
+//! saved without a trace and replaces the previous one, which leaves the failure with the smallest input.
 
 use super::failure_message::{absolute_folder, cause_line, command_line};
 use super::test_runs::{Effort, Repeats};
@@ -20,13 +20,13 @@ thread_local! {
     static LAST: Cell<Option<Assertion>> = const { Cell::new(None) };
 }
 
-/// A call of `assert_holds` in the source of a test, with what its earlier executions have left.
+/// One call site of `assert_holds` in a test, and what happened when it was executed before.
 pub(super) struct Assertion {
     test: String,
     place: &'static Location<'static>,
     pub(super) has_run: bool,
     has_failed: bool,
-    /// The folder of its last failure, unless that has a whole report.
+    /// The folder of the last failure, if that failure was saved without a full report.
     short_failure: Option<PathBuf>,
 }
 
@@ -35,7 +35,8 @@ impl Assertion {
     /// each has its own failures.
     #[track_caller]
     pub(super) fn begin(batches: &[Batch]) -> Self {
-        let (test, place) = (test_name(), Location::caller());
+        let test = test_name();
+        let place = Location::caller();
         let is_generated = batches.iter().all(|batch| match &batch.source {
             Source::Fixed { file, .. } => file.is_none(),
             Source::Generated(_) => runs(batches) == 1,
@@ -44,7 +45,7 @@ impl Assertion {
         earlier.unwrap_or(Self { test, place, has_run: false, has_failed: false, short_failure: None })
     }
 
-    /// Leaves out what takes too long to do for each of hundreds of inputs.
+    /// Turns off the work that is too slow to repeat for each of hundreds of inputs.
     pub(super) fn limit(&self, effort: Effort) -> Effort {
         Effort {
             raised_time: effort.raised_time.filter(|_| !self.has_run),
@@ -54,17 +55,17 @@ impl Assertion {
         }
     }
 
-    /// Keeps it for its next execution.
+    /// Remembers the assertion for its next execution.
     pub(super) fn end(self) {
         LAST.set(Some(Self { has_run: true, ..self }));
     }
 
-    /// Notes a failure. Returns whether there was one before.
+    /// Records a failure, and returns whether the assertion had already failed before.
     pub(super) fn fails_again(&mut self) -> bool {
         std::mem::replace(&mut self.has_failed, true)
     }
 
-    /// Saves a run that is not ok, and returns its message.
+    /// Saves a failed run without a trace, in place of the previous one, and returns a short message about it.
     pub(super) fn short_message(
         &mut self,
         simulator: &Simulator,
@@ -72,12 +73,12 @@ impl Assertion {
         out: &Path,
     ) -> String {
         if let Some(folder) = self.short_failure.take() {
-            // A folder that stays does no harm.
+            // A leftover folder is harmless, so errors are ignored.
             let _ = std::fs::remove_dir_all(folder);
         }
         let mut run = ExaminedRun::unrecorded(simulator, (source, seed), outcome);
         run.save(out);
-        // One with a trace was there before.
+        // A folder with a trace holds an earlier full report of the same run, which we must not delete.
         self.short_failure = run.folder().filter(|folder| !has_trace(folder)).map(Path::to_owned);
         let Outcome::Finished(report) = &run.outcome else { return run.advice().join("\n") };
         let (word, rest) = headline(report);

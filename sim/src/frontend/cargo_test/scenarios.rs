@@ -1,4 +1,4 @@
-//! The scenarios and seeds that a test runs.
+//! Turns a test's choice of scenarios and seeds into the batches that a sweep runs.
 
 use super::assertions::print_now;
 use crate::scenarios::Scenario;
@@ -9,7 +9,7 @@ use crate::search::sweep::{
 use crate::simulator::Simulator;
 use std::ops::Range;
 
-/// The scenarios of a sweep. They are read when the system is complete.
+/// Where a sweep gets its scenarios. They are only loaded when it runs, because the system can change until then.
 pub(super) enum Scenarios {
     Mix,
     Generator(String),
@@ -24,15 +24,17 @@ pub(super) enum Scenarios {
     Corpus(std::path::PathBuf),
 }
 
-/// The runs that a test must make.
+/// The seeds that a test must run.
 pub(super) struct Selection {
     pub(super) seeds: Range<u64>,
     /// A seed that replaces all others, including those that scenarios list.
     pub(super) only_seed: Option<u64>,
-    /// Whether the mix has a batch for mutants. It has none of `seeds`, so only a time or `only_seed` gives it runs.
+    /// Whether the mix includes a batch of mutants. That batch ignores `seeds`, so it only runs with a time limit or
+    /// with `only_seed`.
     pub(super) has_mutants: bool,
 }
 
+/// Loads the scenarios, and pairs each with its seeds. The error is the message for the test.
 pub(super) fn batches(
     simulator: &Simulator,
     scenarios: Scenarios,
@@ -60,8 +62,8 @@ pub(super) fn batches(
         Scenarios::Generator(name) => Ok(vec![Source::find_generator(&name, system)?]),
         Scenarios::Path(path) => {
             refuse_topic(&path, system)?;
-            let name_skipped = || skipped_paths(&path).iter().for_each(|path| print_now(&path.to_string()));
-            find_sources(&path, system).inspect(|_| name_skipped())
+            let print_skipped = || skipped_paths(&path).iter().for_each(|path| print_now(&path.to_string()));
+            find_sources(&path, system).inspect(|_| print_skipped())
         }
         Scenarios::Bundled(name) => find_sources(&bundled_name(&name), system),
         Scenarios::AllBundled => bundled_sources(system),
@@ -70,17 +72,15 @@ pub(super) fn batches(
             Ok(vec![Source::parsed(&scenario.name.clone(), None, (scenario, file))])
         }
         Scenarios::InCode(scenario) => {
-            system
-                .validate(&scenario)
-                .map_err(|all| format!("{}: {}; {}", all[0].path, all[0].message, all[0].help))?;
+            system.validate(&scenario).map_err(|problems| {
+                let first = &problems[0];
+                format!("{}: {}; {}", first.path, first.message, first.help)
+            })?;
             Ok(vec![Source::fixed(&scenario.name, system.declaration.with_defaults(&scenario).into_owned())])
         }
     };
-    Ok(sources
-        .map_err(|error| error.to_string())?
-        .into_iter()
-        .map(|source| batch((source, seeds.clone())))
-        .collect())
+    let sources = sources.map_err(|error| error.to_string())?;
+    Ok(sources.into_iter().map(|source| batch((source, seeds.clone()))).collect())
 }
 
 /// Injects the named bugs into every batch.

@@ -1,4 +1,4 @@
-//! A sweep of the Linux programs of a system file.
+//! Lets a `cargo test` sweep run the Linux programs that a system file describes.
 
 use super::assertions::print_now;
 use super::{Runs, Sweep};

@@ -1,4 +1,4 @@
-//! Makes the runs of a test in the loop of the `sweep` command, until one of them ends the test.
+//! Executes a test's runs in parallel until one of them ends the test. It shares its loop with the `sweep` command.
 #![allow(clippy::disallowed_types, reason = "the clock ends the sweep, and no run sees it")]
 
 use super::cores::{Claim, DEMAND_OF_PROCESS, Jobs};
@@ -15,12 +15,12 @@ use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// What a test spends on its batches.
+/// How much time, and how many threads and repetitions, a test spends on its batches.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Effort {
-    /// Until this time has passed, the batches go on beyond their seeds.
+    /// If set, the batches continue with further seeds until this time has passed.
     pub(super) time: Option<Duration>,
-    /// The same, from the environment.
+    /// Like `time`, but from `SEAWORTHY_FOR`. The longer of the two applies.
     pub(super) raised_time: Option<Duration>,
     pub(super) jobs: Jobs,
     pub(super) repeats: Repeats,
@@ -38,28 +38,28 @@ impl Effort {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Repeats {
     None,
-    /// Those of [`SpotChecks`], which only suit a state machine.
+    /// Only the sample that [`SpotChecks`] picks. Spot checks only apply to state machines.
     Few,
-    /// Those, and each run at once.
+    /// Every run is repeated immediately, in addition to the spot checks.
     All,
 }
 
 /// The runs of one assertion.
 pub(super) struct TestRuns<'a, 'b> {
     pub(super) simulator: &'a Simulator,
-    /// The runs that are made however long they take.
+    /// The runs that are required, however long they take.
     pub(super) batches: &'a [Batch],
     pub(super) effort: Effort,
-    /// A run without a report always ends the test.
+    /// Decides whether a report ends the test. A run that produces no report always ends it.
     pub(super) ends_test: &'b (dyn Fn(&RunReport) -> bool + Sync),
 }
 
-/// A run's batch by its position, its seed and its outcome.
-type PlacedRun = (usize, u64, Outcome);
+/// The index of a run's batch, the run's seed, and its outcome.
+type RunInBatch = (usize, u64, Outcome);
 
 impl<'a> TestRuns<'a, '_> {
-    /// Returns the first run that ends the test, with its source and seed. `count` gets each report up to that one in order, after
-    /// the position of its batch. It is an error if the first runs are all undecided for one cause.
+    /// Returns the first run that ends the test, with its source and seed. It passes every report up to that one to
+    /// `count`, in order, with the index of its batch. It is an error if the first runs are all undecided for one reason.
     pub(super) fn make(
         &self,
         count: &mut dyn FnMut(usize, &RunReport),
@@ -77,7 +77,7 @@ impl<'a> TestRuns<'a, '_> {
         &self,
         claim: &Claim<'_>,
         count: &mut dyn FnMut(usize, &RunReport),
-    ) -> Result<Option<PlacedRun>, String> {
+    ) -> Result<Option<RunInBatch>, String> {
         let mut checks = SpotChecks::new(self.simulator, self.batches, self.effort.jobs.most());
         if self.effort.is_thorough {
             checks = checks.thorough();
@@ -105,31 +105,34 @@ impl<'a> TestRuns<'a, '_> {
         claim: &Claim<'_>,
         interrupt: &AtomicBool,
         count: &mut dyn FnMut(usize, &RunReport),
-    ) -> Result<Option<PlacedRun>, String> {
+    ) -> Result<Option<RunInBatch>, String> {
         let mut batches = self.batches.to_vec();
         let time = self.effort.total_time();
-        for batch in batches.iter_mut().filter(|_| time.is_some()) {
-            batch.seeds = batch.seeds.clone().without_end();
+        if time.is_some() {
+            for batch in &mut batches {
+                batch.seeds = batch.seeds.clone().without_end();
+            }
         }
         if runs(&batches) == 0 {
             return Err("no seed to run: the range is empty".to_owned());
         }
-        let numbered = Numbered::new(self, &batches);
+        let shared = SharedRuns::new(self, &batches);
         let started = Instant::now();
         let limits = Limits {
             failures: NonZeroU64::MIN,
             is_time_up: &|| {
-                time.is_some_and(|time| time <= started.elapsed()) && numbered.has_begun_required_runs()
+                time.is_some_and(|time| time <= started.elapsed()) && shared.has_begun_required_runs()
             },
             interrupt,
-            // That would end the runs of other tests too.
+            // Aborting the runs in progress would abort the runs of other tests too.
             end_started_runs: &|| {},
             one_job_for: Duration::ZERO,
             free_cores: &|| claim.cores(),
         };
         let mut last = None;
+        // The summary is only kept for as long as every run has been undecided.
         let mut undecided = Some(Summary::of(&batches));
-        limits.sweep(&numbered, runs(&batches), self.effort.jobs.most(), &mut |run| {
+        limits.sweep(&shared, runs(&batches), self.effort.jobs.most(), &mut |run| {
             let EndedRun { position, seed, outcome, ends_test } = run;
             if let Outcome::Finished(report) = &outcome {
                 count(position, report);
@@ -152,11 +155,11 @@ impl<'a> TestRuns<'a, '_> {
     }
 }
 
-/// What the threads of a test share.
-struct Numbered<'a> {
+/// The state that a test's threads share. It maps a run's number to its batch and seed.
+struct SharedRuns<'a> {
     test: &'a TestRuns<'a, 'a>,
     turns: RunsInTurns<'a>,
-    /// For each batch, how many of the runs that must be made have not begun.
+    /// For each batch, the number of required runs that have not started yet.
     required: Vec<AtomicU64>,
     notice: CrashNotice,
 }
@@ -168,8 +171,8 @@ struct EndedRun {
     ends_test: bool,
 }
 
-impl<'a> Numbered<'a> {
-    /// `batches` are those of the test, and may have further seeds.
+impl<'a> SharedRuns<'a> {
+    /// `batches` are the test's batches, with their seeds extended if there is a time limit.
     fn new(test: &'a TestRuns<'a, 'a>, batches: &'a [Batch]) -> Self {
         let required = test.batches.iter().map(|batch| AtomicU64::new(batch.seeds.len())).collect();
         Self { test, turns: RunsInTurns::new(batches), required, notice: CrashNotice::new() }
@@ -180,7 +183,7 @@ impl<'a> Numbered<'a> {
     }
 }
 
-impl NumberedRuns for Numbered<'_> {
+impl NumberedRuns for SharedRuns<'_> {
     type Run = EndedRun;
 
     fn run(&self, number: u64) -> Option<EndedRun> {

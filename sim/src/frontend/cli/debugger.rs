@@ -19,7 +19,7 @@ pub(super) fn set_breakpoint(arguments: &Arguments) -> Option<u64> {
     Some(step)
 }
 
-/// `exit`, unless the run has ended before its breakpoint.
+/// Returns `exit`, or an error if the run ended without reaching the breakpoint at `step`.
 pub(super) fn demand_stop(step: Option<u64>, exit: Exit) -> Result<Exit, Error> {
     let Some(step) = step.filter(|_| !breakpoint::was_reached()) else { return Ok(exit) };
     Err(Error::Input(format!(
@@ -37,11 +37,11 @@ fn stop(step: NextStep) {
         "Attach a debugger: gdb -p {pid}, or lldb -p {pid}. Or start this command in one: gdb -ex run --args COMMAND"
     );
     stderr_line!("Press Enter to go on.");
-    // Without an input, there is nothing to wait for.
+    // If stdin can't be read, there is nothing to wait for.
     let _ = std::io::stdin().read_line(&mut String::new());
 }
 
-/// Stops in the debugger, and returns whether there is one: it keeps the signal from the program.
+/// Raises SIGTRAP, and returns whether a debugger is attached. A debugger intercepts the signal, so our handler never runs.
 #[cfg(unix)]
 fn trap() -> bool {
     use signal_hook::consts::SIGTRAP;

@@ -54,7 +54,7 @@ impl From<Exit> for ExitCode {
 }
 
 impl Exit {
-    /// The most severe of all that happened.
+    /// The most severe exit among those whose condition is true.
     pub(crate) fn most_severe<const N: usize>(happened: [(bool, Self); N]) -> Self {
         happened.into_iter().filter_map(|(applies, exit)| applies.then_some(exit)).max().unwrap_or(Self::Ok)
     }

@@ -1,4 +1,5 @@
-//! The command line: chooses what is run, and prints the results.
+//! The `seaworthy` command line. This file parses the arguments, runs the chosen command, and turns its result or its
+//! error into an exit code.
 #![allow(
     clippy::disallowed_types,
     clippy::disallowed_methods,
@@ -46,7 +47,7 @@ use terminal::output::{self, Output};
 /// Why a command failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Error {
-    /// The input is wrong. The message says what would be right.
+    /// The user's input is invalid. The message says how to fix it.
     #[error("{0}")]
     Input(String),
     /// An argument does not name a valid scenario.
@@ -121,10 +122,10 @@ impl crate::frontend::run::Simulator {
         self.main_started_by(None)
     }
 
-    /// Like [`main`](Self::main), for a program that users start with `alias`. The help and suggested commands show that.
+    /// Like [`main`](Self::main), for a program that users start as `alias`. The help and suggested commands use that name.
     #[doc(hidden)]
     pub fn main_started_by(&self, alias: Option<&str>) -> ExitCode {
-        // The program of a user is rarely installed, so that suggested commands need its path.
+        // A user's program is rarely installed, so suggested commands need its path.
         let path =
             || Shell::NATIVE.program(&std::env::args_os().next().unwrap_or_default().to_string_lossy());
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
@@ -134,9 +135,10 @@ impl crate::frontend::run::Simulator {
         let words =
             Vec::from_iter(std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()));
         let typed = TypedCommand { program: &name, system: self.system(), words };
-        let mut command = match typed.words.iter().any(|word| word == "-h") {
-            true => with_short_help(definition()),
-            false => with_examples(definition(), &name, self.system()),
+        let mut command = if typed.words.iter().any(|word| word == "-h") {
+            with_short_help(definition())
+        } else {
+            with_examples(definition(), &name, self.system())
         };
         if let Some(alias) = alias {
             command = command.bin_name(alias);
@@ -174,17 +176,17 @@ impl crate::frontend::run::Simulator {
     }
 }
 
-/// Prints the error of a command, if any, and the right command if an argument was meant for another place.
+/// Prints a command's error, if any. If an argument belongs elsewhere, it also suggests the right command.
 fn report_result(result: Result<Exit, Error>, typed: &TypedCommand<'_>, matches: &ArgMatches) -> Exit {
     let is_about_scenario = matches!(result, Err(Error::Source(_) | Error::Artifact(_)));
-    // A file of another kind has no mistake, so its diagnostics as a scenario would mislead.
+    // If the file is of a different kind, the errors from parsing it as a scenario would be misleading.
     let for_argument = || advice::for_argument(typed, matches).map(|advice| advice.to_string());
     if is_about_scenario && let Some(advice) = advice::for_other_file(matches).or_else(for_argument) {
         return report_error(&Error::Input(advice));
     }
     let exit = result.as_ref().map_or_else(report_error, |exit| *exit);
     let has_refused =
-        exit == Exit::BadInput || exit == Exit::Failed && matches.subcommand_name() == Some("process");
+        exit == Exit::BadInput || (exit == Exit::Failed && matches.subcommand_name() == Some("process"));
     let tip = match &result {
         Err(Error::Artifact(ArtifactError::OtherProgram { path, .. })) => {
             advice::for_other_program(typed, path)
@@ -206,7 +208,7 @@ fn print_usage(error: &clap::Error) {
     if error.use_stderr() && !std::env::args_os().all(|argument| is_safe(&argument.to_string_lossy())) {
         stderr_line!("{}", error.to_string().trim_end());
     } else {
-        // If the reader has closed the pipe, the help cannot be printed; that is no failure.
+        // If the reader has closed the pipe, the help can't be printed, which is not an error.
         let _ = error.print();
     }
 }
@@ -221,16 +223,16 @@ fn find_bug<'a>(simulator: &'a Simulator, name: &str) -> Result<&'a InjectedBug,
     simulator.system().find_bug(name).map_err(Error::Input)
 }
 
-/// The error for `target`, which is no saved failure and has no seed. If it names no scenario either, that is the error.
+/// The error for a `target` that is not a saved failure, and has no seed. If it isn't a scenario either, we report that.
 fn no_failure(simulator: &Simulator, command: &str, target: &str) -> Error {
     if let Err(error) = Source::find(target, simulator.system()) {
         return error.into();
     }
-    let right = format!("{} {command} {} --seed N", program(), path_argument(target));
-    Error::Input(format!("{target:?} is not a saved failure; a scenario needs a seed: {right}"))
+    let example = format!("{} {command} {} --seed N", program(), path_argument(target));
+    Error::Input(format!("{target:?} is not a saved failure; a scenario needs a seed: {example}"))
 }
 
-/// Names what is left out of the folder `argument`.
+/// Tells the user which files in the folder `argument` are being skipped.
 fn print_skipped(argument: &str) {
     for skipped in skipped_paths(argument) {
         if skipped.may_be_scenario {

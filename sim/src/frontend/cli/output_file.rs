@@ -1,4 +1,5 @@
-//! The files that options name as outputs. One replaces only an unedited output of its kind, and never an input.
+//! Writes the output files that options such as `--html` name. An existing file is only replaced if it is an unedited
+//! output of the same kind, and never if it is one of the command's inputs.
 
 use super::Error;
 use crate::files;
@@ -8,12 +9,12 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-/// What the command line does with a file of an [`OutputKind`].
+/// Checks and writes the files of an [`OutputKind`].
 pub(super) trait OutputFile {
     /// Refuses a path that must not or cannot be written. `inputs` are the arguments that the command reads.
     fn check(self, path: &Path, inputs: &[String]) -> Result<(), Error>;
 
-    /// Writes the file. It is checked again, because the command may have saved a failure there meanwhile.
+    /// Writes the file. The path is checked again, because the command may have saved a failure there in the meantime.
     fn write(self, path: &Path, text: &str) -> Result<(), Error>;
 }
 
@@ -75,7 +76,7 @@ pub(super) fn is_stream(path: &Path) -> bool {
         || path.parent().is_some_and(|parent| parent == "/dev" || parent == "/dev/fd")
 }
 
-/// Tries whether the folder of a file takes a new one.
+/// Tests whether a new file can be created in the folder of `path`.
 fn can_create(path: &Path) -> io::Result<()> {
     if path.to_string_lossy().ends_with(std::path::is_separator) {
         return Err(ErrorKind::IsADirectory.into());
@@ -83,7 +84,7 @@ fn can_create(path: &Path) -> io::Result<()> {
     tempfile::tempfile_in(path.with_file_name(".")).map(drop).map_err(|error| error.kind().into())
 }
 
-/// Refuses a path that exists, before a command that never replaces a file does its work.
+/// Fails if `path` exists. Commands that never replace a file call this before they do their work.
 pub(super) fn check_new(path: &Path) -> Result<(), Error> {
     path.symlink_metadata().map_or(Ok(()), |_| Err(cannot_create(path, &ErrorKind::AlreadyExists.into())))
 }

@@ -1,4 +1,4 @@
-//! Gets a chosen node elected, with nothing but ordinary actions.
+//! Implements `Sim::elect`, which gets a chosen node elected by using only ordinary scenario actions.
 
 use super::timeline::Timeline;
 use crate::base::fault::FaultKind;
@@ -11,7 +11,8 @@ const ATTEMPTS: u64 = 8;
 /// A node that is behind needs one campaign to learn the term, and one to win.
 const PLAIN_ATTEMPTS: u64 = 2;
 
-/// The first attempt waits for this many messages in a row. Later ones wait longer, for a library that sends only when it ticks.
+/// The first attempt waits for this many message delays. Later attempts wait longer, because some libraries only send
+/// when they tick.
 const HOPS_PER_ATTEMPT: u64 = 10;
 
 impl Timeline<'_> {
@@ -57,14 +58,14 @@ impl Timeline<'_> {
             if self.run.view(voter).role != Role::Follower || !self.run.can_fire_timer(voter) {
                 continue;
             }
-            let of_voter = Messages::all().from(voter.get());
-            let older = self.count_pending(&of_voter);
+            let from_voter = Messages::all().from(voter.get());
+            let older = self.count_pending(&from_voter);
             self.act(Action::FireTimer(voter.into()));
             if self.run.can_finish_sync(voter) {
                 self.act(Action::FinishSync(voter.into()));
             }
-            for newest in (older + 1..=self.count_pending(&of_voter)).rev() {
-                self.act(Action::Drop(Box::new(of_voter.clone().nth(newest))));
+            for newest in (older + 1..=self.count_pending(&from_voter)).rev() {
+                self.act(Action::Drop(Box::new(from_voter.clone().nth(newest))));
             }
         }
     }

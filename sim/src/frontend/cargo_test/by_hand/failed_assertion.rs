@@ -1,4 +1,4 @@
-//! The message and the files of a test by hand whose own code has panicked.
+//! Reports a by-hand test whose own code panicked: saves its scenario and its page, and builds the failure message.
 
 use super::live_test::LiveTest;
 use crate::base::catch_panic::Panic;
@@ -13,7 +13,7 @@ use crate::simulator::{RunRequest, Simulator};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// These runs have violated nothing, so they get a subfolder in which no command takes them for failures.
+/// These runs violated no property, so they go in a subfolder where no command mistakes them for saved failures.
 const FOLDER: &str = "by-hand";
 
 pub(super) fn message(simulator: &Simulator, test: &LiveTest, panic: &Panic, out: &Path) -> String {

@@ -1,7 +1,7 @@
 //! Runs the body of a test once, and turns its calls into a scenario.
 //!
-//! No checker watches the live run, because checkers read the whole scenario before the first step. They judge the scenario's own
-//! run instead, which is the same, or else the test fails.
+//! No checker watches the live run, because checkers need the whole scenario before the first step. Instead, they
+//! check a second run of the recorded scenario. The test fails if the two runs differ.
 
 use super::timeline::{Calls, Timeline};
 use crate::base::catch_panic::{Panic, catch_panic};
@@ -19,13 +19,14 @@ use std::sync::Mutex;
 
 pub(super) type Body<'a> = &'a (dyn Fn(Timeline<'_>) + Sync);
 
-/// What the body of a test has done with one seed.
+/// The result of running a test's body with one seed.
 pub(super) struct LiveTest {
     /// If the body ended early, this scenario stops there too, and does not check that the cluster recovers.
     pub(super) scenario: Scenario,
     pub(super) seed: u64,
     /// The body's own panic, such as a failed assertion.
     pub(super) panic: Option<Panic>,
+    /// When each call began, and where it is in the test's source.
     places: Vec<(Time, &'static Location<'static>)>,
     report: RunReport,
 }
@@ -65,7 +66,7 @@ impl LiveTest {
         }
     }
 
-    /// The two runs, if the scenario does not repeat the live one.
+    /// Runs the recorded scenario, and returns both reports if it does not reproduce the live run.
     pub(super) fn difference(&self, simulator: &Simulator) -> Option<Outcome> {
         let (second, _) = simulator.execute(unchecked(&without_ending(self.scenario.clone()), self.seed));
         (second.fingerprint != self.report.fingerprint)
@@ -89,6 +90,7 @@ fn unchecked(scenario: &Scenario, seed: u64) -> RunRequest<'_> {
     RunRequest::new(scenario, seed).with_options(Options { check: false, ..Options::default() })
 }
 
+/// Removes the checks at the end of a run, which are recovery and the expectations.
 fn without_ending(scenario: Scenario) -> Scenario {
     Scenario { liveness: Liveness { check: false, ..Liveness::default() }, expect: Vec::new(), ..scenario }
 }

@@ -1,4 +1,5 @@
-//! Tests that drive a cluster by hand. Each seed's body runs once, and the sweep then judges the scenario that its calls have written.
+//! Tests that drive a cluster by hand. The test's body runs once per seed, and its calls are recorded as a scenario.
+//! An ordinary sweep then checks that scenario.
 
 mod sim;
 mod next_events;
@@ -125,14 +126,14 @@ impl Plan {
     #[track_caller]
     fn check(&self, simulator: &Simulator, body: Body<'_>, out: &Path) -> Result<(), String> {
         let (seeds, effort) = self.seeds_and_effort(simulator)?;
-        // In a fuzz target, no `cargo test` would repeat a failure.
+        // In a fuzz target, `cargo test` can't replay a failure, so the message must name the fuzz program.
         if cfg!(fuzzing) {
             set_program(program_of(simulator.system()).to_owned());
         }
         let demands = Demands { is_by_hand: true, ..Demands::default() };
         for seed in seeds {
             let test = self.run(simulator, seed, body, out)?;
-            // A closure would hide the caller from `check`.
+            // `map_err` would need a closure, which would hide the caller's location from `check`.
             if let Err(message) =
                 check(simulator, &[batch(&test)], effort, &demands, &KnownFile::default(), out)
             {
@@ -201,10 +202,11 @@ impl Plan {
                 "a test by hand writes the timeline itself, so `configure` must leave it empty".to_owned()
             );
         }
-        system
-            .validate(&self.base)
-            .map_err(|all| format!("{}: {}; {}", all[0].path, all[0].message, all[0].help))?;
-        // Each run is already compared with the live one.
+        system.validate(&self.base).map_err(|problems| {
+            let first = &problems[0];
+            format!("{}: {}; {}", first.path, first.message, first.help)
+        })?;
+        // No repetitions are needed, because each run is already compared with the live one.
         let extent = Extent {
             seeds: self.seeds.clone(),
             time: None,

@@ -70,7 +70,7 @@ impl Timeline<'_> {
         events
     }
 
-    /// On an ordered link, only the first message can arrive next.
+    /// The messages that could arrive next. On an ordered link, only the oldest one can.
     fn deliverable_messages(&self) -> Vec<PendingMessage> {
         let mut kinds_by_link: SortedMap<_, Vec<MessageKind>> = SortedMap::new();
         let mut deliverable = Vec::new();
@@ -89,7 +89,7 @@ impl Timeline<'_> {
         self.run.pending_messages().iter().filter(|facts| messages.matches(facts)).count() as u32
     }
 
-    /// Delivers, copies or drops messages. A test that names one which isn't there has gone wrong before.
+    /// Delivers, copies or drops pending messages. Panics if there are none, because the test has then already gone wrong.
     #[track_caller]
     pub(super) fn act_on_pending(&mut self, action: fn(Box<Messages>) -> Action, messages: Messages) {
         let messages = self.own_kinds(messages);

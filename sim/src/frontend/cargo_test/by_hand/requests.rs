@@ -1,4 +1,4 @@
-//! Gives each request of a test by hand to an idle client, and remembers its answer.
+//! Assigns each request of a by-hand test to an idle client, and remembers the request's answer.
 
 use super::timeline::Timeline;
 use crate::base::history::ClientId;
@@ -33,12 +33,12 @@ impl<A: Application, Text: AsRef<str>> IntoCommand<A, String> for Text {
 
 pub(super) struct Requests<Answer> {
     all: Vec<Request<Answer>>,
-    /// The latest request of each client, beginning with the first one that isn't the workload's.
+    /// The latest request of each client, starting with the first client after the workload's own.
     latest: Vec<SentRequest>,
 }
 
 enum Request<Answer> {
-    /// The run knows its answer, because it is this client's latest.
+    /// This client's latest request. The live run holds its answer.
     OfClient(ClientId),
     Ended(Option<Answer>),
 }
@@ -48,7 +48,7 @@ impl<Answer: Clone + 'static> Requests<Answer> {
         Self { all: Vec::new(), latest: Vec::new() }
     }
 
-    /// An idle client is used again, because a new one must first open a session.
+    /// Sends a command. It reuses an idle client if there is one, because a new client must first open a session.
     #[track_caller]
     pub(super) fn send(
         &mut self,
@@ -66,8 +66,9 @@ impl<Answer: Clone + 'static> Requests<Answer> {
         } else {
             self.latest.push(request);
         }
-        let of_workload = timeline.run.scenario().workload.as_ref().map_or(0, |workload| workload.clients);
-        let client = of_workload + 1 + position as u32;
+        let workload_clients =
+            timeline.run.scenario().workload.as_ref().map_or(0, |workload| workload.clients);
+        let client = workload_clients + 1 + position as u32;
         self.all.push(Request::OfClient(ClientId(client)));
         timeline.act(Action::Invoke { client, command, node, stay, read: None });
         request

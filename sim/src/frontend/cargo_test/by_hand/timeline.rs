@@ -8,14 +8,14 @@ use crate::scenarios::{MAX_TIMELINE_EVENTS, Scenario, SystemDescription};
 use seaworthy_core::types::NodeId;
 use std::panic::{Location, resume_unwind};
 
-/// The time that an action takes. Within an instant, a timeline's actions come before all other events, so the next action needs an
-/// instant of its own if it is to see the consequences of this one.
+/// The time that an action takes. Within an instant, a timeline's actions come before all other events, so the next
+/// action can only see this one's consequences if it happens at a later instant.
 const TICK: Span = Span::micros(1);
 
-/// The first action comes when the nodes have started.
+/// The delay before the first action, which gives the nodes time to start.
 const START: Span = Span::millis(1);
 
-/// What the calls of a test have done.
+/// The record of a test's calls so far.
 #[derive(Default)]
 pub(super) struct Calls {
     pub(super) events: Vec<TimelineEvent>,
@@ -27,6 +27,7 @@ pub(super) struct Calls {
     pub(super) has_run_ended: bool,
 }
 
+/// A live run, together with the record of the calls that were applied to it.
 pub(super) struct Timeline<'a> {
     pub(super) run: &'a mut dyn LiveRun,
     pub(super) system: &'a SystemDescription,
@@ -51,7 +52,7 @@ impl<'a> Timeline<'a> {
         self.calls.now
     }
 
-    /// Applies an action, and handles all that it causes at once.
+    /// Applies an action, and handles the events that it causes immediately.
     #[track_caller]
     pub(super) fn act(&mut self, action: Action) {
         let now = self.now();
@@ -72,11 +73,12 @@ impl<'a> Timeline<'a> {
         self.advance_to(now + TICK);
     }
 
+    /// Parses an action by splicing it into the test's scenario as the only event of the timeline.
     #[track_caller]
     pub(super) fn parse_action(&self, json: &str) -> Action {
-        let others = serde_json::to_string(&self.draft).expect("a scenario is plain data");
-        let others = others.strip_prefix('{').expect("it is an object");
-        let text = format!("{{\"timeline\": [{{\"at\": \"0s\", \"do\":\n{json}\n}}],\n{others}");
+        let other_fields = serde_json::to_string(&self.draft).expect("a scenario is plain data");
+        let other_fields = other_fields.strip_prefix('{').expect("it is an object");
+        let text = format!("{{\"timeline\": [{{\"at\": \"0s\", \"do\":\n{json}\n}}],\n{other_fields}");
         let mut events = match self.system.parse("Sim::act", &text) {
             Ok((scenario, _)) => scenario.timeline,
             Err(problems) => panic!("{problems}"),
@@ -143,7 +145,8 @@ impl<'a> Timeline<'a> {
         NodeId::new(number)
     }
 
-    /// A system that shows no Raft state has only messages of its own, even if one has the name of a Raft's.
+    /// Treats the message kind as one of the system's own if the system exposes no Raft state, even if Raft has a
+    /// message of the same name.
     pub(super) fn own_kinds(&self, mut messages: Messages) -> Box<Messages> {
         if !self.system.shows_raft_state() {
             messages.kind = messages.kind.map(|kind| MessageKind::Other(MessageName::from(kind.to_string())));
@@ -151,7 +154,7 @@ impl<'a> Timeline<'a> {
         Box::new(messages)
     }
 
-    /// The state of each node, for the message of a call that could not do its work.
+    /// Describes the state of each node, for the panic message of a call that failed.
     pub(super) fn states(&self) -> String {
         let state = |node: NodeId| {
             let view = self.run.view(node);

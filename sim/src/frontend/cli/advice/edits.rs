@@ -1,4 +1,5 @@
-//! Corrects a command line that clap refuses. Each correction is parsed again, so only a valid command is suggested.
+//! Suggests a correction for a command line that clap rejects. Each candidate is parsed again, so only valid commands
+//! are suggested.
 
 use super::file_kind::FileKind;
 use super::typed_command::TypedCommand;
@@ -12,7 +13,7 @@ use std::path::Path;
 /// A command that needs more edits is unlikely to be the one that was meant.
 const EDITS_MAX: u32 = 3;
 
-/// Names that other tools have, and our words for them.
+/// Each row maps the names that other tools use to the words that replace them in Seaworthy.
 type Synonyms = &'static [(&'static [&'static str], &'static [&'static str])];
 
 pub(super) const COMMANDS: Synonyms = &[
@@ -28,7 +29,7 @@ pub(super) const COMMANDS: Synonyms = &[
     (&["version"], &["--version"]),
 ];
 
-/// An option may have several rows. The first that gives a valid command counts.
+/// An option may appear in several rows. The first row that produces a valid command wins.
 pub(super) const OPTIONS: Synonyms = &[
     (&["--time", "--timeout", "--time-limit", "--max-time", "--duration", "-t"], &["--for"]),
     (&["--iterations", "--count", "--cases", "--max-runs", "--limit", "-n"], &["--runs"]),
@@ -56,7 +57,7 @@ pub(super) fn made_valid(typed: TypedCommand<'_>) -> Option<TypedCommand<'_>> {
     valid_within(typed, EDITS_MAX)
 }
 
-/// A valid command that is a few edits away from one with this error.
+/// Finds a valid command within a few edits of one that was rejected with `error`.
 pub(super) fn without_error<'a>(typed: &TypedCommand<'a>, error: &clap::Error) -> Option<TypedCommand<'a>> {
     after_edits(typed, error, EDITS_MAX)
 }
@@ -72,11 +73,15 @@ fn after_edits<'a>(typed: &TypedCommand<'a>, error: &clap::Error, edits: u32) ->
     let edits_left = edits.checked_sub(1)?;
     let candidates = match error.kind() {
         ErrorKind::InvalidSubcommand => {
-            for_command(typed, &error.get(ContextKind::InvalidSubcommand)?.to_string())
+            command_corrections(typed, &error.get(ContextKind::InvalidSubcommand)?.to_string())
         }
-        ErrorKind::UnknownArgument => for_option(typed, &error.get(ContextKind::InvalidArg)?.to_string()),
-        ErrorKind::InvalidValue => for_value(typed, error),
-        ErrorKind::MissingSubcommand | ErrorKind::MissingRequiredArgument => for_system_alone(typed),
+        ErrorKind::UnknownArgument => {
+            option_corrections(typed, &error.get(ContextKind::InvalidArg)?.to_string())
+        }
+        ErrorKind::InvalidValue => value_corrections(typed, error),
+        ErrorKind::MissingSubcommand | ErrorKind::MissingRequiredArgument => {
+            missing_command_corrections(typed)
+        }
         _ => None,
     };
     candidates?.into_iter().find_map(|candidate| valid_within(candidate, edits_left))
@@ -86,8 +91,8 @@ pub(super) fn synonyms(table: Synonyms, word: &str) -> impl Iterator<Item = &'st
     table.iter().filter(move |(names, _)| names.contains(&word)).map(|(_, ours)| *ours)
 }
 
-/// The edits for a word in the place of the command.
-fn for_command<'a>(typed: &TypedCommand<'a>, word: &str) -> Option<Vec<TypedCommand<'a>>> {
+/// The candidate corrections for an unknown subcommand.
+fn command_corrections<'a>(typed: &TypedCommand<'a>, word: &str) -> Option<Vec<TypedCommand<'a>>> {
     let at = typed.position(word)?;
     let before = |distance| at.checked_sub(distance).map(|at| typed.words[at].as_str());
     let is_list = list::titles().any(|title| title == word);
@@ -100,7 +105,7 @@ fn for_command<'a>(typed: &TypedCommand<'a>, word: &str) -> Option<Vec<TypedComm
         (_, Some("process"), _) if FileKind::of(word, typed.system).is_some() || word.contains(' ') => {
             edits.push(typed.insert(at, &["check"]));
         }
-        // The shell command lacks its quotes.
+        // The shell command after `--system` is missing its quotes.
         (Some("--system"), _, Some((end, _)))
             if at < end && FileKind::of(&typed.words[at - 1], typed.system) != Some(FileKind::SystemFile) =>
         {
@@ -112,8 +117,8 @@ fn for_command<'a>(typed: &TypedCommand<'a>, word: &str) -> Option<Vec<TypedComm
     Some(edits)
 }
 
-/// The edits for an option that the command does not have.
-fn for_option<'a>(typed: &TypedCommand<'a>, option: &str) -> Option<Vec<TypedCommand<'a>>> {
+/// The candidate corrections for an option that the command does not accept.
+fn option_corrections<'a>(typed: &TypedCommand<'a>, option: &str) -> Option<Vec<TypedCommand<'a>>> {
     let typed = &typed.with_separate_value(option);
     let at = typed.position(option)?;
     if !option.starts_with('-') {
@@ -122,11 +127,8 @@ fn for_option<'a>(typed: &TypedCommand<'a>, option: &str) -> Option<Vec<TypedCom
         return is_about_system.then(|| vec![typed.replace(at, &["--system"])]);
     }
     let Some((command_at, command)) = typed.command() else {
-        return Some(vec![if option == "-v" {
-            typed.other(&["--version"])
-        } else {
-            typed.insert(at, &["sweep"])
-        }]);
+        let edited = if option == "-v" { typed.other(&["--version"]) } else { typed.insert(at, &["sweep"]) };
+        return Some(vec![edited]);
     };
     if at < command_at {
         return Some(vec![typed.replace(command_at, &[]).insert(at, &[command])]);
@@ -148,20 +150,21 @@ fn for_option<'a>(typed: &TypedCommand<'a>, option: &str) -> Option<Vec<TypedCom
     Some(edits)
 }
 
-/// The edits for a value that belongs to another option of the command.
-fn for_value<'a>(typed: &TypedCommand<'a>, error: &clap::Error) -> Option<Vec<TypedCommand<'a>>> {
-    let (root, (_, command)) = (definition(), typed.command()?);
+/// The candidate corrections for a value that belongs to a different option of the command.
+fn value_corrections<'a>(typed: &TypedCommand<'a>, error: &clap::Error) -> Option<Vec<TypedCommand<'a>>> {
+    let root = definition();
+    let (_, command) = typed.command()?;
     let value = error.get(ContextKind::InvalidValue)?.to_string();
     let at = typed.position(&value)?.checked_sub(1).filter(|at| typed.words[*at].starts_with("--"))?;
-    let takes_it =
+    let accepts_value =
         |option: &&clap::Arg| option.get_possible_values().iter().any(|own| own.matches(&value, false));
     let options =
-        root.find_subcommand(command)?.get_arguments().filter(takes_it).filter_map(clap::Arg::get_long);
+        root.find_subcommand(command)?.get_arguments().filter(accepts_value).filter_map(clap::Arg::get_long);
     Some(options.map(|long| typed.replace(at, &[&format!("--{long}")])).collect())
 }
 
-/// The edits for a command line that has a system, and lacks a command or its argument.
-fn for_system_alone<'a>(typed: &TypedCommand<'a>) -> Option<Vec<TypedCommand<'a>>> {
+/// The candidate corrections for a command line that names a system, but is missing its subcommand or an argument.
+fn missing_command_corrections<'a>(typed: &TypedCommand<'a>) -> Option<Vec<TypedCommand<'a>>> {
     let typed = &typed.with_separate_value("--system");
     let system = match typed.position("--system") {
         Some(at) => typed.words.get(at + 1)?,

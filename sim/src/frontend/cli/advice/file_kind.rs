@@ -10,7 +10,7 @@ use std::path::Path;
 /// How much of a file is read in order to recognize it.
 const BYTES_MAX: u64 = 1 << 20;
 
-/// A system file has a line that begins with one of these. A scenario in TOML and the settings of other tools have none.
+/// A system file has a line that begins with one of these keys. TOML scenarios and other tools' settings don't.
 const SYSTEM_KEYS: [&str; 5] = ["start", "image", "[[roles]]", "cluster_sizes", "workloads"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,9 +38,9 @@ impl FileKind {
         let text = decode_text(&bytes).unwrap_or_default();
         let has_line = |start| text.lines().any(|line| line.trim_start().starts_with(start));
         let run_by = |interpreter| Some(Self::Program(format!("{interpreter} {}", shell_quoted(argument))));
-        let starts_itself =
+        let looks_runnable =
             bytes.starts_with(b"#!") || bytes.starts_with(b"\x7fELF") || argument.ends_with(".sh");
-        let is_executable = starts_itself && is_executable(path);
+        let is_executable = looks_runnable && is_executable(path);
         match path.extension().unwrap_or_default().to_ascii_lowercase().to_str()? {
             "toml" => SYSTEM_KEYS.into_iter().any(has_line).then_some(Self::SystemFile),
             "yaml" | "yml" => has_line("services:").then_some(Self::ComposeFile),
@@ -69,7 +69,7 @@ impl FileKind {
         }
     }
 
-    /// The words with which a command line takes such a file.
+    /// The arguments that would pass a file of this kind to the right command.
     pub(super) fn words<'a>(&'a self, file: &'a str) -> Vec<&'a str> {
         match self {
             Self::SystemFile => vec!["--system", file],

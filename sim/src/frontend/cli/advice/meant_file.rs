@@ -1,4 +1,4 @@
-//! Finds the file that a user means by a folder, by a misspelt name, or by naming no system at all.
+//! Guesses which file the user meant when they gave a folder, misspelled a name, or named no system at all.
 
 use super::file_kind::FileKind;
 use crate::base::nearest_name::nearest;
@@ -7,10 +7,11 @@ use crate::frontend::cli::arguments::DEFAULT_FILE;
 use crate::scenarios::SystemDescription;
 use std::path::{Path, PathBuf};
 
-/// A file with its kind.
+/// A file's path and its kind.
 pub(super) type MeantFile = (String, FileKind);
 
-/// The file that `argument` names, the system in that folder, a scenario without its extension, or a system file with a similar name.
+/// Tries these in order: the file that `argument` names, a system in the folder that it names, the same name with
+/// `.json` added, and a system with a similar name.
 pub(super) fn meant_by(argument: &str, system: &SystemDescription) -> Option<MeantFile> {
     let path = Path::new(argument);
     if let Some(kind) = FileKind::of(argument, system) {
@@ -28,7 +29,8 @@ pub(super) fn meant_by(argument: &str, system: &SystemDescription) -> Option<Mea
     files.iter().find(|(file, _)| stem(file) == near).cloned()
 }
 
-/// The system files and compose files of a folder, in this order, and `seaworthy.toml` first. The empty path is the current folder.
+/// Lists a folder's system files, starting with `seaworthy.toml`, and then its compose files. An empty path means the
+/// current folder.
 pub(super) fn systems_in(folder: &Path, system: &SystemDescription) -> Vec<MeantFile> {
     let entries = Path::new(".").join(folder).read_dir().into_iter().flatten().flatten();
     let mut paths = Vec::from_iter(

@@ -1,4 +1,4 @@
-//! Advice for a command that has refused an argument which belongs elsewhere, such as a system file in place of a scenario.
+//! Suggests the right command when an argument is in the wrong place, such as a system file given as a scenario.
 
 use super::edits::made_valid;
 use super::file_kind::FileKind;
@@ -14,7 +14,7 @@ use clap::ArgMatches;
 use std::fmt;
 use std::path::Path;
 
-/// Files of other tools that no command takes, with what leads on.
+/// Files of other tools that no command accepts, each with a hint about what to do instead.
 const OTHER_FILES: [(&[&str], &str); 2] = [
     (&["Cargo.toml"], "is a crate manifest; in a starter's folder, try: cargo run -- sweep"),
     (
@@ -23,27 +23,27 @@ const OTHER_FILES: [(&[&str], &str); 2] = [
     ),
 ];
 
-/// What an argument is, and the command that takes it.
+/// Tells the user what kind of thing an argument is, and which command accepts it.
 pub(crate) struct Advice<'a> {
     argument: String,
     kind: &'static str,
-    right: TypedCommand<'a>,
+    suggestion: TypedCommand<'a>,
 }
 
 impl fmt::Display for Advice<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} is {}; try: {}", path_argument(&self.argument), self.kind, self.right)
+        write!(f, "{} is {}; try: {}", path_argument(&self.argument), self.kind, self.suggestion)
     }
 }
 
-fn advice<'a>(argument: &str, kind: &'static str, right: TypedCommand<'a>) -> Option<Advice<'a>> {
-    Some(Advice { argument: argument.to_owned(), kind, right: made_valid(right)? })
+fn advice<'a>(argument: &str, kind: &'static str, suggestion: TypedCommand<'a>) -> Option<Advice<'a>> {
+    Some(Advice { argument: argument.to_owned(), kind, suggestion: made_valid(suggestion)? })
 }
 
-/// A valid command, with its arguments in their places.
+/// Moves any misplaced argument of a valid command to where it belongs.
 pub(super) fn corrected(typed: TypedCommand<'_>) -> TypedCommand<'_> {
     let advice = typed.matches().and_then(|matches| for_any(&typed, &matches));
-    advice.map_or(typed, |advice| advice.right)
+    advice.map_or(typed, |advice| advice.suggestion)
 }
 
 /// The advice for the first value that is in the wrong place; `None` if there is none.
@@ -53,7 +53,7 @@ pub(crate) fn for_any<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Opt
         .or_else(|| for_argument(typed, matches))
 }
 
-/// The command, and the values of its positional argument.
+/// The subcommand's name, and the values of its positional argument.
 fn arguments(matches: &ArgMatches) -> Option<(&str, Vec<&str>)> {
     let (command, own_matches) = matches.subcommand().filter(|(command, _)| *command != "go")?;
     let root = definition();
@@ -70,9 +70,10 @@ pub(crate) fn for_argument<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -
             let found = Source::find_all(argument, typed.system);
             matches!(found, Err(SourceError::Folder { .. } | SourceError::Unknown { .. }))
         };
-        // A folder of scenarios may have a system file too, and a new file may have a name like that of one.
+        // Only guess a different file if the argument names no scenarios, because a folder of scenarios may contain a
+        // system file too. Never guess for `new`, whose new file may be named like an existing one.
         let is_meant =
-            |file: &str| file == argument || !["new", "explain"].contains(&command) && names_nothing();
+            |file: &str| file == argument || (!["new", "explain"].contains(&command) && names_nothing());
         match meant_by(argument, typed.system).filter(|(file, _)| is_meant(file)) {
             Some((file, kind)) => {
                 advice(&file, kind.name(), for_file(typed, command, argument, (&file, &kind))?)
@@ -83,7 +84,7 @@ pub(crate) fn for_argument<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -
     })
 }
 
-/// What a positional argument is, if it is a well-known file of another tool.
+/// A hint for a positional argument that is a well-known file of another tool, such as `Cargo.toml`.
 pub(crate) fn for_other_file(matches: &ArgMatches) -> Option<String> {
     arguments(matches)?.1.into_iter().find_map(|argument| {
         let is_named = |name: &&str| Path::new(argument).ends_with(name);
@@ -103,7 +104,7 @@ fn for_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advi
     let is_value = |pair: &[String]| ["--system", "check"].contains(&&*pair[0]) && pair[1] == *value;
     let at = typed.words.windows(2).position(is_value)? + 1;
     let Some((file, kind)) = meant_by(value, typed.system) else {
-        // The shell command lacks its quotes, so that its script has become a scenario.
+        // The shell command is missing its quotes, so its script was taken for a scenario.
         let script = typed.words.get(at + 1).filter(|_| typed.words[at - 1] == "--system")?;
         let kind = FileKind::of(script, typed.system).filter(|kind| matches!(kind, FileKind::Program(_)))?;
         return advice(
@@ -112,7 +113,7 @@ fn for_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advi
             typed.splice(at..at + 2, &[&format!("{value} {}", path_argument(script))]),
         );
     };
-    let right = match &kind {
+    let suggestion = match &kind {
         // The command may have failed for another reason.
         FileKind::Scenario if file != *value => return None,
         FileKind::SystemFile if file != *value => typed.replace(at, &[&file]),
@@ -121,10 +122,10 @@ fn for_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advi
         FileKind::Program(command) => typed.replace(at, &[command]),
         _ => typed.other(&kind.words(&file)),
     };
-    advice(&file, kind.name(), right)
+    advice(&file, kind.name(), suggestion)
 }
 
-/// The advice for a value of `--compose` that is a folder, or nothing at all.
+/// The advice for a value of `--compose` that is a folder, or that does not exist.
 fn for_compose<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advice<'a>> {
     matches.subcommand_matches("new")?;
     let typed = &typed.with_separate_value("--compose");
@@ -135,7 +136,7 @@ fn for_compose<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Adv
     advice(file, kind.name(), typed.replace(at, &[file])).filter(|_| value != "-")
 }
 
-/// For a sweep of the built-in system: the command that would test the system in the current folder.
+/// If a sweep is about to test the built-in system, suggests the command for a system in the current folder instead.
 pub(crate) fn for_unused_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advice<'a>> {
     let has_system = typed.system.program.is_none()
         || systems(matches).next().is_some()
@@ -145,18 +146,19 @@ pub(crate) fn for_unused_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatch
     }
     let (file, kind) = systems_in(Path::new(""), typed.system).into_iter().next()?;
     let words = kind.words(&file);
-    let right = if kind == FileKind::SystemFile { typed.insert(0, &words) } else { typed.other(&words) };
-    advice(&file, kind.name(), right)
+    let suggestion = if kind == FileKind::SystemFile { typed.insert(0, &words) } else { typed.other(&words) };
+    advice(&file, kind.name(), suggestion)
 }
 
-/// The typed command, for the program that has saved this failure; `None` if a test has saved it.
+/// Suggests the same command with the program that saved this failure. Returns `None` if a test saved it.
 pub(crate) fn for_other_program(typed: &TypedCommand<'_>, failure: &Path) -> Option<String> {
-    let (program, typed) = (program_of(failure)?, typed.without_system());
+    let program = program_of(failure)?;
+    let typed = typed.without_system();
     let (at, _) = typed.command()?;
     Some(format!("try: {}", TypedCommand { program: &program, ..typed.splice(0..at, &[]) }))
 }
 
-/// The command for the file that `argument` stands for; `None` if `command` takes it.
+/// The right command for the file that `argument` stands for. Returns `None` if `command` already accepts the file.
 fn for_file<'a>(
     typed: &TypedCommand<'a>,
     command: &str,
@@ -182,10 +184,10 @@ fn for_file<'a>(
     }
 }
 
-/// The advice for the word at this position, which names no file.
+/// The advice for the word at position `at`, which is not the name of a file.
 fn for_word<'a>(typed: &TypedCommand<'a>, command: &str, at: usize) -> Option<Advice<'a>> {
     let word = typed.words[at].as_str();
-    let (kind, right) = match (command, word) {
+    let (kind, suggestion) = match (command, word) {
         (_, "help") => ("not an argument", typed.other(&[command, "--help"])),
         ("replay" | "shrink" | "keep" | "harm" | "pack", "last" | "latest")
         | ("sweep" | "list" | "bugs", "all") => ("the default", typed.replace(at, &[])),
@@ -204,5 +206,5 @@ fn for_word<'a>(typed: &TypedCommand<'a>, command: &str, at: usize) -> Option<Ad
         }
         _ => return None,
     };
-    advice(word, kind, right)
+    advice(word, kind, suggestion)
 }

@@ -1,4 +1,4 @@
-//! The words of a command line, and edits of them.
+//! A command line as the user typed it, with the edits from which corrections are built.
 
 use crate::frontend::cli::arguments::definition::{definition, parse};
 use crate::output::artifact::shell_quoted;
@@ -11,16 +11,16 @@ use std::ops::Range;
 /// A command line. It is displayed so that it can be pasted into a shell.
 #[derive(Clone)]
 pub(crate) struct TypedCommand<'a> {
-    /// What suggested commands begin with.
+    /// The program name that suggested commands begin with.
     pub(crate) program: &'a str,
-    /// The system that the program contains.
+    /// The system that is compiled into the program.
     pub(crate) system: &'a SystemDescription,
     /// The arguments after the name of the program.
     pub(crate) words: Vec<String>,
 }
 
 impl TypedCommand<'_> {
-    /// Why clap refuses it; `None` if it is valid, or asks for the help.
+    /// The reason why clap rejects the command. Returns `None` if the command is valid, or asks for help.
     pub(super) fn usage_error(&self) -> Option<clap::Error> {
         self.parsed().err().filter(clap::Error::use_stderr)
     }
@@ -51,7 +51,7 @@ impl TypedCommand<'_> {
         self.words.iter().position(|typed| typed == word)
     }
 
-    /// The position and the name of the command.
+    /// The position and the name of the subcommand.
     pub(super) fn command(&self) -> Option<(usize, &str)> {
         let root = definition();
         let takes_value = |word: &str| {
@@ -59,7 +59,8 @@ impl TypedCommand<'_> {
             word.strip_prefix("--").is_some_and(|long| options.any(|option| option.get_long() == Some(long)))
         };
         self.words.iter().map(String::as_str).enumerate().find(|(at, word)| {
-            root.find_subcommand(word).is_some() && !(0 < *at && takes_value(&self.words[at - 1]))
+            let is_option_value = || 0 < *at && takes_value(&self.words[at - 1]);
+            root.find_subcommand(word).is_some() && !is_option_value()
         })
     }
 
@@ -90,7 +91,7 @@ impl TypedCommand<'_> {
         self.insert(self.words.len(), words)
     }
 
-    /// Another command of the same program.
+    /// A command for the same program, with entirely different arguments.
     pub(super) fn other(&self, words: &[&str]) -> Self {
         self.splice(0..self.words.len(), words)
     }

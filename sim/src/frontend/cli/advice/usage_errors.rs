@@ -1,4 +1,4 @@
-//! The tips for a command line that clap refuses.
+//! Adds a tip to the error that clap reports for an invalid command line.
 
 use super::edits::{COMMANDS, OPTIONS, synonyms, without_error};
 use super::misplaced_arguments::corrected;
@@ -8,7 +8,7 @@ use crate::frontend::cli::arguments::definition::definition;
 use crate::frontend::cli::arguments::examples::examples;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
-/// Options of other tools for which we have keys in a file.
+/// Options of other tools that are keys in a file in Seaworthy, each with the tip to show.
 const KEYS: [(&[&str], &str); 2] = [
     (
         &["--nodes", "--node-count", "--cluster-size", "--replicas"],
@@ -20,7 +20,7 @@ const KEYS: [(&[&str], &str); 2] = [
     ),
 ];
 
-/// Adds the right command to the error, or else what helps to find it.
+/// Adds the corrected command to the error, or else a tip that helps the user find it.
 pub(crate) fn add_tips(error: &mut clap::Error, typed: &TypedCommand<'_>) {
     if let Some((given, suggested)) =
         error.get(ContextKind::InvalidArg).zip(error.get(ContextKind::SuggestedArg))
@@ -31,20 +31,20 @@ pub(crate) fn add_tips(error: &mut clap::Error, typed: &TypedCommand<'_>) {
     }
     let tip = match without_error(typed, error) {
         _ if let Some(tip) = only_in_full_command(error) => Some(tip),
-        Some(right) => Some(format!("try: {}", corrected(right))),
+        Some(valid) => Some(format!("try: {}", corrected(valid))),
         None if error.kind() == ErrorKind::UnknownArgument => place_of_option(typed, error),
         None if error.kind() == ErrorKind::InvalidSubcommand => our_command(error),
         None if error.kind() == ErrorKind::MissingRequiredArgument => examples_for_bare_command(typed),
         None => None,
     };
     if let Some(tip) = tip {
-        // These are about names that only look similar.
+        // Our tip replaces clap's suggestions, which are only based on similar spelling.
         for kind in [ContextKind::SuggestedArg, ContextKind::SuggestedSubcommand, ContextKind::Usage] {
             error.remove(kind);
         }
         error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     } else if error.kind() == ErrorKind::UnknownArgument && error.get(ContextKind::SuggestedArg).is_none() {
-        // Clap would advise to pass the option as a file.
+        // Clap would suggest passing the option as a file name.
         error.remove(ContextKind::Suggested);
     }
 }
@@ -64,15 +64,16 @@ fn only_in_full_command(error: &clap::Error) -> Option<String> {
     })
 }
 
-/// Names our word for the unknown command.
+/// Tells the user what Seaworthy calls the unknown command.
 fn our_command(error: &clap::Error) -> Option<String> {
     let ours = synonyms(COMMANDS, &error.get(ContextKind::InvalidSubcommand)?.to_string()).next()?;
     Some(format!("the command for that is `{}`", ours.join(" ")))
 }
 
-/// Names the commands or the keys that have the unknown option, or our word for it.
+/// Tells the user which commands or file keys provide the unknown option, or a synonym of it.
 fn place_of_option(typed: &TypedCommand<'_>, error: &clap::Error) -> Option<String> {
-    let (root, (_, command)) = (definition(), typed.command()?);
+    let root = definition();
+    let (_, command) = typed.command()?;
     let unknown = error.get(ContextKind::InvalidArg)?.to_string();
     if let Some((_, keys)) = KEYS.iter().find(|(options, _)| options.contains(&unknown.as_str())) {
         return Some((*keys).to_owned());
@@ -80,15 +81,16 @@ fn place_of_option(typed: &TypedCommand<'_>, error: &clap::Error) -> Option<Stri
     let ours = Vec::from_iter(synonyms(OPTIONS, &unknown).flat_map(<[_]>::first).copied());
     [unknown.as_str()].into_iter().chain(ours).find_map(|option| {
         let long = option.strip_prefix("--")?;
-        let has_it = |owner: &&clap::Command| {
+        let has_option = |owner: &&clap::Command| {
             owner.get_arguments().any(|own| own.get_long() == Some(long) && !own.is_hide_set())
         };
-        let owners = Vec::from_iter(root.get_subcommands().filter(has_it).map(clap::Command::get_name));
-        match owners.contains(&command) {
-            true => Some(format!("`{command}` has the option {option}")),
-            false => {
-                (!owners.is_empty()).then(|| format!("{option} is an option of `{}`", owners.join("`, `")))
-            }
+        let owners = Vec::from_iter(root.get_subcommands().filter(has_option).map(clap::Command::get_name));
+        if owners.contains(&command) {
+            Some(format!("`{command}` has the option {option}"))
+        } else if owners.is_empty() {
+            None
+        } else {
+            Some(format!("{option} is an option of `{}`", owners.join("`, `")))
         }
     })
 }

@@ -144,6 +144,7 @@ pub(crate) enum CheckFormat {
     Json,
 }
 
+/// Declares a `ValueEnum` for each line of the form `Name: Value, Value;`.
 macro_rules! choices {
     ($($(#[doc = $doc:literal])* $choice:ident: $($value:ident),+;)+) => {$(
         $(#[doc = $doc])*
@@ -170,7 +171,7 @@ choices! {
 }
 
 impl CheckArguments {
-    /// Whether the flags let the lines order the events, and not the times.
+    /// Whether `--order` says to order events by their position in the file instead of by their times.
     pub(crate) fn orders_by_lines(&self) -> bool {
         self.order == Some(Order::Lines)
     }
@@ -193,7 +194,7 @@ impl CheckArguments {
         Ok(Some(rules))
     }
 
-    /// How each file is read and checked. The error is about a value of `--allow` or `--without`.
+    /// Converts the arguments to the checker's options. Fails if a value of `--allow` or `--without` is invalid.
     pub(crate) fn options(&self) -> Result<FileOptions, String> {
         let mut options = FileOptions::default();
         options.rules = self.rules()?;
@@ -248,7 +249,7 @@ impl CheckArguments {
     }
 }
 
-/// Reads one of these values by its name.
+/// A clap parser that accepts the name of any value in `all`.
 fn named<T: Copy + Send + Sync>(
     all: &'static [T],
     name: fn(T) -> &'static str,

@@ -1,4 +1,4 @@
-//! The whole command line as clap gets it: the options that the commands share, and the two lengths of the help.
+//! Assembles the clap definition of the whole command line, including the shared options and the short and long help.
 
 use super::Arguments;
 use super::examples::examples;
@@ -9,7 +9,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory, FromArgMatches};
 use std::ffi::OsString;
 
-/// All commands. Each also takes the options that may stand before it, unless it has its own of that name.
+/// Defines all commands. Each also accepts the top-level options, unless it has its own option of the same name.
 pub(crate) fn definition() -> Command {
     let help = Arg::new("help")
         .short('h')
@@ -23,7 +23,7 @@ pub(crate) fn definition() -> Command {
         let name = command.get_name().to_owned();
         let shared = shared.iter().map(|option| option.clone().hide(!is_shown(option, &name)));
         match name.as_str() {
-            // `go` passes all its arguments on, also `--help`.
+            // `go` forwards all its arguments, including `--help`.
             "go" => command,
             "sweep" => in_groups(with_shared_options(command, &Vec::from_iter(shared))),
             _ => with_shared_options(command, &Vec::from_iter(shared)),
@@ -31,7 +31,8 @@ pub(crate) fn definition() -> Command {
     })
 }
 
-/// Clap orders the headings by their first options, and `mut_arg` moves an option to the end.
+/// Sorts the options of `sweep` under their headings. This relies on clap ordering headings by their first option, and
+/// on `mut_arg` moving an option to the end.
 fn in_groups(mut sweep: Command) -> Command {
     for (heading, names) in SWEEP_GROUPS {
         for (position, name) in names.iter().enumerate() {
@@ -58,7 +59,7 @@ fn with_shared_options(mut command: Command, shared: &[Arg]) -> Command {
     command.mut_subcommands(|command| with_shared_options(command, shared))
 }
 
-/// Whether the help of a command shows a shared option. Clap accepts its global options with every command, even where they are hidden.
+/// Whether a command's help lists a shared option. Clap accepts global options with every command, even if hidden.
 fn is_shown(option: &Arg, command: &str) -> bool {
     match (option.get_id().as_str(), command) {
         ("quiet" | "help", _) => true,
@@ -87,7 +88,7 @@ pub(crate) fn with_examples(command: Command, program: &str, system: &SystemDesc
     })
 }
 
-/// The help for `-h`. The long help of clap is not used for `--help`, because it takes three lines per option.
+/// The help for `-h`. We don't use clap's own long help for `--help`, because it takes three lines per option.
 pub(crate) fn with_short_help(command: Command) -> Command {
     if command.get_name() != "sweep" {
         return command.after_help(None).mut_subcommands(with_short_help);
@@ -106,7 +107,7 @@ pub(crate) fn parse(
     words: impl IntoIterator<Item = OsString>,
 ) -> Result<(Arguments, ArgMatches), clap::Error> {
     let matches = command.try_get_matches_from(words)?;
-    reject_options_of_runs(&matches)?;
+    reject_simulation_options(&matches)?;
     let mut arguments = Arguments::from_arg_matches(&matches)?;
     let given = Vec::from_iter(systems(&matches));
     if 1 < given.len() {
@@ -118,8 +119,8 @@ pub(crate) fn parse(
     Ok((arguments, matches))
 }
 
-/// `check` simulates nothing, so it must not seem to obey the global options that change a run.
-fn reject_options_of_runs(matches: &ArgMatches) -> Result<(), clap::Error> {
+/// `check` simulates nothing, so it rejects the global options that change a run instead of silently ignoring them.
+fn reject_simulation_options(matches: &ArgMatches) -> Result<(), clap::Error> {
     let is_given = |id: &&clap::Id| matches.value_source(id.as_str()) == Some(ValueSource::CommandLine);
     let option = matches.ids().filter(|id| *id == "harms_only" || *id == "upgrade_from").find(is_given);
     match (matches.subcommand_name(), option) {
@@ -131,8 +132,8 @@ fn reject_options_of_runs(matches: &ArgMatches) -> Result<(), clap::Error> {
     }
 }
 
-/// The values of `--system`, before and after the command. It is no global option of clap, because `new` and `schema` have
-/// a switch of that name.
+/// The values of `--system`, before and after the subcommand. It can't be a global clap option, because `new` and
+/// `schema` have a flag of the same name.
 pub(crate) fn systems(matches: &ArgMatches) -> impl Iterator<Item = &String> {
     let levels = std::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
     levels.filter_map(|level| level.try_get_one("system").ok().flatten())

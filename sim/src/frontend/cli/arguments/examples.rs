@@ -1,23 +1,23 @@
-//! The examples of the help. They have the name of the program, and scenarios and bugs of its system.
+//! The examples in `--help`. They use the running program's name, and its system's own scenarios and bugs.
 
 use crate::base::safe_text::shell_quoted;
 use crate::scenarios::SystemDescription;
 
-/// The lines for a command; those for the whole program if `command` is empty.
+/// The example lines for a command, or for the program as a whole if `command` is empty.
 pub(crate) fn examples(command: &str, program: &str, system: &SystemDescription) -> Vec<String> {
-    // The program of a user tests its own system.
+    // A user's own program only tests the system that is compiled into it.
     let tests_others = cfg!(feature = "process") && system.program.is_some();
-    let of_others = if tests_others { of_other_systems(command) } else { &[] };
-    let of_system = of_system(command, system);
-    let rows = (of_system.iter().map(|(words, note)| (words.as_str(), *note)))
-        .chain(of_others.iter().chain(of_any_system(command)).copied());
+    let external = if tests_others { external_system_examples(command) } else { &[] };
+    let own = own_system_examples(command, system);
+    let own_rows = own.iter().map(|(words, note)| (words.as_str(), *note));
+    let rows = own_rows.chain(external.iter().chain(general_examples(command)).copied());
     let with_notes = rows.clone().filter(|(_, note)| !note.is_empty());
     let width = with_notes.map(|(words, _)| words.len()).max().unwrap_or(0);
     let line = |(words, note)| format!("{program} {:width$}  {note}", with_native_quotes(words));
     rows.map(|row| line(row).trim_end().to_owned()).collect()
 }
 
-/// The examples are written with single quotes, which cmd would pass on to the program.
+/// Replaces the examples' single quotes with the platform's quotes, because Windows' cmd treats them as ordinary text.
 fn with_native_quotes(words: &str) -> String {
     let parts = words.split('\'').enumerate();
     parts.map(|(index, part)| if index % 2 == 1 { shell_quoted(part) } else { part.to_owned() }).collect()
@@ -26,8 +26,8 @@ fn with_native_quotes(words: &str) -> String {
 /// The arguments, and a note that may be empty.
 type Example = (&'static str, &'static str);
 
-/// The examples that name something of this system.
-fn of_system(command: &str, system: &SystemDescription) -> Vec<(String, &'static str)> {
+/// The examples that mention one of this system's scenarios or bugs.
+fn own_system_examples(command: &str, system: &SystemDescription) -> Vec<(String, &'static str)> {
     let scenario = match system.declaration.server {
         Some(_) => "servers",
         None if system.shows_raft_state() => "elections/first-election",
@@ -46,7 +46,7 @@ fn of_system(command: &str, system: &SystemDescription) -> Vec<(String, &'static
 }
 
 /// The examples with a system file or another program.
-fn of_other_systems(command: &str) -> &'static [Example] {
+fn external_system_examples(command: &str) -> &'static [Example] {
     match command {
         "" => &[
             ("--system redis.toml sweep --runs 100", "test any Linux server"),
@@ -68,7 +68,7 @@ fn of_other_systems(command: &str) -> &'static [Example] {
     }
 }
 
-fn of_any_system(command: &str) -> &'static [Example] {
+fn general_examples(command: &str) -> &'static [Example] {
     match command {
         "" => &[("replay --html run.html", "view the last failure")],
         "new" => &[
@@ -118,12 +118,12 @@ fn of_any_system(command: &str) -> &'static [Example] {
             ("bugs --study --seeds 0..5 --searches 20", ""),
         ],
         "completions" => &[("completions bash", "")],
-        _ => of_a_failure(command),
+        _ => failure_examples(command),
     }
 }
 
 /// The examples of the commands that take a failure.
-fn of_a_failure(command: &str) -> &'static [Example] {
+fn failure_examples(command: &str) -> &'static [Example] {
     match command {
         "replay" => &[
             ("replay", ""),

@@ -1,4 +1,4 @@
-//! The options with which `replay` looks into a run of Linux programs.
+//! The options of `replay` for inspecting a run of Linux programs with gdb, a shell or an export.
 
 use super::values::positive;
 use crate::base::time::Span;
@@ -39,12 +39,12 @@ pub(crate) struct InspectionArguments {
     /// Process to attach gdb to [default: the one that fails, or the server that runs next]
     #[arg(long, value_name = "NAME|PID", requires = "debugger", help_heading = HEADING)]
     pub(crate) process: Option<String>,
-    /// Whether `--break` has become `at`, so that the user starts gdb unless `gdb` is given.
+    /// Whether `--break` was converted to `at`. The user then attaches gdb by hand, unless `gdb` is set.
     #[arg(skip)]
     pub(crate) breaks: bool,
 }
 
-/// A point of a run, before all that happens there.
+/// A point in a run, just before the given step or the events at the given time.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Moment {
     Step(u64),

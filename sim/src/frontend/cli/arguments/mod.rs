@@ -34,7 +34,7 @@ use system_changes::InjectArguments;
 pub(crate) use system_changes::WithoutArguments;
 use values::{node, positive, seed, seeds};
 
-/// The system file that needs no `--system`.
+/// The system file that is used when `--system` is not given.
 pub(crate) const DEFAULT_FILE: &str = "seaworthy.toml";
 
 const STYLES: Styles = Styles::styled()
@@ -335,7 +335,7 @@ pub(crate) struct ReplayArguments {
 }
 
 impl ReplayArguments {
-    /// Whether the user looks into this very run, so that no other one is made.
+    /// Whether the user wants to stop and inspect this run, in which case no other runs are made.
     pub(crate) fn stops(&self) -> bool {
         self.inspection.has_tool() || self.break_at.is_some()
     }

@@ -83,7 +83,7 @@ pub(crate) enum Kind {
 }
 
 impl NewArguments {
-    /// Whether a folder with a project is created, and not a file.
+    /// Whether the command creates a project folder rather than a single file.
     pub(crate) fn is_project(&self) -> bool {
         self.system || self.program || self.server || self.language.is_some() || self.kind.is_some()
     }

@@ -69,7 +69,8 @@ pub(crate) enum ProcessCommand {
 }
 
 impl SystemArguments {
-    /// Takes what concerns the system from the command. A program without a system of its own looks for a file in the current folder.
+    /// Fills in the settings that depend on the command. If the command needs a system and none is given or compiled in,
+    /// this falls back to `seaworthy.toml` in the current folder.
     pub(crate) fn complete(&mut self, command: &Command, has_own_system: bool) {
         let needs_system = match command {
             Command::Run(arguments) => {
@@ -78,7 +79,8 @@ impl SystemArguments {
             }
             Command::Replay(arguments) => {
                 if let Some(pack) = arguments.failure.target.as_ref().filter(|path| is_pack(path.as_ref())) {
-                    (self.system, self.upgrade_from) = (Some(pack.clone()), None);
+                    self.system = Some(pack.clone());
+                    self.upgrade_from = None;
                 }
                 self.traces_calls = arguments.trace.calls;
                 true
@@ -115,9 +117,10 @@ impl SystemArguments {
         Ok(self.unpacked.as_ref())
     }
 
-    /// The system file and its old version; `None` if either is something else.
+    /// The paths of the system file and of its old version. Returns `None` if either is not a system file.
     pub(crate) fn files(&self) -> Option<(&str, Option<&str>)> {
-        let (new, old) = (self.system.as_deref()?, self.upgrade_from.as_deref());
+        let new = self.system.as_deref()?;
+        let old = self.upgrade_from.as_deref();
         (SystemFile::is_named_by(new) && old.is_none_or(SystemFile::is_named_by)).then_some((new, old))
     }
 
@@ -132,7 +135,7 @@ impl SystemArguments {
         })
     }
 
-    /// The process of `--system`, with that of `--upgrade-from`; `None` without these options.
+    /// Starts the system from `--system`, and its old version from `--upgrade-from`. Returns `None` if neither is given.
     pub(crate) fn start(&self) -> Result<Option<ProcessSystem>, Error> {
         if let Some(unpacked) = &self.unpacked {
             return self.start_packed(unpacked).map(Some);
@@ -141,10 +144,12 @@ impl SystemArguments {
             return Err(Error::Input("--calls needs a system file, as in: --system redis.toml".into()));
         }
         let Some(command) = &self.system else {
-            let right =
+            if self.upgrade_from.is_none() {
+                return Ok(None);
+            }
+            let help =
                 "name the new version with --system; a Rust system declares `Design::upgrades` instead";
-            let alone = |_| Err(Error::Input(format!("--upgrade-from names only the old version: {right}")));
-            return self.upgrade_from.as_ref().map_or(Ok(None), alone);
+            return Err(Error::Input(format!("--upgrade-from names only the old version: {help}")));
         };
         let new = self.start_command(command)?;
         Ok(Some(match &self.upgrade_from {
@@ -167,7 +172,7 @@ impl SystemArguments {
         SystemFile { path: path.into(), timeout, traces_calls: self.traces_calls, packed: None }
     }
 
-    /// `--upgrade-from` as a part of the commands that reports suggest.
+    /// Formats `--upgrade-from` for the commands that reports suggest.
     pub(crate) fn upgrade_option(&self) -> String {
         self.upgrade_from
             .as_ref()

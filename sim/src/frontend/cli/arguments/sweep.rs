@@ -156,7 +156,7 @@ impl CoverageKind {
 }
 
 impl SweepArguments {
-    /// Whether the result is for people, and shares one screen with everything on stderr.
+    /// Whether the result is printed for a person, and must fit on one screen together with everything on stderr.
     pub(crate) fn fits_screen(&self) -> bool {
         matches!(self.outcome.format, Format::Human) && !self.all_rows
     }
@@ -169,13 +169,13 @@ impl SweepArguments {
         self.coverage.is_some_and(|kind| kind != CoverageKind::Protocol)
     }
 
-    /// An option that would have no effect without code coverage.
+    /// The name of an option that was given, and that would have no effect without code coverage.
     pub(crate) fn option_that_needs_code(&self) -> Option<&'static str> {
         let coverage = self.coverage.filter(|kind| *kind == CoverageKind::Code).map(CoverageKind::option);
         self.lcov.as_ref().map(|_| "--lcov").or(coverage)
     }
 
-    /// Whether a time or a number of runs ends the sweep.
+    /// Whether `--for` or `--runs` limits the sweep.
     pub(crate) fn has_budget(&self) -> bool {
         self.time_limit.is_some() || self.runs.is_some()
     }

@@ -30,22 +30,21 @@ pub(crate) struct WithoutArguments {
 }
 
 impl InjectArguments {
-    /// The scenarios of `source` with these bugs.
+    /// Injects these bugs into the scenarios of `source`.
     pub(crate) fn apply(&self, simulator: &Simulator, source: Source) -> Result<Source, Error> {
         self.bugs.iter().try_fold(source, |source, name| Ok(source.with_bug(find_bug(simulator, name)?.name)))
     }
 }
 
 impl WithoutArguments {
-    /// The simulator without these properties.
+    /// Disables the checks that these options name.
     pub(crate) fn apply(&self, simulator: Simulator) -> Result<Simulator, Error> {
         let simulator = if self.harms_only { simulator.harms_only() } else { simulator };
         self.properties.iter().try_fold(simulator, |simulator, name| {
             let property = match find_property(simulator.system(), name) {
                 Err(_) if name.contains('.') => {
-                    return Ok(
-                        simulator.without_rule(PropertyRule::to_switch_off(name).map_err(Error::Input)?)
-                    );
+                    let rule = PropertyRule::to_switch_off(name).map_err(Error::Input)?;
+                    return Ok(simulator.without_rule(rule));
                 }
                 property => property?,
             };
@@ -66,27 +65,27 @@ impl WithoutArguments {
 }
 
 fn find_property(system: &SystemDescription, name: &str) -> Result<Property, Error> {
-    // The message of an SDK may be any text, also one that resembles a property or a rule.
+    // An SDK's assertion message can be any text, including one that looks like a property or a rule.
     if let Some(message) = name.strip_prefix("assertion=").filter(|_| system.declaration.may_assert()) {
         return Ok(Property::custom(&name_of_message(message)));
     }
     let custom = system.custom_properties().find(|property| property.name() == name);
     let kind_of_fact = || name.strip_prefix("facts_agree: ").map(Property::custom);
-    if let Some(known) =
-        custom.or_else(|| serde_json::from_value(Value::from(name)).ok()).or_else(kind_of_fact)
-    {
+    let built_in = || serde_json::from_value(Value::from(name)).ok();
+    if let Some(known) = custom.or_else(built_in).or_else(kind_of_fact) {
         return Ok(known);
     }
-    // Assertions and facts need no declaration. A wrong name switches nothing off, and so hides nothing.
+    // Assertions and facts are never declared, so we can't validate their names. A wrong name is harmless, because it
+    // disables nothing.
     let near = nearest(name, system.checked_properties().map(Property::name));
-    let is_own = name.contains(' ') || near.is_none() && !name.contains('.');
-    if is_own && (system.declaration.may_assert() || name.contains('#')) {
+    let looks_custom = name.contains(' ') || (near.is_none() && !name.contains('.'));
+    if looks_custom && (system.declaration.may_assert() || name.contains('#')) {
         let is_kind_of_fact = name.contains('#');
         return Ok(Property::custom(&if is_kind_of_fact { name.into() } else { name_of_message(name) }));
     }
-    let right = match near {
+    let help = match near {
         Some(near) => format!("did you mean {near:?}?"),
         None => "`list properties` shows the names".to_owned(),
     };
-    Err(Error::Input(format!("there is no property {name:?}; {right}")))
+    Err(Error::Input(format!("there is no property {name:?}; {help}")))
 }

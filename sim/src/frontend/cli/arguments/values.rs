@@ -1,4 +1,4 @@
-//! Reads the values of options. An error says what would be right.
+//! Parsers for the values of options. Each error message says what a valid value looks like.
 
 pub(crate) use crate::frontend::seed_text::{seed, seeds};
 use crate::search::sweep::{Shard, ShardError};
@@ -12,23 +12,28 @@ pub(crate) fn positive<N: std::str::FromStr>(text: &str) -> Result<N, String> {
 /// A shard: `K/N`, or `auto/N` with the index that a scheduler has put into the environment.
 pub(crate) fn shard(text: &str) -> Result<Shard, String> {
     let parse = |text: &str| text.parse().map_err(|error: ShardError| error.to_string());
-    let Some(of) = text.strip_prefix("auto/") else { return parse(text) };
+    let Some(total) = text.strip_prefix("auto/") else { return parse(text) };
     let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-    // The smallest index of an array is not subtracted, so that `--array=3` repeats shard 3.
-    let array_has_0 = variable("SLURM_ARRAY_TASK_MIN").is_some_and(|smallest| smallest == "0");
-    let schedulers =
-        [("SLURM_ARRAY_TASK_ID", array_has_0), ("JOB_COMPLETION_INDEX", true), ("PARALLEL_SEQ", false)];
-    let mut set = schedulers.into_iter().filter_map(|(name, from_0)| Some((name, variable(name)?, from_0)));
+    // We don't subtract the array's smallest index, so that `--array=3` repeats shard 3.
+    let array_starts_at_zero = variable("SLURM_ARRAY_TASK_MIN").is_some_and(|smallest| smallest == "0");
+    let schedulers = [
+        ("SLURM_ARRAY_TASK_ID", array_starts_at_zero),
+        ("JOB_COMPLETION_INDEX", true),
+        ("PARALLEL_SEQ", false),
+    ];
+    let mut set = schedulers
+        .into_iter()
+        .filter_map(|(name, is_zero_based)| Some((name, variable(name)?, is_zero_based)));
     match (set.next(), set.next()) {
         (None, _) => {
             Err(format!("none of {} is set; write K/N", schedulers.map(|(name, _)| name).join(", ")))
         }
         (Some((one, ..)), Some((other, ..))) => Err(format!("both {one} and {other} are set; write K/N")),
-        (Some((name, index, from_0)), None) => {
+        (Some((name, index, is_zero_based)), None) => {
             let index: u32 =
                 index.parse().map_err(|_| format!("{name} is {index:?}, which is not an index"))?;
-            let number = u64::from(index) + u64::from(from_0);
-            parse(&format!("{number}/{of}")).map_err(|error| format!("{name} is {index}, but {error}"))
+            let number = u64::from(index) + u64::from(is_zero_based);
+            parse(&format!("{number}/{total}")).map_err(|error| format!("{name} is {index}, but {error}"))
         }
     }
 }

@@ -22,7 +22,7 @@ use seaworthy_history_files::report::{
 use std::collections::BTreeSet;
 use std::io::Read;
 
-/// The most arguments by which a joined history is named.
+/// A joined history is named after its files. If there are more than this many, only the first and last are shown.
 const NAMES_MAX: usize = 3;
 
 /// Checks each file, or all of them as one history.
@@ -31,15 +31,16 @@ pub(crate) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<E
     options.quotes_operations = arguments.html.is_some();
     let options = &options;
     let files = find_histories(&arguments.files)?;
-    let tally = match arguments.join {
-        true => check_together(arguments, options, &files, output)?,
-        false => check_each(arguments, options, &files, output)?,
+    let tally = if arguments.join {
+        check_together(arguments, options, &files, output)?
+    } else {
+        check_each(arguments, options, &files, output)?
     };
     output.flush()?;
     Ok(Exit::from(&tally))
 }
 
-/// A mistake in one file does not keep the others from being checked.
+/// Checks each file as a separate history. An error in one file doesn't stop the others from being checked.
 fn check_each(
     arguments: &CheckArguments,
     options: &FileOptions,
@@ -52,8 +53,10 @@ fn check_each(
         ));
     }
     let mut tally = Tally::default();
-    // No verdict is final until it is known whether another file belongs to the same run.
-    for files in files.chunks(if arguments.separate { 1 } else { usize::MAX }) {
+    // No verdict is final until we know whether another file belongs to the same run, so all files are checked before
+    // any is reported. With `--separate`, each is reported as soon as it is checked.
+    let group_size = if arguments.separate { 1 } else { usize::MAX };
+    for files in files.chunks(group_size) {
         let mut results = Vec::from_iter(files.iter().map(|file| checked(options, file)));
         let histories = results.iter_mut().flatten().flatten();
         notice_shared_runs(&mut Vec::from_iter(
@@ -72,6 +75,7 @@ fn check_each(
     Ok(tally)
 }
 
+/// Checks all files as the parts of a single history, for `--join`.
 fn check_together(
     arguments: &CheckArguments,
     options: &FileOptions,
@@ -90,7 +94,7 @@ fn check_together(
     for file in files.iter().filter(|file| paths.insert(file.canonical_path())) {
         let is_other = |reader| {
             Events::with_options(reader, &options.reading)
-                .is_err_and(|error| is_other_file(options, file, &error))
+                .is_err_and(|error| is_not_history(options, file, &error))
         };
         if file.is_beside_history
             || (file.is_in_folder && file.can_be_read_again() && file.open().is_ok_and(is_other))
@@ -141,7 +145,8 @@ fn report(
     Ok(output.flush()?)
 }
 
-/// Whether a file was named itself, or has events that no other file repeats.
+/// Whether a file may be a history. That holds if the user named it directly, or if it was found in a folder and
+/// contains events that no other file repeats.
 fn may_be_history(options: &FileOptions, file: &InputFile) -> bool {
     let is_known = |reader| {
         Events::with_options(reader, &options.reading)
@@ -150,9 +155,9 @@ fn may_be_history(options: &FileOptions, file: &InputFile) -> bool {
     !file.is_beside_history && (!file.is_in_folder || file.open().is_ok_and(is_known))
 }
 
-/// Whether `error` means that a file is no history at all. A folder may contain pictures and archives, but skipping a history in the
-/// wrong encoding could hide a violation. The file's ASCII characters tell the two apart.
-fn is_other_file(options: &FileOptions, file: &InputFile, error: &ReadError) -> bool {
+/// Whether `error` means that a file is not a history at all. A folder may contain pictures and archives, which we skip,
+/// but skipping a history in the wrong encoding could hide a violation. Its ASCII characters tell the two apart.
+fn is_not_history(options: &FileOptions, file: &InputFile, error: &ReadError) -> bool {
     const SAMPLE_BYTES: u64 = 1 << 16;
     match error {
         ReadError::UnknownFormat => true,
@@ -168,7 +173,7 @@ fn is_other_file(options: &FileOptions, file: &InputFile, error: &ReadError) -> 
     }
 }
 
-/// Checks a file; `None` if it is in a folder and no history.
+/// Checks a file. Returns `None` for a file that was found in a folder and is not a history.
 fn checked(options: &FileOptions, file: &InputFile) -> Result<Option<CheckedHistory>, FileError> {
     if file.is_beside_history {
         return Ok(None);
@@ -178,7 +183,9 @@ fn checked(options: &FileOptions, file: &InputFile) -> Result<Option<CheckedHist
         check_with_interpreter(&Store, &StoreCommands, events, budget, in_memory_max)
     });
     match check_file(&mut file.opener(), file.can_be_read_again(), &options) {
-        Err(FileError::Read(error)) if file.is_in_folder && is_other_file(&options, file, &error) => Ok(None),
+        Err(FileError::Read(error)) if file.is_in_folder && is_not_history(&options, file, &error) => {
+            Ok(None)
+        }
         result => Ok(Some(CheckedHistory { file: file.name(), parts: Vec::new(), result: result? })),
     }
 }
@@ -189,7 +196,7 @@ impl From<&Tally> for Exit {
     }
 }
 
-/// Counts and names a file in a folder that is not checked.
+/// Counts and reports a file from a folder that is not being checked.
 fn skip(
     arguments: &CheckArguments,
     file: &InputFile,

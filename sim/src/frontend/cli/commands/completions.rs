@@ -1,4 +1,4 @@
-//! `seaworthy completions`: a script with which a shell completes commands, options, and the names that `list` shows.
+//! `seaworthy completions`: prints a shell script that completes commands, options, and the names that `list` shows.
 
 use super::{explain, list};
 use crate::base::shared_sort::tree_of;
@@ -10,9 +10,9 @@ use clap_complete::Shell;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// The names that some arguments take.
+/// A list of words to complete, and the arguments that accept them.
 struct Names {
-    /// Each is a command and the id of its argument.
+    /// Pairs of a command and the id of one of its arguments.
     arguments: &'static [(&'static str, &'static str)],
     words: Vec<&'static str>,
     takes_files: bool,
@@ -47,7 +47,7 @@ pub(crate) fn completions(
 fn all_names(system: &SystemDescription) -> [Names; 4] {
     let scenarios: Vec<&str> = built_in_names(system).collect();
     let topics: BTreeSet<&str> = tree_of(scenarios.iter().filter_map(|name| Some(name.rsplit_once('/')?.0)));
-    // The system chooses the names of its bugs and properties, and a shell would interpret other characters.
+    // The system chooses the names of its bugs and properties, so skip any with characters that a shell may interpret.
     let plain = |name: String| {
         let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
         is_plain.then(|| &*name.leak())
@@ -85,13 +85,13 @@ fn all_names(system: &SystemDescription) -> [Names; 4] {
     ]
 }
 
-/// Adds what the scripts of clap lack: for bash and zsh files beside the names, and for fish the names of positional
-/// arguments.
+/// Adds what clap's scripts lack. For bash and zsh, it completes file names alongside our words. For fish, it completes
+/// positional arguments.
 fn amended(script: String, shell: Shell, program: &str, names: &Names) -> String {
     let words = names.words.join(" ");
     match shell {
         Shell::Bash if names.takes_files => {
-            // After its list of words, the code of a command has this line twice.
+            // This line appears twice in a command's code, after its list of words.
             const NAMES: &str = r#"COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )"#;
             const FILES: &str = r#"compopt -o filenames 2>/dev/null; local IFS=$'\n'; COMPREPLY+=( $(compgen -f -- "${cur}") )"#;
             let mut parts: Vec<String> = script.split(&words).map(str::to_owned).collect();

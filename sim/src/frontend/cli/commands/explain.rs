@@ -17,7 +17,7 @@ use seaworthy_terms::SUITE;
 /// One section per code, which begins with `# E0106: title`. A test runs the examples.
 const ERROR_CODES: &str = concat!("\n", include_str!("error_codes.txt"));
 
-/// The names under which all excuses are listed. The others are the words of the reports and the keys of JSON.
+/// The names that print the list of all excuses. The last two are the terms that JSON and the reports use.
 const NAMES_OF_EXCUSES: [&str; 3] = ["excuses", "not_judged", "never_judged"];
 
 /// The name under which all guides are listed.
@@ -39,7 +39,8 @@ pub(crate) fn explain(
     Ok(Exit::Ok)
 }
 
-/// All names that can be explained, each with its text. They include those of other systems, whose report the user may read.
+/// Every name that can be explained, with its text. This includes names that only apply to other systems, because the
+/// user may be reading one of their reports.
 fn explanations(system: &SystemDescription) -> Vec<(String, String)> {
     let codes = sections().filter_map(|section| section.split_once(": "));
     let entries = list::properties(system).into_iter().chain(list::bugs(system));
@@ -132,7 +133,7 @@ fn error_code(given: &str) -> Option<String> {
     given.trim_start_matches(['E', 'e']).parse().ok().map(|number: u32| format!("E{number:04}"))
 }
 
-/// Looks a name up in [`explanations`]. An excuse is also found by its words in a report, and so is `crash`.
+/// Looks a name up in [`explanations`]. It also accepts the wording that reports use for an excuse or for `crash`.
 fn explanation<'a>(all: &'a [(String, String)], given: &str) -> Option<&'a (String, String)> {
     let excuse = Excuse::ALL.iter().find(|excuse| excuse.words().replace('`', "") == given.replace('`', ""));
     let other_name = excuse.map_or_else(|| given.replace([' ', '-'], "_"), serialized_name);
@@ -141,7 +142,7 @@ fn explanation<'a>(all: &'a [(String, String)], given: &str) -> Option<&'a (Stri
     named(error_code(given).as_deref().unwrap_or(given)).or_else(|| named(other_name))
 }
 
-/// The text to print. A guide never hides another name, not even one of the user's properties or bugs.
+/// Returns the text to print. Any other name takes precedence over a guide, including the user's properties and bugs.
 fn find(system: &SystemDescription, given: &str) -> Result<String, Error> {
     let all = explanations(system);
     let program = program();
@@ -156,14 +157,14 @@ fn find(system: &SystemDescription, given: &str) -> Result<String, Error> {
         (None, None) if let Some(text) = topics::find(given) => Ok(text),
         (None, None) => {
             let names = names(system);
-            let right = match nearest(given, names.iter().map(String::as_str)) {
+            let help = match nearest(given, names.iter().map(String::as_str)) {
                 Some(near) if error_code(given).is_none() => format!("did you mean {near:?}?"),
                 _ => format!(
                     "`{program} explain` lists the error codes, `explain {GUIDE_LIST}` lists the guides, and `list` shows \
                      other names"
                 ),
             };
-            Err(Error::Input(format!("there is no explanation of {given:?}; {right}")))
+            Err(Error::Input(format!("there is no explanation of {given:?}; {help}")))
         }
     }
 }

@@ -1,6 +1,7 @@
-//! The faults, from their table and from what `Declaration::supports` answers for each kind of system.
+//! Builds the table of faults for `list`, `explain` and the manual. It asks `Declaration::supports` which kinds of
+//! system can have each fault.
 //!
-//! The test that generates `docs/faults.md` includes this file, so it uses nothing of this crate.
+//! The test that generates `docs/faults.md` includes this file, so it must not use anything else from this crate.
 
 use seaworthy_engine::base::capabilities::Capabilities;
 use seaworthy_engine::base::declaration::Declaration;
@@ -10,8 +11,9 @@ use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::server_design::ServerDesign;
 use std::collections::BTreeMap;
 
-/// The revisions of the server protocol.
+/// The revision of the server protocol that glue code speaks.
 const GLUE: u32 = 3;
+/// The revision of the server protocol that system files use.
 const SYSTEM_FILE: u32 = 5;
 
 /// The fault points that a system file can rule out like faults, each with its effect.
@@ -23,11 +25,11 @@ pub(super) const STALLS: [(&str, &str); 2] = [
     ("short_stall", "Threads stall often, but only briefly. Ruling out `stall` also rules out this fault."),
 ];
 
-/// A fault in words.
+/// One row of the table, which describes a fault and the systems that can have it.
 pub(super) struct FaultRow {
     pub(super) kind: FaultKind,
     pub(super) effect: String,
-    /// Which state machines can have it, such as "all".
+    /// Which state machines can have the fault, such as "all".
     pub(super) state_machines: String,
     /// Which servers can have the fault.
     pub(super) servers: String,
@@ -52,8 +54,9 @@ fn effect(kind: FaultKind) -> String {
         None => kind.description().to_owned(),
     };
     let full = || ServerDesign::new().revision(SYSTEM_FILE);
-    let includes_it = |name: &&str| *name != kind.name() && !server_has(full().without_fault(name), kind);
-    let wider = alternatives(FAULT_KINDS.iter().map(|other| other.name()).filter(includes_it));
+    let also_rules_it_out =
+        |name: &&str| *name != kind.name() && !server_has(full().without_fault(name), kind);
+    let wider = alternatives(FAULT_KINDS.iter().map(|other| other.name()).filter(also_rules_it_out));
     if server_has(full(), kind) && !wider.is_empty() {
         text += &format!(" For a server, ruling out {wider} also rules out this fault.");
     }

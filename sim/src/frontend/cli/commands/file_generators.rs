@@ -14,8 +14,8 @@ use crate::simulator::Simulator;
 use std::path::Path;
 
 /// Prints the JSON Schema of scenario files, or of system files.
-pub(crate) fn schema(is_of_system: bool, output: &mut Output) -> Result<Exit, Error> {
-    output.line(if is_of_system { SYSTEM_SCHEMA.into() } else { scenarios::schema() }.trim_end())?;
+pub(crate) fn schema(for_system_files: bool, output: &mut Output) -> Result<Exit, Error> {
+    output.line(if for_system_files { SYSTEM_SCHEMA.into() } else { scenarios::schema() }.trim_end())?;
     output.flush()?;
     Ok(Exit::Ok)
 }
@@ -33,7 +33,7 @@ pub(crate) fn new(
         Some((name, seed)) => {
             let source = Source::find_generator(name, simulator.system()).map_err(Error::Input)?;
             let mut scenario = source.scenario(seed).into_owned();
-            // The file may get only one run, so it cannot leave the thorough check to another.
+            // The file may be run only once, so it can't rely on another run to check the suite thoroughly.
             scenario.make_suite_thorough();
             inject(simulator, scenario, &arguments.inject)?
         }
@@ -45,7 +45,8 @@ pub(crate) fn new(
         return Ok(Exit::Ok);
     }
     create_file(path, &text)?;
-    let (shown, name) = (path.display(), path_argument(path));
+    let shown = path.display();
+    let name = path_argument(path);
     output.line(format_args!("wrote {shown}; to run it: {} run {name}{seed}", program()))?;
     output.flush()?;
     if random.is_none() && !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json")) {

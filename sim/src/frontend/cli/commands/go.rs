@@ -12,7 +12,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 const TOOL: &str = "seaworthy-go";
 
-/// Replaces this process by the tool. It returns only with an error.
+/// Replaces this process with the Go tool. It only returns if that fails.
 pub(crate) fn go() -> Result<Exit, Error> {
     let mut arguments = env::args_os().skip(1);
     if arguments.next() != Some(OsString::from("go")) {
@@ -33,7 +33,7 @@ pub(crate) fn go() -> Result<Exit, Error> {
     Err(Error::Input(format!("cannot start {}: {error}", sdk.join(TOOL).display())))
 }
 
-/// The folder in the user's cache for exactly the sources that this program carries.
+/// The cache folder for the Go sources that are embedded in this program. Its name includes their hash.
 fn cached_sdk() -> Result<PathBuf, Error> {
     let folder_in = |variable| env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute());
     let cache = folder_in("XDG_CACHE_HOME")
@@ -47,7 +47,7 @@ fn cached_sdk() -> Result<PathBuf, Error> {
     Ok(cache.join(format!("seaworthy/go-sdk-{:016x}", hash.digest())))
 }
 
-/// Makes the folder appear as a whole, because other processes may do the same.
+/// Builds the tool in a temporary folder and then renames it, because other processes may be installing it too.
 fn install(sdk: &Path) -> Result<(), Error> {
     let cannot_write = |error| Error::Input(format!("cannot write the cache {}: {error}", sdk.display()));
     let cache = sdk.parent().expect("it is in the cache");

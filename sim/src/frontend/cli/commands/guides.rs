@@ -1,6 +1,6 @@
 //! The pages of the manual. They are compiled in, because an installed program has no `docs` folder.
 
-/// In the order of `docs/SUMMARY.md`, from which `build.rs` generates this list.
+/// All guides, in the order of `docs/SUMMARY.md`, from which `build.rs` generates this list.
 pub(super) static GUIDES: &[Guide] = include!(concat!(env!("OUT_DIR"), "/guides.rs"));
 
 pub(super) struct Guide {

@@ -1,4 +1,4 @@
-//! `seaworthy harm`: follows a broken rule to a wrong answer, lost data or a standstill.
+//! `seaworthy harm`: continues a run that broke a rule, in search of a wrong answer, lost data or a stalled cluster.
 
 use super::run_page::{RunPage, program_of_pages};
 use super::shrink::{
@@ -25,7 +25,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// Searches the continuations of a failure for a harm, and shrinks the first that has one.
+/// Searches the continuations of a failure for a harm, and shrinks the first one that shows a harm.
 pub(crate) fn harm(
     simulator: &Simulator,
     arguments: &HarmArguments,
@@ -42,7 +42,8 @@ pub(crate) fn harm(
         arguments.avoid.iter().map(|name| avoided_rule(name, search.rule)).collect::<Result<_, _>>()?;
     let interrupted = interrupt::watch_and_end_long_runs();
     let is_interrupted = || interrupted.load(Ordering::Relaxed);
-    let (started, mut spinner) = (Instant::now(), Spinner::new());
+    let started = Instant::now();
+    let mut spinner = Spinner::new();
     let Followed { runs, harm, .. } = search.run(threads(arguments.jobs), &mut |runs| {
         spinner.update(&format!("no harm in {}", counted(runs, "run")));
         runs < arguments.runs.get()
@@ -61,38 +62,40 @@ pub(crate) fn harm(
         other_failure: None,
     };
     let exit = if let Some((scenario, _)) = harm {
-        let by_harms = simulator.clone().harms_only();
+        let harms_only = simulator.clone().harms_only();
         let HarmArguments { budget, candidates, jobs, .. } = *arguments;
         let limits = ShrinkLimits { budget, candidates, jobs };
         let premise = |scenario: &_, seed| search.may_be_cause_in(scenario, seed);
         let shrunk =
-            match shrink_within(&by_harms, &NamedRun { scenario, seed }, &premise, &limits, interrupted) {
+            match shrink_within(&harms_only, &NamedRun { scenario, seed }, &premise, &limits, interrupted) {
                 Ok(shrunk) => shrunk,
                 Err(ShrinkError::Stopped) if is_interrupted() => return Ok(without_result()),
                 Err(error) => return Err(error.into()),
             };
-        if let Some(unrelated) = without_the_rule(&by_harms, &search, &shrunk, &limits, interrupted) {
-            write_harm(&by_harms, arguments, &unrelated, object, output)?;
+        if let Some(unrelated) = harm_without_broken_rule(&harms_only, &search, &shrunk, &limits, interrupted)
+        {
+            write_harm(&harms_only, arguments, &unrelated, object, output)?;
             Exit::Undecided
         } else {
             let broken = sparing_runs(|| search.same_rule_in(&shrunk.scenario, shrunk.seed));
             let rules = sparing_runs(|| search.rules_in(&shrunk.scenario, shrunk.seed));
             let object = HarmObject { broken: broken.as_ref().unwrap_or(object.broken), rules, ..object };
-            write_harm(&by_harms, arguments, &shrunk, object, output)?;
+            write_harm(&harms_only, arguments, &shrunk, object, output)?;
             Exit::Failed
         }
     } else {
-        write_none(arguments.format, search.rule, &object, output)?;
+        write_no_harm(arguments.format, search.rule, &object, output)?;
         Exit::Undecided
     };
     output.flush()?;
     Ok(if is_interrupted() { Exit::Interrupted } else { exit })
 }
 
-/// Shrinks a harm again, without keeping the rule broken. Returns the result if it has the harm but keeps the rule, because the harm
-/// then has another cause. A run with an injected bug needs no such control: the search has already repeated it without the bug.
-fn without_the_rule(
-    by_harms: &Simulator,
+/// Shrinks a harm again, this time without requiring the rule to stay broken. Returns the result if it still shows the
+/// harm but no longer breaks the rule, which means that the harm has another cause. A run with an injected bug needs no
+/// such control, because the search has already repeated it without the bug.
+fn harm_without_broken_rule(
+    harms_only: &Simulator,
     search: &HarmSearch<'_>,
     harm: &ShrunkScenario,
     limits: &ShrinkLimits,
@@ -102,17 +105,19 @@ fn without_the_rule(
         return None;
     }
     let run = NamedRun { scenario: harm.scenario.clone(), seed: harm.seed };
-    let control = shrink_within(by_harms, &run, &|_, _| true, limits, interrupted).ok()?;
+    let control = shrink_within(harms_only, &run, &|_, _| true, limits, interrupted).ok()?;
     let rules = sparing_runs(|| search.rules_in(&control.scenario, control.seed));
     (!rules.contains(&search.rule.name)).then_some(control)
 }
 
 fn avoided_rule(name: &str, followed: &PropertyRule) -> Result<&'static str, Error> {
     let rule = PropertyRule::named(name).map_err(Error::Input)?;
-    let why = match rule.can_be_followed() {
-        true if rule != followed => return Ok(rule.name),
-        true => "it is the rule being followed",
-        false => "violating it ends the run; use --without to look past a harm",
+    let why = if !rule.can_be_followed() {
+        "violating it ends the run; use --without to look past a harm"
+    } else if rule == followed {
+        "it is the rule being followed"
+    } else {
+        return Ok(rule.name);
     };
     Err(Error::Input(format!("{name} cannot be avoided: {why}")))
 }
@@ -140,7 +145,7 @@ fn name(found: &FoundViolation) -> String {
     found.evidence.rule.map_or_else(|| found.property.to_string(), |rule| rule.name.to_owned())
 }
 
-fn write_none(
+fn write_no_harm(
     format: HumanOrJson,
     followed: &PropertyRule,
     object: &HarmObject<'_>,
@@ -149,7 +154,8 @@ fn write_none(
     if format == HumanOrJson::Json {
         return json_output::harm(output, object);
     }
-    let (runs, rule) = (counted(object.runs, "run"), object.rule);
+    let runs = counted(object.runs, "run");
+    let rule = object.rule;
     output.line(format_args!("{UNSURE}no harm found{UNSURE:#} in {runs} that continued past {rule}"))?;
     let risk = followed.risk.expect("only a rule with a risk is followed");
     output.line(format_args!("This proves nothing: without this rule, {risk}."))?;
@@ -159,9 +165,10 @@ fn write_none(
     ))
 }
 
-/// Saves the scenario, and prints the report of its run. Unless the `object` lists the followed rule, that run is another failure.
+/// Saves the scenario, and prints the report of its run. If `object.rules` lacks the rule that we followed, the run is
+/// reported as an unrelated failure.
 fn write_harm(
-    by_harms: &Simulator,
+    harms_only: &Simulator,
     arguments: &HarmArguments,
     shrunk: &ShrunkScenario,
     object: HarmObject<'_>,
@@ -172,7 +179,7 @@ fn write_harm(
     }
     let file = arguments.output.clone().or_else(|| save_in(&arguments.failure.out, &shrunk.scenario));
     let file = file.as_deref().map(Path::to_string_lossy);
-    let run = ShrunkRun::of(by_harms, shrunk);
+    let run = ShrunkRun::of(harms_only, shrunk);
     RunPage { argument: file.as_deref(), ..RunPage::new(&shrunk.scenario, &run.report, &run.recording) }
         .write_for(&format!("{} --harms-only", program_of_pages()), arguments.html.as_deref())?;
     let is_unrelated = !object.rules.contains(&object.rule);
@@ -187,7 +194,8 @@ fn write_harm(
         return Ok(json_output::harm(output, &object)?);
     }
     let harm = run.report.violation.clone().as_ref().map_or_else(|| "a harm".to_owned(), name);
-    let (rule, runs) = (object.rule, counted(object.runs, "run"));
+    let rule = object.rule;
+    let runs = counted(object.runs, "run");
     if is_unrelated {
         output.line(format_args!(
             "{UNSURE}another failure{UNSURE:#} found in {runs}: {harm} also happens in a run that keeps {rule}"
@@ -210,7 +218,7 @@ fn write_harm(
     let Some(file) = file.as_deref().map(path_argument) else {
         return Ok(output.text(shrunk.scenario.to_short_json().as_bytes())?);
     };
-    // With all checks, the run would end at the rule.
+    // With all checks enabled, the run would end at the broken rule, before it reaches the harm.
     let program = format!("{} --harms-only", program());
     let debug = run.explained.debug_line(&format!("{program} replay {file} --seed {}", shrunk.seed));
     for line in next_commands(&program, &file, shrunk.seed).into_iter().chain(debug) {

@@ -33,7 +33,9 @@ pub(crate) fn keep(
     arguments: &KeepArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    arguments.output.as_deref().filter(|path| *path != "-").map_or(Ok(()), check_new)?;
+    if let Some(path) = arguments.output.as_deref().filter(|path| *path != "-") {
+        check_new(path)?;
+    }
     let failure = find_failure(simulator, "keep", &arguments.failure)?;
     let interrupted = interrupt::watch_and_end_long_runs();
     let Some(scenario) = regression(simulator, &failure, arguments, interrupted)? else {
@@ -65,8 +67,8 @@ pub(crate) fn keep(
     Ok(exit)
 }
 
-/// The smallest scenario with this failure; `None` if the user has interrupted the search. A panic is kept as it is, and
-/// so is a missed expectation, which a smaller scenario might still miss after the fix.
+/// Returns the smallest scenario with this failure, or `None` if the user interrupted the search. A panic is not
+/// shrunk. Neither is a missed expectation, because a smaller scenario might still miss it after the fix.
 fn regression(
     simulator: &Simulator,
     failure: &NamedRun,
@@ -74,13 +76,14 @@ fn regression(
     interrupted: &AtomicBool,
 ) -> Result<Option<Scenario>, Error> {
     let NamedRun { scenario, seed } = failure;
-    let (started, budget) = (Instant::now(), arguments.limits.budget);
-    // The rest is for the search for further seeds.
+    let started = Instant::now();
+    let budget = arguments.limits.budget;
+    // Shrinking gets three quarters of the budget. The rest is for finding more seeds that fail.
     let limits = ShrinkLimits { budget: Span(budget.0 / 4 * 3), ..arguments.limits };
-    let whole = || Scenario { seeds: vec![*seed], ..scenario.clone() };
+    let unshrunk = || Scenario { seeds: vec![*seed], ..scenario.clone() };
     let report = catch_panic(|| simulator.run(scenario, *seed)).ok();
     if report.as_ref().is_some_and(|report| report.verdict == Verdict::Expectation) {
-        return Ok(Some(whole()));
+        return Ok(Some(unshrunk()));
     }
     let known =
         report.and_then(|report| saved_shrink_result::find(simulator, &arguments.failure, failure, &report));
@@ -94,7 +97,7 @@ fn regression(
             }
             Ok(Some(with_seeds(simulator, &shrunk, interrupted, &|| started.elapsed() >= budget.into())))
         }
-        Err(ShrinkError::Panics { .. }) => Ok(Some(whole())),
+        Err(ShrinkError::Panics { .. }) => Ok(Some(unshrunk())),
         Err(ShrinkError::Holds { .. }) => {
             Err(Error::Input(format!("there is nothing to keep: the run with seed {seed} does not fail")))
         }
@@ -103,7 +106,7 @@ fn regression(
     }
 }
 
-/// The regression test of a shrunk failure. Shows the progress of the search for its seeds.
+/// Turns a shrunk failure into a regression test, and shows the progress of the search for failing seeds.
 fn with_seeds(
     simulator: &Simulator,
     shrunk: &ShrunkScenario,
@@ -114,7 +117,8 @@ fn with_seeds(
     let test = shrunk.regression(simulator, &|| {
         let (spinner, tried, is_stopped) = &mut *state.borrow_mut();
         spinner.update(&format!("looking for more failing seeds: {tried} tried"));
-        (*tried, *is_stopped) = (*tried + 1, is_late());
+        *tried += 1;
+        *is_stopped = is_late();
         *is_stopped || interrupted.load(Ordering::Relaxed)
     });
     let (spinner, _, is_stopped) = state.into_inner();
@@ -128,7 +132,7 @@ fn with_seeds(
     test
 }
 
-/// Writes the scenario to a new file, and returns its path. Its name is that of the file.
+/// Writes the scenario to a new file, and returns the file's path. The scenario is renamed after the file.
 fn create(path: Option<&Path>, scenario: Scenario) -> Result<PathBuf, Error> {
     let folder = path.map_or(Some(Path::new(FOLDER)), Path::parent).unwrap_or(Path::new(""));
     fs::create_dir_all(folder)

@@ -29,7 +29,7 @@ const LISTS: [&str; 3] = ["scenarios", "bugs", "properties"];
 
 type List = fn(&SystemDescription) -> Vec<Entry>;
 
-/// The other lists. A folder with scenarios that has such a name is listed like any other.
+/// The lists that are only shown on request. A folder of scenarios with the same name takes precedence.
 const FURTHER_LISTS: [(&str, List); 5] = [
     ("rules", rules),
     ("generators", generators),
@@ -38,7 +38,7 @@ const FURTHER_LISTS: [(&str, List); 5] = [
     ("excuses", excuses),
 ];
 
-/// A longer name moves only its own description to the right.
+/// The maximum width of the name column. A longer name only pushes its own description to the right.
 const NAME_COLUMN_MAX: usize = 40;
 
 /// One line of a list.
@@ -47,7 +47,7 @@ pub(crate) struct Entry {
     kind: &'static str,
     pub(crate) name: String,
     pub(crate) description: String,
-    /// False for an entry that only other systems have.
+    /// Whether the entry applies to the system under test, rather than only to other systems.
     applies: bool,
 }
 
@@ -70,11 +70,12 @@ pub(crate) fn list(
 ) -> Result<Exit, Error> {
     let titles = if arguments.lists.is_empty() { &LISTS.map(str::to_owned)[..] } else { &arguments.lists };
     let lists = titles.iter().map(|title| entries(system, title)).collect::<Result<Vec<_>, _>>()?;
-    // Scripts take each line of JSON, and each name of the quiet list, for something that the system has.
+    // Scripts assume that everything in the JSON or the quiet list applies to the system, so only people see the rest.
     let is_for_reader = arguments.format == HumanOrJson::Human && !is_quiet();
     let has_titles = 1 < titles.len() && is_for_reader;
     for (title, entries) in titles.iter().zip(lists) {
-        let (mut entries, of_others): (Vec<_>, Vec<_>) = entries.into_iter().partition(|entry| entry.applies);
+        let (mut entries, inapplicable): (Vec<_>, Vec<_>) =
+            entries.into_iter().partition(|entry| entry.applies);
         let has_missing_checks = title == "properties" && is_for_reader;
         let idle = if has_missing_checks { system.declaration.idle_checks() } else { Vec::new() };
         entries.retain(|entry| !idle.iter().any(|group| group.properties.contains(&entry.name)));
@@ -84,9 +85,9 @@ pub(crate) fn list(
             output.line(format_args!("{GOOD}{title}:{GOOD:#}"))?;
         }
         print(&entries, arguments.format, if has_titles { "  " } else { "" }, output)?;
-        if is_for_reader && !of_others.is_empty() {
+        if is_for_reader && !inapplicable.is_empty() {
             output.line(format_args!("{title} that this system does not get:"))?;
-            print(&of_others, arguments.format, "  ", output)?;
+            print(&inapplicable, arguments.format, "  ", output)?;
         }
         if has_missing_checks {
             let missing = [system.declaration.missing_checks(), idle].concat();
@@ -121,13 +122,10 @@ fn entries(system: &SystemDescription, title: &str) -> Result<Vec<Entry>, Source
                 (Some((_, list)), SourceError::Unknown { .. } | SourceError::Folder { .. }) => {
                     Ok(list(system))
                 }
-                (_, SourceError::Unknown { argument, near }) => Err(SourceError::Unknown {
-                    argument,
-                    near: nearest(title, titles())
-                        .filter(|_| !title.contains('/'))
-                        .map(str::to_owned)
-                        .or(near),
-                }),
+                (_, SourceError::Unknown { argument, near }) => {
+                    let near_list = nearest(title, titles()).filter(|_| !title.contains('/'));
+                    Err(SourceError::Unknown { argument, near: near_list.map(str::to_owned).or(near) })
+                }
                 (_, error) => Err(error),
             },
         },
@@ -166,14 +164,13 @@ pub(super) fn property(system: &SystemDescription, property: Property) -> Entry 
 /// The rules of the properties that are checked, unless they are switched off.
 fn rules(system: &SystemDescription) -> Vec<Entry> {
     let rules = system.checked_properties().flat_map(PropertyRule::all_of);
-    let is_of_servers = |rule: &&PropertyRule| {
+    let is_server = system.declaration.server.is_some();
+    let needs_server = |rule: &&PropertyRule| {
         [OF_PROCESSES, OF_FINAL_NODE_CHECK, OF_LIVELOCKS].iter().any(|rules| rules.contains(rule))
+            || (OF_SUSPECTS.contains(rule) && *rule != TWO_LEADERS_OF_TERM)
     };
     let applies = |rule: &&PropertyRule| {
-        (system.declaration.server.is_some() || !is_of_servers(rule))
-            && (system.declaration.server.is_some()
-                || !OF_SUSPECTS.contains(rule)
-                || *rule == TWO_LEADERS_OF_TERM)
+        (is_server || !needs_server(rule))
             && (system.declaration.has_machine() || !OF_APPLICATIONS.contains(rule))
             && (system.shows_raft_state() || *rule != ELECTED_ONCE)
     };
@@ -204,7 +201,7 @@ fn faults(system: &SystemDescription) -> Vec<Entry> {
     kinds.chain(stalls).collect()
 }
 
-/// All workloads, whichever the system has: a server or a recorded history can have any.
+/// Lists all workloads regardless of the system, because a server or a recorded history can use any of them.
 fn workloads(_: &SystemDescription) -> Vec<Entry> {
     let rows = TABLE.iter().filter(|row| Workload::ALL.iter().any(|workload| workload.name() == row.name));
     rows.map(|row| Entry::new("workload", row.name, row.statement())).collect()

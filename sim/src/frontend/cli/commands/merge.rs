@@ -25,14 +25,15 @@ use std::io::BufReader;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Prints the result of the whole sweep, or all reasons why the files are not that.
+/// Prints the result of the whole sweep, or every reason why the files don't add up to one.
 pub(crate) fn merge(
     simulator: &Simulator,
     arguments: &MergeArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let known = arguments.known.read().map_err(Error::Input)?;
-    let (mut results, mut problems) = (Vec::new(), Vec::new());
+    let mut results = Vec::new();
+    let mut problems = Vec::new();
     for file in find_files(&arguments.files)?.iter().filter(|file| should_be_result(file)) {
         match read(file) {
             Ok(found) => results.extend(found.into_iter().map(|result| (file.name(), result))),
@@ -69,7 +70,8 @@ pub(crate) fn merge(
         );
     }
     for (file, result) in results.iter().filter(|(_, result)| result.summary.interrupted) {
-        let (shard, file) = (result.shard, printable(file, LINE_MAX));
+        let shard = result.shard;
+        let file = printable(file, LINE_MAX);
         stderr_line!(
             "{UNSURE}warning:{UNSURE:#} shard {shard} in {file} was interrupted: run it again, with --resume to keep its runs"
         );
@@ -119,7 +121,8 @@ fn write_files(
     Ok(Exit::from(summary))
 }
 
-/// A result has no recordings. So a cause only gets a timeline if this program can repeat its run.
+/// Writes the HTML report. Shard results contain no recordings, so a cause only gets a timeline if this program can
+/// repeat its run.
 fn write_pages(
     simulator: &Simulator,
     path: &Path,
@@ -128,23 +131,29 @@ fn write_pages(
     interrupted: &AtomicBool,
 ) -> Result<(), Error> {
     let has_system = plan.system == simulator.system().name_with_unchecked();
-    let of_shards = summary.checks.as_ref().filter(|_| !has_system);
-    let program = of_shards.map_or(program_of_pages(), |checks| checks.program.as_str());
+    let checks_of_shards = summary.checks.as_ref().filter(|_| !has_system);
+    let program = checks_of_shards.map_or(program_of_pages(), |checks| checks.program.as_str());
     let causes = summary.causes();
     let page = SweepPage { system: &plan.system, version: &plan.version, program, summary, causes: &causes };
     let timeline = |cause: usize, sweep: String| {
         let may_run = has_system && !interrupted.load(Ordering::SeqCst);
-        may_run.then(|| repeated(simulator, &summary.failures[causes[cause].failures[0]], sweep))?
+        if !may_run {
+            return None;
+        }
+        page_of_repeated_run(simulator, &summary.failures[causes[cause].failures[0]], sweep)
     };
     sweep_pages::write(path, &page, &timeline).map(note)
 }
 
-/// The page of a failing run; `None` if its scenario is missing here, or gives another run.
-fn repeated(simulator: &Simulator, failure: &Failure, sweep: String) -> Option<String> {
-    let (system, seed, fingerprint) = (simulator.system(), failure.seed, failure.fingerprint?);
+/// Repeats a failing run, and returns its page. Returns `None` if the scenario is missing on this machine, or produces
+/// a different run.
+fn page_of_repeated_run(simulator: &Simulator, failure: &Failure, sweep: String) -> Option<String> {
+    let system = simulator.system();
+    let seed = failure.seed;
+    let fingerprint = failure.fingerprint?;
     let saved = failure.artifact.as_ref().and_then(|folder| artifact::read(folder, system).ok());
     let folder = failure.artifact.as_deref().filter(|_| saved.is_some());
-    // Standard input had the scenario only on the machine of the shard.
+    // A scenario from standard input was only available on the shard's machine.
     let argument = (!failure.is_of_standard_input()).then_some(&*failure.argument);
     let scenario = match saved {
         Some(saved) => saved.scenario,
@@ -175,7 +184,8 @@ fn drop_repeated_shards(results: &mut Vec<(String, ShardResult)>) {
     }
 }
 
-/// The folder of a campaign also has logs, which are named as skipped, saved failures and the progress of its shards.
+/// Whether a file is expected to hold a shard's result. A sweep's folder also contains saved failures, progress files
+/// and logs. This prints a note for each log that it skips.
 fn should_be_result(file: &InputFile) -> bool {
     let name = file.name();
     let path = Path::new(name.trim_end_matches(".gz").trim_end_matches(".zst"));
@@ -185,21 +195,21 @@ fn should_be_result(file: &InputFile) -> bool {
     if file.is_in_folder && !is_json && !is_in_saved_failure && !is_progress {
         note(format_args!("skipped {name}: its name does not end in .json or .jsonl"));
     }
-    !file.is_in_folder || is_json && !is_in_saved_failure
+    !file.is_in_folder || (is_json && !is_in_saved_failure)
 }
 
-/// The results in a file. It may have those of several shards, and the single runs of `--format jsonl`.
+/// Reads the results in a file. It may contain several shards' results, as well as the runs from `--format jsonl`.
 fn read(file: &InputFile) -> Result<Vec<ShardResult>, String> {
-    const RIGHT: &str = "`sweep --shard K/N --format json` prints the result when it ends";
+    const HELP: &str = "`sweep --shard K/N --format json` prints the result when it ends";
     let reader = BufReader::new(file.open().map_err(|error| error.to_string())?);
     let mut results = Vec::new();
     for json in serde_json::Deserializer::from_reader(reader).into_iter::<Value>() {
-        let json = json.map_err(|error| format!("it is not complete JSON ({error}); {RIGHT}"))?;
+        let json = json.map_err(|error| format!("it is not complete JSON ({error}); {HELP}"))?;
         if json["type"] == "sweep" {
             let mut result = ShardResult::read(&json)?;
             result.summary.observed = programs::read_observed(&json["features"])?;
             results.push(result);
         }
     }
-    if results.is_empty() { Err(format!("it has no result; {RIGHT}")) } else { Ok(results) }
+    if results.is_empty() { Err(format!("it has no result; {HELP}")) } else { Ok(results) }
 }

@@ -1,4 +1,4 @@
-//! One module per command.
+//! The commands of the command line, each in its own module, and [`dispatch`], which prepares the system and runs one.
 
 mod run;
 mod sweep;
@@ -53,9 +53,9 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
     super::inspection::prepare(&mut arguments)?;
     let break_at = debugger::set_breakpoint(&arguments);
     let tested = sweep::TestedSystem::of(simulator, &arguments);
-    let system = (simulator.clone(), sweep::FurtherProcesses::default());
-    let system = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(system);
-    let (simulator, further) = system;
+    let external = process::simulator_for(&arguments.system, &arguments.command)?;
+    let (simulator, further) =
+        external.unwrap_or_else(|| (simulator.clone(), sweep::FurtherProcesses::default()));
     let simulator = &arguments.without.apply(simulator)?;
     #[cfg(unix)]
     if break_at.is_none() {
@@ -102,15 +102,13 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
             completions::completions(simulator.system(), arguments.shell, &mut output)
         }
     };
-    simulator
-        .system()
-        .declaration
-        .mistake_in_tests
-        .get()
-        .map_or(result, |text| Err(Error::Input(text.clone())))
+    match simulator.system().declaration.mistake_in_tests.get() {
+        Some(text) => Err(Error::Input(text.clone())),
+        None => result,
+    }
 }
 
-/// Refuses the file that the command would write, before any work is done.
+/// Checks that the command will be allowed to write its output files, before any work is done.
 fn check_output_file(command: &Command) -> Result<(), Error> {
     let inputs_of = |failure: &FailureArguments| {
         let fuzz_input = failure.fuzz_input.iter().map(|path| path.to_string_lossy().into_owned());

@@ -19,7 +19,8 @@ use seaworthy_systems::process::pack::{Collection, EXTENSION, Unpacked};
 use std::fs;
 use std::path::PathBuf;
 
-/// Repeats the run to learn its inputs, and once more from the pack, which it keeps only if that is the same run.
+/// Repeats the run to find out which files it reads, and packs them. It then replays the pack, and only keeps it if
+/// that produces the same run.
 pub(super) fn pack(
     simulator: &Simulator,
     (system, without): (&SystemArguments, &WithoutArguments),
@@ -29,21 +30,25 @@ pub(super) fn pack(
     let files = system.files().ok_or_else(|| {
         Error::Input("`pack` needs a system file, for example: seaworthy --system redis.toml pack".into())
     })?;
-    arguments.output.as_deref().map_or(Ok(()), check_new)?;
+    if let Some(path) = &arguments.output {
+        check_new(path)?;
+    }
     if arguments.output.as_ref().is_some_and(|path| path == "-") {
         return Err(Error::Input(
             "standard output is used for the list of packed files: specify a file".into(),
         ));
     }
-    let real = |path: &PathBuf| {
+    let canonical = |path: &PathBuf| {
         path.canonicalize().map_err(|error| Error::Input(format!("--include {}: {error}", path.display())))
     };
-    let included = arguments.include.iter().map(real).collect::<Result<Vec<_>, _>>()?;
+    let included = arguments.include.iter().map(canonical).collect::<Result<Vec<_>, _>>()?;
     let (NamedRun { scenario, seed }, saved) =
         find_failure_and_artifact(simulator, "pack", &arguments.failure)?;
     let (report, recording) =
         simulator.execute(RunRequest::new(&scenario, seed).recorded_within(WHOLE_HISTORY));
-    saved.map_or(Ok(()), |saved| warn_of_other_run(&saved, &report, &recording))?;
+    if let Some(saved) = saved {
+        warn_of_other_run(&saved, &report, &recording)?;
+    }
     if report.violation.is_none() && report.missed.is_none() {
         return Err(Error::Input(format!(
             "there is nothing to pack: the run with seed {seed} does not fail; `replay` tries similar runs"
@@ -53,9 +58,10 @@ pub(super) fn pack(
         .map_err(|error| Error::Input(format!("cannot pack the inputs: {error}")))?;
     refuse_private_inputs(&collection, &included)?;
 
-    let usual = || arguments.failure.out.join(format!("{}.{EXTENSION}", Fingerprint(report.fingerprint)));
-    let path = arguments.output.clone().unwrap_or_else(usual);
-    // A pack has a checksum, so one that opens is unedited.
+    let default_path =
+        || arguments.failure.out.join(format!("{}.{EXTENSION}", Fingerprint(report.fingerprint)));
+    let path = arguments.output.clone().unwrap_or_else(default_path);
+    // A pack has a checksum, so if it opens, nobody has edited it and it is safe to replace.
     let replaces_pack = arguments.output.is_none() && Unpacked::open(&path).is_ok();
     if !replaces_pack {
         check_new(&path)?;
@@ -63,12 +69,10 @@ pub(super) fn pack(
     let failed = |error| cannot_write(&path, &error);
     fs::create_dir_all(path.with_file_name("")).map_err(failed)?;
     let staging = temporary_folder(&path.with_file_name(".")).map_err(failed)?;
-    let (folder, unfinished) = (
-        artifact::write(staging.as_ref(), &scenario, &report, &recording)?,
-        staging.as_ref().join(EXTENSION),
-    );
+    let folder = artifact::write(staging.as_ref(), &scenario, &report, &recording)?;
+    let unfinished = staging.as_ref().join(EXTENSION);
     write_draft(&unfinished, |file| collection.write(&folder, file)).map_err(failed)?;
-    // A pack contains whole programs, and the names of files that the run only looked at.
+    // Keep the pack private, because it contains whole programs and the names of files that the run only looked at.
     Readers::Owner.restrict(&unfinished).map_err(failed)?;
 
     let unpacked = Unpacked::open(&unfinished).map_err(Error::Input)?;
@@ -83,7 +87,8 @@ pub(super) fn pack(
         if replaces_pack { fs::rename(&unfinished, &path) } else { rename_to_new(&unfinished, &path) };
     let size = renamed.and_then(|()| path.metadata()).map_err(failed)?.len();
     collection.listing().into_iter().try_for_each(|line| output.line(line))?;
-    let (file, size) = (path_argument(&path), grouped(size));
+    let file = path_argument(&path);
+    let size = grouped(size);
     output.line(format_args!("\n{GOOD}packed{GOOD:#} as {file}, {size} bytes"))?;
     output.line(format_args!("Replay:  seaworthy replay {file}"))?;
     output.flush()?;
@@ -106,12 +111,12 @@ fn refuse_private_inputs(collection: &Collection, included: &[PathBuf]) -> Resul
 }
 
 fn warn_of_other_run(saved: &Artifact, report: &RunReport, recording: &Recording) -> Result<(), Error> {
-    let (before, now) = (saved.result.run.fingerprint, Fingerprint(report.fingerprint));
+    let before = saved.result.run.fingerprint;
+    let now = Fingerprint(report.fingerprint);
     let other = (before != now)
         .then(|| format!("the saved run was {before}, but here its seed produces the run {now}"));
-    for sentence in
-        super::programs::changed_inputs(saved, report.fingerprint, Some(recording))?.into_iter().chain(other)
-    {
+    let changes = super::programs::changed_inputs(saved, report.fingerprint, Some(recording))?;
+    for sentence in changes.into_iter().chain(other) {
         stderr_line!("{UNSURE}warning:{UNSURE:#} {sentence}");
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! `--system` and `seaworthy process`: a system in another process.
+//! Starts the external system that `--system` names, and implements `seaworthy process`, which checks such a system.
 
 use super::replay::Pack;
 use super::sweep::FurtherProcesses;
@@ -16,7 +16,7 @@ use seaworthy_systems::process::system_file::SystemFile;
 use seaworthy_systems::process::{DeterminismFailure, Exchange, HELLO, ProcessSystem};
 use std::time::{Duration, Instant};
 
-/// The first process of a sweep works alone for so many times as long as it took to start.
+/// A sweep's first process works alone for this multiple of its startup time, before more processes are started.
 const DELAY_IN_STARTS: u32 = 10;
 const DELAY_MAX: Duration = Duration::from_secs(4);
 
@@ -25,8 +25,9 @@ pub(crate) fn process(
     arguments: &ProcessArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let no_program =
-        |right: &str| Error::Input(format!("specify exactly one program, for example: seaworthy {right}"));
+    let no_program = |example: &str| {
+        Error::Input(format!("specify exactly one program, for example: seaworthy {example}"))
+    };
     let exit = match &arguments.command {
         ProcessCommand::Check { words } => match (&system.system, &words[..]) {
             (Some(command), []) | (None, [command]) => check(system, command, output)?,
@@ -59,7 +60,8 @@ pub(crate) fn process(
 }
 
 fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Result<Exit, Error> {
-    let (mut results, mut written) = (Vec::new(), Ok(()));
+    let mut results = Vec::new();
+    let mut written = Ok(());
     let mut report = |name: &'static str, result: CheckResult| {
         if written.is_ok() {
             written = output.line(result_line(name, &result)).and_then(|()| output.flush());
@@ -72,17 +74,18 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
         Err(error) => return Err(error),
     }
     written?;
-    let (guide, success, extent) = match SystemFile::is_named_by(command) {
-        true => (
+    let (guide, success, extent) = if SystemFile::is_named_by(command) {
+        (
             "`seaworthy explain programs` prints the guide",
             "The system works without faults",
             "--runs 100 --max-failures 1",
-        ),
-        false => (
+        )
+    } else {
+        (
             "`seaworthy explain process-protocol.md` shows an example of each line",
             "The program speaks the protocol",
             "--seeds 1 --swarm-seeds 1",
-        ),
+        )
     };
     let failed = results.iter().filter(|result| matches!(result, CheckResult::Failed(_))).count();
     if 0 < failed {
@@ -113,7 +116,7 @@ fn result_line(name: &str, result: &CheckResult) -> String {
     }
 }
 
-/// Unpacks the system if it is a pack, and takes over the checks that it has switched off.
+/// Unpacks the system if it is a pack, and disables the same checks as the pack does.
 pub(crate) fn unpack(arguments: &mut Arguments) -> Result<Option<Pack>, Error> {
     let Some(unpacked) = arguments.system.unpack()? else { return Ok(None) };
     arguments.without.add_packed(&unpacked.checks);
@@ -121,8 +124,8 @@ pub(crate) fn unpack(arguments: &mut Arguments) -> Result<Option<Pack>, Error> {
     Ok(arguments.system.system.clone().map(|argument| Pack { argument, folder }))
 }
 
-/// The system of `--system`, if `command` runs that. Checks first that it is deterministic, if failures are searched for. A
-/// sweep leaves a part of that for later, and all of it if the hosts can be copied.
+/// Starts the system from `--system`, if `command` runs one. A command that searches for failures first checks that the
+/// system is deterministic. A sweep defers part of that check, or all of it if the system supports checkpoints.
 pub(crate) fn simulator_for(
     system: &SystemArguments,
     command: &Command,
@@ -166,7 +169,7 @@ pub(crate) fn simulator_for(
     Ok(Some((simulator, further)))
 }
 
-/// Makes one part of the check of determinism for each program, with its sample.
+/// Runs one part of the determinism check on each of the system's programs, using that program's sample transcript.
 fn compare_each(
     system: &ProcessSystem,
     samples: &[Vec<Exchange>],

@@ -26,7 +26,7 @@ use crate::simulator::{RunRequest, Simulator};
 use std::ops::ControlFlow::{Break, Continue};
 use std::path::{Path, PathBuf};
 
-/// The pack that is the system.
+/// A pack that is being used as the system under test.
 pub(crate) struct Pack {
     pub(crate) argument: String,
     /// The folder of the pack's saved failure.
@@ -40,29 +40,26 @@ pub(crate) fn replay(
     pack: Option<&Pack>,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let exit = match fuzz_input::named_by(&arguments.failure) {
-        _ if let Some(own) =
-            pack.filter(|pack| arguments.failure.target.as_ref() == Some(&pack.argument)) =>
-        {
-            replay_target(simulator, arguments, (&own.folder.join(SCENARIO).to_string_lossy(), pack), output)?
-        }
-        Some(_) if arguments.inspection.has_tool() => {
+    let own_pack = pack.filter(|pack| arguments.failure.target.as_ref() == Some(&pack.argument));
+    let exit = if let Some(own_pack) = own_pack {
+        let scenario = own_pack.folder.join(SCENARIO);
+        replay_target(simulator, arguments, (&scenario.to_string_lossy(), pack), output)?
+    } else if let Some(path) = fuzz_input::named_by(&arguments.failure) {
+        if arguments.inspection.has_tool() {
             return Err(Error::Input(
                 "replay the fuzzer's input first, then inspect the failure that the replay saves".into(),
             ));
         }
-        Some(path) => super::replay_fuzz_input::replay(simulator, arguments, path, output)?,
-        None => replay_target(
-            simulator,
-            arguments,
-            (&full_target(simulator.system(), &arguments.failure)?, pack),
-            output,
-        )?,
+        super::replay_fuzz_input::replay(simulator, arguments, path, output)?
+    } else {
+        let target = full_target(simulator.system(), &arguments.failure)?;
+        replay_target(simulator, arguments, (&target, pack), output)?
     };
     output.flush()?;
     Ok(if is_interrupted() { Exit::Interrupted } else { exit })
 }
 
+/// Replays a playground link, a scenario with `--seed`, or a saved failure.
 fn replay_target(
     simulator: &Simulator,
     arguments: &ReplayArguments,
@@ -70,22 +67,22 @@ fn replay_target(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     if let Some((source, seed)) = crate::frontend::cli::inputs::link::open(simulator, target)? {
-        return by_seed(simulator, arguments, &source, arguments.failure.seed.unwrap_or(seed), output);
+        return replay_seed(simulator, arguments, &source, arguments.failure.seed.unwrap_or(seed), output);
     }
     match (arguments.failure.seed, find_artifact(Path::new(target))) {
         (Some(seed), _) => {
             let mut exit = Exit::Ok;
             for source in sources_to_run(simulator, &[target.to_owned()], &arguments.trace)? {
-                exit = exit.max(by_seed(simulator, arguments, &source, seed, output)?);
+                exit = exit.max(replay_seed(simulator, arguments, &source, seed, output)?);
             }
             Ok(exit)
         }
-        (None, Some(dir)) => by_artifact(simulator, arguments, (&dir, pack), output),
+        (None, Some(dir)) => replay_saved_failure(simulator, arguments, (&dir, pack), output),
         (None, None) => Err(no_failure(simulator, "replay", target)),
     }
 }
 
-fn by_seed(
+fn replay_seed(
     simulator: &Simulator,
     arguments: &ReplayArguments,
     source: &Source,
@@ -93,7 +90,7 @@ fn by_seed(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let known = arguments.known.read().map_err(Error::Input)?;
-    let noted = journal::begin_named(source.argument(), seed);
+    let journal_entry = journal::begin_named(source.argument(), seed);
     let scenario = match catch_panic(|| source.scenario(seed)) {
         Ok(scenario) => scenario,
         Err(panic) => return panicked(arguments, source, seed, panic, output),
@@ -103,7 +100,7 @@ fn by_seed(
         Ok(Break(end)) => return end,
         Err(panic) => return panicked(arguments, source, seed, panic, output),
     };
-    drop(noted);
+    drop(journal_entry);
     Summary::of_system(simulator.system(), &[], &known).conclude(source, &mut run.report);
     run.show(Some(source), false, output)?;
     if arguments.format == HumanOrJson::Json {
@@ -115,28 +112,26 @@ fn by_seed(
     Ok(Exit::from(&run.report))
 }
 
-/// Reads a saved failure that this simulator can judge.
+/// Reads a saved failure. It is an error if the check that found it is disabled.
 fn open(simulator: &Simulator, dir: &Path) -> Result<Artifact, Error> {
     let artifact = read(dir, simulator.system())?;
     if let Some(warning) = artifact.warning() {
         stderr_line!("{UNSURE}warning:{UNSURE:#} {warning}");
     }
     // Without its checker, the failure would look fixed.
+    let unchecked = &simulator.system().declaration.unchecked;
     let violated = artifact.result.run.violation.as_ref().map(|violation| violation.property);
-    if let Some(property) =
-        violated.filter(|property| simulator.system().declaration.unchecked.by_user.contains(property))
-    {
+    if let Some(property) = violated.filter(|property| unchecked.by_user.contains(property)) {
         return Err(Error::Input(format!("this run violates {property}, which is switched off")));
     }
-    if let Some(rule) =
-        artifact.evidence().rule.filter(|rule| simulator.system().declaration.unchecked.names(rule))
-    {
+    if let Some(rule) = artifact.evidence().rule.filter(|rule| unchecked.names(rule)) {
         return Err(Error::Input(format!("this run violates {}, which is switched off", rule.name)));
     }
     Ok(artifact)
 }
 
-fn by_artifact(
+/// Repeats a saved failure and compares the two runs. If the failure is gone, this also tries similar runs.
+fn replay_saved_failure(
     simulator: &Simulator,
     arguments: &ReplayArguments,
     (dir, pack): (&Path, Option<&Pack>),
@@ -161,7 +156,9 @@ fn by_artifact(
         || changed_inputs.iter().for_each(|text| stderr_line!("{UNSURE}warning:{UNSURE:#} {text}"));
     let mut outcome = artifact.outcome_of(&run.report);
     let mut difference = first_difference(&artifact, arguments, &run)?;
-    let searches = 0 < arguments.similar && !arguments.stops() && is_lost(&artifact, outcome, &run.report);
+    let searches = 0 < arguments.similar
+        && !arguments.stops()
+        && may_have_passed_by_chance(&artifact, outcome, &run.report);
     let similar =
         searches.then(|| SimilarRuns::search(simulator, &artifact, &known, arguments)).transpose()?;
     if is_interrupted() {
@@ -204,7 +201,8 @@ fn first_difference(
     run: &ReplayedRun<'_>,
 ) -> Result<Option<Difference>, Error> {
     let Some(recording) = &run.recording else { return Ok(None) };
-    // The first difference of a long run may be in the part that is left out. The saved values are shortened.
+    // The difference may not be the true first one if a long run's trace omits a part. With `--whole-values`, it may
+    // only be due to the saved values being shortened.
     let is_first = |found: &Difference| {
         let begins_late = found.event == 1 && found.before.as_ref().is_some_and(|line| 0 < line.at.0);
         recording.omitted.until.is_none() && !begins_late && !arguments.trace.whole_values
@@ -212,7 +210,8 @@ fn first_difference(
     Ok(artifact.difference_from(&run.report, &recording.trace)?.filter(is_first))
 }
 
-/// Stores in `report` what the whole replay has found: in the saved run, in the similar runs, and by comparing them with the saved failure.
+/// Stores the findings of the whole replay in `report`. They come from the repeated run, from the similar runs, and from
+/// comparing these with the saved failure.
 fn conclude(
     simulator: &Simulator,
     artifact: &Artifact,
@@ -220,7 +219,7 @@ fn conclude(
     (outcome, similar): (ReplayOutcome, Option<&SimilarRuns>),
     report: &mut RunReport,
 ) {
-    // A crash needs no check of the user's, and the saved failure shows that this scenario can reveal one.
+    // A crash is detected without any of the user's checks, and the saved failure shows that this scenario can cause one.
     let saved = artifact.result.run.violation.as_ref().map(|found| found.property);
     if saved == Some(Property::NoPanic) || saved == Some(Property::SUSPECT) {
         report.reached.nothing_checked = report.reached.nothing_checked.and(Some(false));
@@ -237,15 +236,16 @@ fn conclude(
     report.reached.findings_of_command = Some(Box::new(findings));
 }
 
-/// Whether the repetition lacks the saved failure, and chance may be the reason. After a user's own change, another failure is news.
-fn is_lost(artifact: &Artifact, outcome: ReplayOutcome, report: &RunReport) -> bool {
+/// Whether the saved failure is missing from the repeated run, possibly by chance. A different failure only counts if
+/// another version of Seaworthy saved this one. After the user's own change, it is reported instead.
+fn may_have_passed_by_chance(artifact: &Artifact, outcome: ReplayOutcome, report: &RunReport) -> bool {
     let saved = &artifact.result.run;
     let is_other_run = saved.fingerprint.0 != report.fingerprint;
-    matches!(saved.verdict, Verdict::Violation | Verdict::Expectation)
-        && (outcome == ReplayOutcome::Fixed
-            || artifact.is_of_another_version()
-                && is_other_run
-                && Likeness::of(artifact, report) != Likeness::Rule)
+    let was_failure = matches!(saved.verdict, Verdict::Violation | Verdict::Expectation);
+    let differs_by_version = || {
+        artifact.is_of_another_version() && is_other_run && Likeness::of(artifact, report) != Likeness::Rule
+    };
+    was_failure && (outcome == ReplayOutcome::Fixed || differs_by_version())
 }
 
 /// Prints and saves the similar run that has the saved failure.
@@ -270,8 +270,8 @@ fn show_similar(
         object.similar_runs = Some(serde_json::json!(similar));
         object.print(output)?;
     } else {
-        let (what, tried) =
-            (kind_of_failure(report.verdict), human_output::counted(similar.tried, "similar run"));
+        let what = kind_of_failure(report.verdict);
+        let tried = human_output::counted(similar.tried, "similar run");
         output.line(format_args!(
             "{BAD}same {what}{BAD:#}, found in {tried}: the saved run no longer shows it"
         ))?;

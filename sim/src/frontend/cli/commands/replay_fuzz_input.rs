@@ -15,7 +15,7 @@ use crate::search::sweep::{ExaminedRun, Outcome, Source, catch_panic};
 use crate::simulator::{RunRequest, Simulator};
 use std::path::Path;
 
-/// Repeats the run of an input. A failure is saved like that of a sweep.
+/// Repeats the run of a fuzzer's input. A failure is saved in the same way as a sweep's.
 pub(crate) fn replay(
     simulator: &Simulator,
     arguments: &ReplayArguments,

@@ -1,4 +1,4 @@
-//! Looks for a saved failure in similar runs, when its own seed does not show it any more.
+//! Searches similar runs for a saved failure, when the saved seed no longer reproduces it.
 
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
@@ -67,18 +67,21 @@ struct OtherCause {
 /// Other failures are saved in their own folder, so that the last saved failure is still the one being replayed.
 const OTHER_FAILURES: &str = "other-failures";
 
-/// The most characters of a headline.
+/// The maximum length of a headline, in characters.
 const LINE_MAX: usize = 400;
 
-/// How much of a saved failure a run shows.
+/// How closely a run's result matches a saved failure.
 ///
 /// A run reproduces the failure if it violates the same property, or misses the same expectation. Unrelated bugs can all end
 /// in a panic, an exit or a failed test command, so those must also happen at the same place in the source, or have the same
 /// exit code and log patterns. In the second case, stack traces with source lines must name the same function.
 #[derive(PartialEq, Eq)]
 pub(super) enum Likeness {
+    /// The run passes, or fails in a different way.
     Nothing,
+    /// The run violates the same property, but through a different rule.
     Property,
+    /// The run breaks the same rule, or the saved failure has no rule.
     Rule,
 }
 
@@ -101,55 +104,65 @@ impl Likeness {
 }
 
 impl SimilarRuns {
+    /// Runs variants of the saved scenario until one breaks the saved rule, or `--similar` runs have been tried.
     pub(super) fn search(
         simulator: &Simulator,
         artifact: &Artifact,
         known: &KnownFile,
         arguments: &ReplayArguments,
     ) -> Result<Self, Error> {
-        let most = arguments.similar;
+        let max_runs = arguments.similar;
         note(format_args!(
             "the saved seed does not reproduce the failure; trying up to {}",
-            counted(most, "similar run")
+            counted(max_runs, "similar run")
         ));
         let similar_run = super::programs::similar_runs(artifact)?;
         let run = |number| {
             let (mut scenario, seed) = similar_run(number);
+            // For a system file, half of the runs also vary the times of the scenario's actions.
             if simulator.system().declaration.has_machine() && 2 <= number % 4 {
                 scenario = with_varied_times(&scenario, seed);
             }
             (catch_panic(|| simulator.run(&scenario, seed)), (scenario, seed))
         };
         let mut result = Self::default();
-        let batches =
-            [Batch { source: Source::fixed(SCENARIO, artifact.scenario.clone()), seeds: (0..most).into() }];
+        let batches = [Batch {
+            source: Source::fixed(SCENARIO, artifact.scenario.clone()),
+            seeds: (0..max_runs).into(),
+        }];
         let mut summary = Summary::of_system(simulator.system(), &batches, known);
         let interrupted = interrupt::watch_and_end_long_runs();
-        run_parallel_ordered(most, threads(arguments.jobs), interrupted, &run, &mut |_, (report, run)| {
-            result.tried += 1;
-            let outcome = report.map_or_else(Outcome::Panicked, Outcome::Finished);
-            if let Outcome::Finished(report) = &outcome {
-                match Likeness::of(artifact, report) {
-                    Likeness::Rule => {
-                        result.found = Some(run);
-                        return ControlFlow::Break(());
+        run_parallel_ordered(
+            max_runs,
+            threads(arguments.jobs),
+            interrupted,
+            &run,
+            &mut |_, (report, run)| {
+                result.tried += 1;
+                let outcome = report.map_or_else(Outcome::Panicked, Outcome::Finished);
+                if let Outcome::Finished(report) = &outcome {
+                    match Likeness::of(artifact, report) {
+                        Likeness::Rule => {
+                            result.found = Some(run);
+                            return ControlFlow::Break(());
+                        }
+                        Likeness::Property => {
+                            result.found.get_or_insert(run);
+                            return ControlFlow::Continue(());
+                        }
+                        Likeness::Nothing if known.covers(report) => {
+                            summary.count_known_run(0, &batches[0].source, report);
+                            return ControlFlow::Continue(());
+                        }
+                        Likeness::Nothing => {}
                     }
-                    Likeness::Property => {
-                        result.found.get_or_insert(run);
-                        return ControlFlow::Continue(());
-                    }
-                    Likeness::Nothing if known.covers(report) => {
-                        summary.count_known_run(0, &batches[0].source, report);
-                        return ControlFlow::Continue(());
-                    }
-                    Likeness::Nothing => {}
                 }
-            }
-            if let Some(failure) = summary.count(0, run.1, &outcome) {
-                result.add_other(run, &failure);
-            }
-            ControlFlow::Continue(())
-        });
+                if let Some(failure) = summary.count(0, run.1, &outcome) {
+                    result.add_other(run, &failure);
+                }
+                ControlFlow::Continue(())
+            },
+        );
         result.take_counts(summary);
         if result.found.is_none() {
             result.save_others(simulator, &arguments.failure.out.join(OTHER_FAILURES));
@@ -163,7 +176,7 @@ impl SimilarRuns {
         self.undecided = summary.tally.cutoffs;
         self.other_failures = summary.tally.failed();
         self.known = Some(summary.tally.known()).filter(|runs| 0 < *runs);
-        // A similar run is a variant of the scenario, which no argument selects.
+        // A similar run is a variant of the scenario that no command-line argument can select, so omit how to replay it.
         let without_run = |suspect: &Suspect| Suspect { argument: None, seed: None, ..suspect.clone() };
         self.suspects = summary.new_suspects().map(without_run).collect();
         self.findings = summary.findings();
@@ -230,7 +243,7 @@ impl SimilarRuns {
         output.line(self.counts())
     }
 
-    /// As in `48 of 50 similar runs pass; 2 undecided`.
+    /// The counts as one line, such as `48 of 50 similar runs pass; 2 undecided`.
     fn counts(&self) -> String {
         let rest = [
             (self.undecided, "undecided"),

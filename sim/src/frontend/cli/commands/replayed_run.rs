@@ -1,4 +1,4 @@
-//! Repeats and prints a run for `replay`, whatever has named it.
+//! Repeats, records and prints a run for `replay`, whether it came from a saved failure, a link or a seed.
 
 use super::run::{print_trace, recording_limit, warn_of_missing_page};
 use super::run_page::RunPage;
@@ -24,12 +24,13 @@ pub(super) struct ReplayedRun<'a> {
     arguments: &'a ReplayArguments,
     scenario: &'a Scenario,
     pub(super) report: RunReport,
-    /// A long run is only recorded after its verdict, and only if something shows the recording.
+    /// `None` for a long run until after its verdict. It is then only recorded if some output needs the recording.
     pub(super) recording: Option<Recording>,
 }
 
 impl<'a> ReplayedRun<'a> {
-    /// Makes the run, unless a tool ends the command without a report. `saved` is the fingerprint of a saved failure.
+    /// Makes the run. Returns `Break` if an inspection tool such as `--shell` ends the command without a report.
+    /// `saved` is the fingerprint of the saved failure, if there is one.
     #[cfg_attr(
         not(all(unix, feature = "process")),
         allow(unused_variables, reason = "only a tool needs `saved`")
@@ -55,13 +56,13 @@ impl<'a> ReplayedRun<'a> {
                 Err(error) => ControlFlow::Break(Err(error)),
             };
         }
-        // A second run would stop at a breakpoint again, and for a server it costs more than the recording.
+        // A second run would hit the breakpoint again. For a server, it would also cost more than recording the first.
         let must_run_once = arguments.stops() || simulator.system().declaration.server.is_some();
         let options = Options::default();
-        // Only a long run is made twice, so a user's own debug output usually appears once.
+        // Only a long run is made twice, so the user's own debug output usually appears only once.
         let (report, recording) =
             record(if must_run_once { options } else { Options { max_steps: LONG_RUN_STEPS, ..options } });
-        // The limit may also have ended the search for an expected violation behind this one.
+        // The step limit may have cut off the search for an expected violation that comes after this one.
         let may_hide_expected =
             report.verdict == Verdict::Violation && scenario.expect.iter().any(Expectation::is_violation);
         if must_run_once || !(is_long(&report) || may_hide_expected) {
@@ -71,7 +72,8 @@ impl<'a> ReplayedRun<'a> {
         ControlFlow::Continue(replayed(simulator.execute(RunRequest::new(scenario, seed)).0, None))
     }
 
-    /// Prints the trace if it is wanted, and the report if the output is for people. `is_compared` says that the caller reads the trace.
+    /// Prints the trace if it was requested, and the report if the format is `human`. `is_compared` means that the caller
+    /// needs the recording, in order to compare it with the saved trace.
     pub(super) fn show(
         &mut self,
         source: Option<&Source>,
@@ -120,9 +122,8 @@ impl<'a> ReplayedRun<'a> {
 
     fn shows_recording(&self) -> bool {
         let ReplayArguments { trace, format, .. } = self.arguments;
-        trace.trace
-            || trace.html.is_some()
-            || is_explained(&self.report) && (*format == HumanOrJson::Json || !is_quiet())
+        let prints_explanation = is_explained(&self.report) && (*format == HumanOrJson::Json || !is_quiet());
+        trace.trace || trace.html.is_some() || prints_explanation
     }
 
     fn record_again(&mut self) {
@@ -139,7 +140,8 @@ impl<'a> ReplayedRun<'a> {
     }
 }
 
-/// Further runs would stop at a breakpoint too. And they only add to the explanation, which a trace replaces.
+/// Makes the control runs that the explanation uses. It skips them if they would hit a breakpoint, or if the trace
+/// replaces the explanation.
 pub(super) fn compare_versions(
     simulator: &Simulator,
     arguments: &ReplayArguments,
@@ -188,7 +190,8 @@ fn print_verdict(report: &RunReport, output: &mut Output) -> Result<(), Error> {
     Ok(output.flush()?)
 }
 
-/// Also a violation that the scenario expects, as a shrunk one does: it is the reason for the replay.
+/// Whether to explain a run. This includes a violation that the scenario expects, as a shrunk scenario does, because
+/// that violation is why the user is replaying it.
 fn is_explained(report: &RunReport) -> bool {
     report.violation.is_some() || report.verdict != Verdict::Ok
 }
@@ -204,7 +207,7 @@ fn print_explanation(
     Ok(())
 }
 
-/// Prints a panic outside of the steps of a node.
+/// Reports a panic that happened outside any node's step.
 pub(super) fn panicked(
     arguments: &ReplayArguments,
     source: &Source,

@@ -1,4 +1,4 @@
-//! `seaworthy run`: one run per scenario.
+//! `seaworthy run`: runs each scenario once, with a single seed.
 
 use super::run_page::{RunPage, lasting_argument};
 use crate::base::interruption::{has_ended_a_run, sparing_runs};
@@ -59,7 +59,7 @@ pub(crate) fn run(
     summary.interrupted |= has_ended_a_run();
     summary.set_wall_time(started.elapsed());
     summary.mark_known_suspects();
-    // A run that the user asked for fails whether or not its cause is known, so the report has no use for the list.
+    // A run that the user asked for fails even if its cause is known, so the report doesn't list known causes.
     summary.known_causes.clear();
     reporter.all_single_runs(output, &summary)?;
     output.flush()?;
@@ -91,27 +91,22 @@ fn run_one(
     summary: &mut Summary,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let (seed, format) = (seeds.at(0), arguments.outcome.format);
+    let seed = seeds.at(0);
+    let format = arguments.outcome.format;
     let started = Instant::now();
-    let run_again =
-        |scenario: &Scenario, seed| simulator.execute(RunRequest::new(scenario, seed).repeated()).0;
-    let outcome = run_seed(
-        source,
-        seed,
-        arguments.outcome.verify_determinism.then_some(&run_again),
-        &|scenario, seed| simulator.run(scenario, seed),
-    );
+    let outcome = execute(simulator, source, seed, arguments.outcome.verify_determinism);
     if outcome.is_interrupted() {
         print_interruption(source, seed, &outcome);
         return Ok(());
     }
-    let (wall, is_traced, limit) =
-        (started.elapsed(), arguments.trace.trace, recording_limit(&arguments.trace));
+    let wall = started.elapsed();
+    let is_traced = arguments.trace.trace;
+    let limit = recording_limit(&arguments.trace);
     let is_shown = is_traced || arguments.trace.html.is_some();
-    // A shrunk scenario expects its violation, and is run for the explanation.
+    // A shrunk scenario expects its violation, but the user runs it to see the explanation.
     let is_explained = summary.scenarios.len() == 1
         && matches!(&outcome, Outcome::Finished(report) if report.violation.is_some());
-    // `replay` compares the saved trace with its own, so that one has the usual lines.
+    // `replay` compares the saved trace with its own, so the saved trace must use the default, shortened values.
     let record = (is_shown || is_explained).then_some(RecordingLimit { has_whole_values: false, ..limit });
     if let Outcome::Finished(report) = &outcome {
         announce_controls(simulator, &source.scenario(seed), report);
@@ -122,7 +117,7 @@ fn run_one(
     );
     let has_shown_verdict = show_verdict_first(arguments, source, &outcome, summary, output)?;
     let mut run = ExaminedRun::without_controls(simulator, (source, seed), outcome.clone(), record);
-    // SIGTERM may have ended the process of the repetition too.
+    // SIGTERM may also have killed the process that was recording the run.
     if run.recording.is_none() && interrupt::is_terminated() {
         run = ExaminedRun::unrecorded(simulator, (source, seed), outcome.clone());
     }
@@ -162,7 +157,16 @@ fn run_one(
     Ok(())
 }
 
-/// Saves a run for each new suspect of a run that has not failed, and notes the folders in its report. Returns the run's own summary.
+/// Runs one seed. With `verify_determinism`, it runs the seed twice and compares the results.
+fn execute(simulator: &Simulator, source: &Source, seed: u64, verify_determinism: bool) -> Outcome {
+    let run = |scenario: &Scenario, seed| simulator.run(scenario, seed);
+    let run_again =
+        |scenario: &Scenario, seed| simulator.execute(RunRequest::new(scenario, seed).repeated()).0;
+    run_seed(source, seed, verify_determinism.then_some(&run_again), &run)
+}
+
+/// If a run passed but showed suspects, saves a run for each new suspect, and notes the folders in the report. Returns
+/// a summary of just this run.
 fn save_suspects_of(run: &mut ExaminedRun<'_>, all: &Summary, out: &Path) -> Option<Summary> {
     let Outcome::Finished(report) = &mut run.outcome else { return None };
     if report.violation.is_some() || report.reached.suspects.ranked.is_empty() {
@@ -178,7 +182,7 @@ fn save_suspects_of(run: &mut ExaminedRun<'_>, all: &Summary, out: &Path) -> Opt
     Some(summary)
 }
 
-/// Gives the verdict of a long run before its recording. Returns whether the reporter has printed it.
+/// Prints the verdict of a long run before recording it, which is slow. Returns whether the reporter printed it.
 fn show_verdict_first(
     arguments: &RunArguments,
     source: &Source,
@@ -201,7 +205,8 @@ fn show_verdict_first(
     Ok(true)
 }
 
-/// The explanation waits for the controls, because it names a fault only if they show that the failure needs it.
+/// Finishes the control runs, and prints the report. The explanation must wait for them, because it only blames a fault
+/// if the controls show that the failure needs it.
 fn report_with_controls(
     run: &mut ExaminedRun<'_>,
     arguments: &RunArguments,
@@ -226,7 +231,7 @@ fn print_interruption(source: &Source, seed: u64, outcome: &Outcome) {
     }
 }
 
-/// What these options need of a recording.
+/// How much of a run must be recorded for these options.
 pub(crate) fn recording_limit(arguments: &TraceArguments) -> RecordingLimit {
     let limit = if arguments.trace { WHOLE_TRACE } else { WHOLE_HISTORY };
     RecordingLimit { has_whole_values: arguments.whole_values, ..limit }

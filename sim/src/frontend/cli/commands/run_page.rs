@@ -15,18 +15,18 @@ use std::sync::OnceLock;
 
 static PROGRAM: OnceLock<String> = OnceLock::new();
 
-/// Notes how the user started this program, including the options that select the system.
+/// Remembers how the user started this program, including the options that select the system.
 pub(crate) fn set_program_of_pages(command: String) {
     PROGRAM.get_or_init(|| command);
 }
 
-/// What the commands on a page begin with. The terminal abbreviates the path of our own program to `seaworthy`, but a page
-/// keeps the path, because the program may not be installed.
+/// The program name for the commands on a page. The terminal abbreviates our own program's path to `seaworthy`, but a
+/// page keeps the path, because the program may not be installed.
 pub(super) fn program_of_pages() -> &'static str {
     PROGRAM.get().map_or("seaworthy", String::as_str)
 }
 
-/// A recorded run, and the names under which `replay` finds it.
+/// A recorded run, and the arguments by which `replay` can find it.
 pub(super) struct RunPage<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) report: &'a RunReport,
@@ -38,7 +38,7 @@ pub(super) struct RunPage<'a> {
 }
 
 impl<'a> RunPage<'a> {
-    /// The page of a run that has no name yet.
+    /// The page of a run that is not saved, and that no argument selects.
     pub(super) fn new(scenario: &'a Scenario, report: &'a RunReport, recording: &'a Recording) -> Self {
         Self { scenario, report, recording, saved: None, argument: None }
     }
@@ -56,14 +56,14 @@ impl<'a> RunPage<'a> {
         Ok(())
     }
 
-    /// `sweep` is the relative address of the page that links to this one.
+    /// Renders the page as HTML. `sweep` is the relative URL of the sweep's page, if one links to this page.
     pub(super) fn text(&self, program: &str, sweep: Option<String>) -> String {
         let commands = self.targets().iter().map(|target| format!("{program} replay {target}")).collect();
         viewer::page(self.scenario, self.report, self.recording, Origin { commands, sweep })
     }
 
-    /// The seed also works for a reader who got the page without the saved failure. If no argument selects the scenario, a
-    /// link carries all of it.
+    /// The arguments with which `replay` can repeat the run. They include the seed, for a reader who received the page
+    /// without the saved failure. If no argument selects the scenario, a link that contains the scenario is used.
     fn targets(&self) -> Vec<String> {
         let RunReport { seed, fingerprint, .. } = *self.report;
         let by_seed = self.argument.map(|argument| format!("{} --seed {seed}", path_argument(argument)));
@@ -77,7 +77,7 @@ impl<'a> RunPage<'a> {
     }
 }
 
-/// The argument that selects `source` again; `None` if its text came from a pipe or a link, or if it was made in code.
+/// The argument that can select `source` again later. Returns `None` if it came from a pipe or a link, or was built in code.
 pub(super) fn lasting_argument(source: &Source) -> Option<&str> {
     let is_lasting = matches!(source, Source::Generated(_))
         || source.file().is_some_and(|file| !is_stream(Path::new(file)));

@@ -1,4 +1,4 @@
-//! The sources of the SDKs, which the program carries so that their users need no registry.
+//! The sources of the SDKs, which are embedded in the program so that their users don't need a package registry.
 
 use std::path::Path;
 use std::{fs, io};

@@ -35,7 +35,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Recording a longer run takes seconds, which a search that was stopped doesn't have.
+/// If shrinking was stopped early, a longer result than this is not explained, because recording it takes seconds.
 const EXPLAINED_STEPS_MAX: u64 = 100_000;
 
 /// Shrinks a saved failure, or the run of a scenario with a seed.
@@ -61,7 +61,8 @@ pub(crate) fn shrink(
     Ok(if interrupted.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::Ok })
 }
 
-/// Says that a signal has come before the first run had failed, so that no file of an earlier command is taken for the result.
+/// Reports an interruption that came before the failure was reproduced, so that the user doesn't mistake a file from an
+/// earlier command for the result.
 pub(super) fn without_result() -> Exit {
     stderr_line!("{UNSURE}INTERRUPTED{UNSURE:#} before the failure was reproduced: nothing was written");
     Exit::Interrupted
@@ -92,7 +93,8 @@ pub(super) fn shrink_within(
     limits: &ShrinkLimits,
     interrupted: &AtomicBool,
 ) -> Result<ShrunkScenario, ShrinkError> {
-    let (started, budget) = (Instant::now(), Duration::from(limits.budget));
+    let started = Instant::now();
+    let budget = Duration::from(limits.budget);
     let spinner = Mutex::new(Spinner::new());
     let options = Options {
         simulator,
@@ -102,7 +104,7 @@ pub(super) fn shrink_within(
             spinner.lock().expect("no update panics").tick();
             interrupted.load(Ordering::Relaxed) || budget <= started.elapsed()
         },
-        progress: &|progress| spinner.lock().expect("no update panics").update(&line(progress)),
+        progress: &|progress| spinner.lock().expect("no update panics").update(&progress_line(progress)),
     };
     let shrunk = shrink_with_premise(&failure.scenario, failure.seed, &options, premise);
     spinner.into_inner().expect("no update panics").finish();
@@ -119,11 +121,11 @@ pub(super) fn shrink_within(
     shrunk
 }
 
-fn line(progress: &Progress) -> String {
+fn progress_line(progress: &Progress) -> String {
     format!("{}: {} after {} candidates", progress.stage, progress.size, grouped(progress.candidates))
 }
 
-/// The scenario without its injected bugs, if its violation needs none of them.
+/// Returns the scenario without its injected bugs, if it still fails for the same cause without them.
 pub(super) fn without_needless_bugs(
     simulator: &Simulator,
     NamedRun { scenario, seed }: &NamedRun,
@@ -132,16 +134,16 @@ pub(super) fn without_needless_bugs(
         return None;
     }
     let run = |scenario: &Scenario| catch_panic(|| simulator.run(scenario, *seed)).ok();
-    let given = run(scenario)?;
-    let cause = given.cause()?;
-    let without = scenario.without_bugs();
-    let short = without_long_tail(simulator, &without, &given);
-    let other = run(&short)?;
-    let is_same_run = short == without || other.virtual_time <= short.duration;
-    (is_same_run && other.cause()? == cause).then_some(without)
+    let original = run(scenario)?;
+    let cause = original.cause()?;
+    let without_bugs = scenario.without_bugs();
+    let shortened = without_long_tail(simulator, &without_bugs, &original);
+    let control = run(&shortened)?;
+    let is_same_run = shortened == without_bugs || control.virtual_time <= shortened.duration;
+    (is_same_run && control.cause()? == cause).then_some(without_bugs)
 }
 
-/// The error for a run that has another failure without its injected bugs. It offers that scenario.
+/// The error for a run that fails differently without its injected bugs. It suggests shrinking that failure first.
 fn other_failure(out: &Path, NamedRun { scenario, seed }: &NamedRun) -> Error {
     let offer = save_in(out, &scenario.without_bugs()).map(|path| {
         format!("; shrink that failure first: {} shrink {} --seed {seed}", program(), path_argument(path))
@@ -164,7 +166,8 @@ pub(super) fn save_in(out: &Path, scenario: &Scenario) -> Option<PathBuf> {
         .ok()
 }
 
-/// Writes the scenario to the file or to stdout, and then the report of its run. `saved` is a file that has it already.
+/// Writes the scenario to `--output` or to stdout, and then reports on its run. `saved` is a file that already contains
+/// the scenario, if there is one.
 fn write(
     simulator: &Simulator,
     arguments: &ShrinkArguments,
@@ -218,7 +221,8 @@ fn write(
     Ok(stderr.flush()?)
 }
 
-/// Writes the file of `-o`. If that fails, for example on a full disk, the scenario goes to stdout, because it may have taken minutes.
+/// Writes the `--output` file. If that fails, for example on a full disk, this prints the scenario to stdout instead,
+/// because it may have taken minutes to find.
 pub(super) fn write_result(path: &Path, scenario: &Scenario, output: &mut Output) -> Result<(), Error> {
     let text = scenario.to_short_json();
     let Err(error) = OutputKind::ShrunkScenario.write(path, &text) else { return Ok(()) };
@@ -228,7 +232,7 @@ pub(super) fn write_result(path: &Path, scenario: &Scenario, output: &mut Output
     }
 }
 
-/// The commands for a shrunk scenario in a `file`.
+/// The commands to suggest for a shrunk scenario that was saved in `file`.
 pub(super) fn next_commands(program: &str, file: &str, seed: u64) -> [String; 3] {
     [
         format!("Replay:  {program} replay {file} --seed {seed}"),
@@ -246,14 +250,14 @@ pub(super) struct ShrunkRun<'a> {
 }
 
 impl<'a> ShrunkRun<'a> {
-    /// A signal does not end it: the report and the page would be those of a part of the run.
+    /// Records the run. Signals don't interrupt this, because the report and the page would then cover only part of it.
     pub(super) fn of(simulator: &Simulator, shrunk: &'a ShrunkScenario) -> Self {
         let (report, recording) = sparing_runs(|| {
             let (report, mut recording) = simulator.execute(
                 RunRequest::new(&shrunk.scenario, shrunk.seed).recorded_within(RecordingLimit::END_ONLY),
             );
             recording.is_shrunk = true;
-            // They would take several further runs beyond the budget.
+            // Skip slow control runs if the budget has already run out.
             if !(shrunk.stopped && has_slow_runs(simulator)) {
                 announce_controls(simulator, &shrunk.scenario, &report);
                 compare_with_controls(simulator, &shrunk.scenario, &report, &mut recording);
@@ -263,7 +267,7 @@ impl<'a> ShrunkRun<'a> {
         Self { shrunk, explained: Explanation::new(&report, &recording), report, recording }
     }
 
-    /// The scenario expects the violation, but the reader is looking for it.
+    /// The report, with any violation marked as a failure. The scenario expects the violation, so it technically passes.
     pub(super) fn as_failure(&self) -> RunReport {
         let verdict = if self.report.violation.is_some() { Verdict::Violation } else { self.report.verdict };
         RunReport { verdict, ..self.report.clone() }
@@ -280,7 +284,7 @@ impl<'a> ShrunkRun<'a> {
         print_explanation(output, None, &self.explained, &self.recording)
     }
 
-    /// `failed` is [`Self::as_failure`].
+    /// The JSON object for the result. `failed` must be the report from [`Self::as_failure`].
     pub(super) fn object<'b>(&self, failed: &'b RunReport, file: Option<&'b str>) -> ShrinkObject<'b> {
         let has_failed = failed.violation.is_some() || failed.missed.is_some();
         let run = RunObject::new(failed, has_failed.then(|| self.explained.text_lines().join("\n")), None);

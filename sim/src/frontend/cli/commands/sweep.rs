@@ -31,21 +31,22 @@ pub(super) use progress::{PROGRESS_FOLDER, TestedSystem};
 use running_sweep::RunningSweep;
 use std::ops::Range;
 
-/// The numbers of seeds if no option sets them.
+/// How many seeds each kind of source gets, unless an option sets that.
 struct DefaultSeeds {
-    /// Of each bundled scenario.
+    /// The seeds for each bundled scenario.
     bundled: u64,
-    /// Of each scenario that is named on the command line.
+    /// The seeds for each scenario that is named on the command line.
     named: u64,
+    /// The seeds for the mix of generators.
     mix: u64,
 }
 
 const SEEDS: DefaultSeeds = DefaultSeeds { bundled: 20, named: 100, mix: 1000 };
-/// With `--test-defaults`, which the SDKs pass.
+/// The defaults with `--test-defaults`, which the SDKs pass.
 const SEEDS_OF_TEST: DefaultSeeds = DefaultSeeds { bundled: 1, named: 20, mix: 2 };
-/// Each is run before the sweep begins, to count its points.
+/// `--crash-points` allows only this many seeds, because each is run before the sweep to count its crash points.
 const CRASH_POINT_SEEDS_MAX: u64 = 100;
-/// Default seeds of everything with `--for` or `--runs`.
+/// The default range of seeds for every source when `--for` or `--runs` limits the sweep.
 const ALL_SEEDS: Range<u64> = 0..u64::MAX;
 
 /// Runs all seeds of all scenarios, and prints the result.
@@ -89,10 +90,12 @@ pub(crate) fn sweep(
     let stored = saved.map(|saved| keeper.accept(saved, arguments.shard)).transpose()?;
     let unused = stored.as_ref().map(|stored| stored.summary.without_used_seeds(&batches));
     let unused = unused.as_ref().unwrap_or(&batches);
-    let of_all_shards = planned_runs.batches(None);
+    let batches_of_all_shards = planned_runs.batches(None);
     let observation = match &stored {
-        Some(stored) => Observation::resume(simulator, arguments, &of_all_shards, &stored.observation)?,
-        None => Observation::begin(simulator, arguments, &of_all_shards),
+        Some(stored) => {
+            Observation::resume(simulator, arguments, &batches_of_all_shards, &stored.observation)?
+        }
+        None => Observation::begin(simulator, arguments, &batches_of_all_shards),
     };
     let mut counted = CountedRuns::new(simulator, arguments, &batches, &known, observation);
     if let Some(stored) = stored {
@@ -108,7 +111,7 @@ pub(crate) fn sweep(
     running.make_runs(&mut counted, &mut keeper, &mut further, output)?;
     running.finish(&mut counted);
     note_sweep(&counted.summary, &batches, arguments.fits_screen());
-    // Shards only merge if their plans are equal, so a resumed one states its first time limit.
+    // Shards can only be merged if their plans are equal, so a resumed shard reports its original time limit.
     let time_limit = budget.time_limit.or(arguments.time_limit.filter(|_| !counted.is_complete(arguments)));
     counted.summary.scenarios_beyond_runs = scenarios_beyond_runs;
     counted.summary.reached_max_failures = arguments.max_failures.get() <= counted.failed;
@@ -188,33 +191,32 @@ fn each_interruption(
                 .into(),
         ));
     }
-    match arguments.fits_screen() {
-        true => note(format_args!("{} runs interrupt the exchanges that --all-rows lists", grouped(runs))),
-        false => {
-            note(format_args!("{} runs interrupt these exchanges:\n  {}", grouped(runs), lines.join("\n  ")))
-        }
+    if arguments.fits_screen() {
+        note(format_args!("{} runs interrupt the exchanges that --all-rows lists", grouped(runs)));
+    } else {
+        note(format_args!("{} runs interrupt these exchanges:\n  {}", grouped(runs), lines.join("\n  ")));
     }
     Ok((source, 0..runs))
 }
 
-/// Adds each crash point of each run to the requested scenarios.
+/// Adds a variant of each requested scenario for each of its crash points.
 fn with_crash_points(
     simulator: &Simulator,
     mut requested: Vec<(Source, Range<u64>)>,
     fits_screen: bool,
 ) -> Result<Vec<(Source, Range<u64>)>, Error> {
     let scenarios = requested.len();
-    let has_only_sum = fits_screen && 1 < scenarios;
+    let prints_only_total = fits_screen && 1 < scenarios;
     if requested.iter().any(|(_, seeds)| CRASH_POINT_SEEDS_MAX < seeds.end - seeds.start) {
         return Err(Error::Input(format!("--crash-points takes at most {CRASH_POINT_SEEDS_MAX} seeds")));
     }
     for (source, seeds) in requested.clone() {
-        // Seeds differ in their numbers of points. A point beyond the end of a run changes nothing.
+        // Seeds can have different numbers of points, so take the highest. A point beyond the end of a run has no effect.
         let mut points = 0;
         for seed in seeds.clone() {
             points = points.max(source.count_crash_points(simulator, seed).map_err(Error::Input)?);
         }
-        if !has_only_sum {
+        if !prints_only_total {
             note(format!("{} has {points} crash points", source.argument()));
         }
         for nth in 1..=points {
@@ -222,13 +224,14 @@ fn with_crash_points(
             requested.push((crashing, seeds.clone()));
         }
     }
-    if has_only_sum {
+    if prints_only_total {
         note(format!("{scenarios} scenarios have {} crash points", requested.len() - scenarios));
     }
     Ok(requested)
 }
 
-/// No number of runs was requested, but the verdict must show scenarios that had no turn.
+/// The number of planned runs to report for a sweep that only had a time limit. It counts one missing run for each
+/// scenario that never got a turn, so that the verdict shows the gap.
 fn planned_of_endless_sweep(summary: &Summary, batches: &[Batch]) -> u64 {
     let is_waiting =
         |(figures, batch): &(&ScenarioFigures, &Batch)| figures.tally.runs == 0 && !batch.seeds.is_empty();
@@ -236,12 +239,12 @@ fn planned_of_endless_sweep(summary: &Summary, batches: &[Batch]) -> u64 {
     summary.tally.runs + waiting.count() as u64
 }
 
-/// Also returns the number of sources for which `--runs` leaves no run.
+/// Plans the runs within the limit of `--runs`. Also returns the number of sources that the limit leaves without a run.
 fn planned_runs(arguments: &SweepArguments, requested: Vec<(Source, Range<u64>)>) -> (PlannedRuns, u64) {
     let sources = requested.len() as u64;
     let mut planned = PlannedRuns::new(requested);
     let left_out = arguments.runs.map_or(0, |runs| planned.limit(runs.get()));
-    // The screen has this among its gaps.
+    // The one-screen report lists this among its gaps, so it needs no note.
     if let Some(runs) = arguments.runs.filter(|_| 0 < left_out && !arguments.fits_screen()) {
         note(format_args!(
             "--runs {runs} leaves out {} of {} scenarios and generators",

@@ -1,5 +1,5 @@
-//! The files of `sweep --html` and `merge --html`: `NAME.html`, and `NAME-causes/1.html` and so on beside it. The links between them
-//! are relative, so that they can be moved together.
+//! Writes the pages for `sweep --html` and `merge --html`: `NAME.html`, and next to it `NAME-causes/1.html` and so on. The
+//! links between them are relative, so that they can be moved together.
 
 use super::run_page::{RunPage, lasting_argument, program_of_pages};
 use crate::frontend::cli::Error;
@@ -10,8 +10,8 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf, absolute};
 
-/// Refuses a path at which the pages must not or cannot be written. `inputs` are the arguments that the command reads. The page may
-/// be in the folder `out`, which is then created, because a sweep would only do that at its first failure.
+/// Checks that the pages can be written at `path`, without overwriting the command's `inputs`. If the page goes in the
+/// `out` folder, this creates the folder, because a sweep would only do so at its first failure.
 pub(super) fn check(path: &Path, inputs: &[String], out: Option<&Path>) -> Result<(), Error> {
     if let Some((out, page)) = out.and_then(|out| absolute(out).ok()).zip(absolute(path).ok()) {
         if out.starts_with(&page) {
@@ -34,10 +34,10 @@ pub(super) fn check(path: &Path, inputs: &[String], out: Option<&Path>) -> Resul
     }
 }
 
-/// Gives the page of the run that explains the cause at a position, with a link to the given address.
+/// Takes the index of a cause and the URL to link back to, and renders the page of the run that explains the cause.
 type Timeline<'a> = &'a dyn Fn(usize, String) -> Option<String>;
 
-/// Writes all pages, and returns the line that says so. A cause without a timeline gets a page with its report.
+/// Writes all pages, and returns a message for the user. A cause without a timeline gets a page with its report.
 pub(super) fn write(path: &Path, page: &SweepPage<'_>, timeline: Timeline<'_>) -> Result<String, Error> {
     let links = folder_of(path).map_or(Ok(Vec::new()), |folder| write_causes(path, &folder, page, timeline));
     OutputKind::Page.write(path, &page.text(links.as_deref().unwrap_or_default()))?;
@@ -54,7 +54,7 @@ pub(super) fn timeline(run: &ExaminedRun<'_>, sweep: String) -> Option<String> {
     Some(page.text(program_of_pages(), Some(sweep)))
 }
 
-/// Replaces the pages of an earlier sweep.
+/// Writes a page for each cause, and removes any that are left over from an earlier sweep.
 fn write_causes(
     path: &Path,
     folder: &Path,
@@ -67,7 +67,7 @@ fn write_causes(
         fs::remove_file(&old).map_err(|error| cannot_write(&old, &error))?;
     }
     if count == 0 {
-        // A folder with other files stays.
+        // This fails if the folder contains other files, which we want to keep.
         let _ = fs::remove_dir(folder);
     } else {
         fs::create_dir_all(folder).map_err(|error| cannot_write(folder, &error))?;

@@ -1,9 +1,9 @@
-//! The topics that `explain` finds inside the guides. They include the names of the last release's pages.
+//! Maps the topics that `explain` accepts to sections of the guides. They include the page names of the last release.
 
 use super::guides::Guide;
 use crate::base::program::program;
 
-/// Each topic with its guide, and with the heading of its section unless it takes up the whole guide.
+/// Each row has a topic, its guide, and the heading of its section. The heading is `None` for the whole guide.
 const TOPICS: &[(&str, &str, Option<&str>)] = &[
     ("antithesis", "suites", Some("## Antithesis SDKs")),
     ("asyncio", "glue", Some("## asyncio")),
@@ -60,7 +60,7 @@ pub(super) fn find(given: &str) -> Option<String> {
     ))
 }
 
-/// The text from `heading` up to the next heading that is not below it.
+/// The text from `heading` up to the next heading of the same or a higher level.
 fn section(page: &str, heading: &str) -> Option<String> {
     let level = |line: &str| {
         line.split_once("# ")

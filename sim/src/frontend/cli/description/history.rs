@@ -1,4 +1,4 @@
-//! The result of `check` for one history.
+//! Works out the verdict and the warnings that `check` reports for one history.
 
 use super::VerdictLine;
 use super::wording::counted;
@@ -12,7 +12,7 @@ use seaworthy_history_files::report::{
 };
 use serde::Serialize;
 
-/// The most characters of the name of a field.
+/// The maximum length of a field's name, in characters.
 const NAME_MAX: usize = 60;
 
 /// A history with its result.
@@ -30,7 +30,7 @@ pub(crate) enum HistoryVerdict {
     Ok,
     Violation,
     Undecided,
-    /// Any system would have passed.
+    /// The history checked nothing, because any system would have passed.
     Unchecked,
 }
 
@@ -57,7 +57,7 @@ impl CheckedHistory {
         }
     }
 
-    /// The operations that cannot be ordered, each with its place if that is known.
+    /// The operations that cannot be ordered, each with its location in the file, if known.
     pub(crate) fn involved(&self, counterexample: &Counterexample) -> Vec<(ShownOperation, Option<&Place>)> {
         let involved = counterexample.operations.iter().enumerate().filter(|(_, shown)| shown.is_involved);
         involved.map(|(index, shown)| (shown.clone(), self.result.places.get(index))).collect()
@@ -109,19 +109,20 @@ impl CheckedHistory {
             }
             ReportedVerdict::NeedsWholeHistory => Some("it would need --in-memory".to_owned()),
             ReportedVerdict::NotLinearizable(found) => {
-                let (started, model) =
-                    (grouped(found.started as u64), rules.as_deref().unwrap_or(self.model()));
+                let started = grouped(found.started as u64);
+                let model = rules.as_deref().unwrap_or(self.model());
                 return format!("{harm} after {started} of {operations} ({model})");
             }
         };
         format!("{operations} ({model}){}", reason.map_or_else(String::new, |reason| format!("; {reason}")))
     }
 
-    /// What was left out of the history or assumed about it, each after the name of its file.
+    /// Warnings about what was left out of the history or assumed about it. Each begins with the name of its file.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let (file, report) = (&self.file, &self.result.report);
-        let of_parts = self.result.cut_offs.iter().map(|place| (&place.file, place.line));
-        let cut_offs = report.cut_off.iter().map(|cut_off| (file, cut_off.line)).chain(of_parts);
+        let file = &self.file;
+        let report = &self.result.report;
+        let cut_offs_in_parts = self.result.cut_offs.iter().map(|place| (&place.file, place.line));
+        let cut_offs = report.cut_off.iter().map(|cut_off| (file, cut_off.line)).chain(cut_offs_in_parts);
         let cut_offs =
             cut_offs.map(|(file, line)| format!("{file}:{line}: the last event is cut off and was left out"));
         let abandoned = (0 < report.abandoned).then(|| {
@@ -134,7 +135,7 @@ impl CheckedHistory {
         cut_offs.chain(others).collect()
     }
 
-    /// Which field has which role, and which are ignored; `None` for a format without fields.
+    /// Says which field was read in which role, and which were ignored. Returns `None` for a format without fields.
     pub(crate) fn fields(&self) -> Option<String> {
         let FileReport { fields, ignored_fields, .. } = &self.result;
         let name = |name: &String| shell_quoted(&printable(name, NAME_MAX));
@@ -145,29 +146,27 @@ impl CheckedHistory {
         (!roles.is_empty()).then(|| format!("read as {}; ignored {ignored}", roles.join(" ")))
     }
 
-    /// What was assumed about the file and may matter.
+    /// The assumptions about the file that may affect the verdict.
     pub(crate) fn assumptions(&self) -> Vec<String> {
-        let extent = match self.verdict() {
-            HistoryVerdict::Undecided
-                if self.result.rules.is_none()
-                    && self.result.workload == Some(Workload::Counter)
-                    && matches!(self.result.report.verdict, ReportedVerdict::Undecided(_)) =>
-            {
-                Some(
-                    "only the bounds were checked, as Jepsen does: each read is between the least and the greatest possible sum",
-                )
+        let result = &self.result;
+        let is_undecided_counter = self.verdict() == HistoryVerdict::Undecided
+            && result.rules.is_none()
+            && result.workload == Some(Workload::Counter)
+            && matches!(result.report.verdict, ReportedVerdict::Undecided(_));
+        let mut assumptions = Vec::new();
+        if is_undecided_counter {
+            let text = "only the bounds were checked, as Jepsen does: each read is between the least and the greatest possible sum";
+            assumptions.push(text.to_owned());
+        }
+        let describe = |dependence: &Dependence| {
+            if dependence.confirmation.is_empty() {
+                dependence.to_string()
+            } else {
+                format!("{dependence}, and `{}` confirms the guess", dependence.confirmation)
             }
-            _ => None,
         };
-        let dependence = |dependence: &Dependence| match !dependence.confirmation.is_empty() {
-            true => format!("{dependence}, and `{}` confirms the guess", dependence.confirmation),
-            false => dependence.to_string(),
-        };
-        extent
-            .map(str::to_owned)
-            .into_iter()
-            .chain(self.result.dependences.iter().map(dependence))
-            .chain(self.result.warnings.iter().cloned())
-            .collect()
+        assumptions.extend(result.dependences.iter().map(describe));
+        assumptions.extend(result.warnings.iter().cloned());
+        assumptions
     }
 }

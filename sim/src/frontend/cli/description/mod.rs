@@ -1,4 +1,5 @@
-//! What a result says, worked out once: its verdict, its problems and its sections. The terminal, the pages, JUnit and GitHub's annotations only lay it out.
+//! The content of a report, independent of its format: the verdict, the problems and the sections. It is computed once,
+//! and the terminal, HTML, JUnit and GitHub formats only lay it out.
 
 mod wording;
 mod verdict;
@@ -25,16 +26,16 @@ use crate::search::sweep::Summary;
 /// The result of `sweep` or `merge`, or of all runs of `run`.
 pub(crate) struct Description<'a> {
     pub(crate) summary: &'a Summary,
-    /// What the commands begin with.
+    /// The program name that suggested commands begin with.
     pub(crate) program: &'a str,
-    /// Whether the result speaks of elections, terms and roles.
+    /// Whether the report uses Raft's terms, such as elections and roles.
     pub(crate) is_raft: bool,
     pub(crate) verdict: VerdictLine,
     /// Why the suspects leave the result undecided; `None` if there are none, or a run has failed anyway.
     pub(crate) doubt: Option<Gap>,
     /// The failures that runs only reach after a false assertion.
     pub(crate) hidden_failures: Vec<Problem>,
-    /// The most likely bug first.
+    /// The new suspects, with the most likely bug first.
     pub(crate) suspects: Vec<Problem>,
     pub(crate) known_suspects: Vec<Problem>,
     /// The first runs that exceeded a limit.

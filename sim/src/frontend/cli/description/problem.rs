@@ -1,4 +1,5 @@
-//! Something that a sweep has found: a cause of failures, a suspect, an undecided run, or one of those that is known.
+//! [`Problem`], the common form of everything that a sweep reports: a cause of failures, a suspect, an undecided run, or
+//! a known cause or suspect.
 
 use super::verdict::Tone;
 use super::wording::counted;
@@ -13,15 +14,15 @@ use crate::search::sweep::{
 #[derive(Clone)]
 pub(crate) struct Problem {
     pub(crate) tone: Tone,
-    /// What stands before the headline, such as `VIOLATION`. Empty if the headline says it.
+    /// The word before the headline, such as `VIOLATION`. It is empty if the headline already says it.
     pub(crate) word: &'static str,
     /// What happened. Further lines are details, such as a stack.
     pub(crate) headline: String,
-    /// Such as `in 3 of 100 runs`. Empty for a single run, and if the headline says it.
+    /// How often it happened, such as `in 3 of 100 runs`. It is empty for a single run, or if the headline already says it.
     pub(crate) frequency: String,
-    /// The id that `--known` can list, after its label.
+    /// A label such as `Cause:`, and the id that `--known` can list.
     pub(crate) id: Option<(&'static str, String)>,
-    /// Each after its label. The first one repeats the problem.
+    /// The suggested commands, each with a label such as `Replay:`. The first one reproduces the problem.
     pub(crate) commands: Vec<(&'static str, String)>,
     /// Further lines, such as the forms of a known cause.
     pub(crate) notes: Vec<String>,
@@ -30,11 +31,19 @@ pub(crate) struct Problem {
 
 impl Problem {
     fn new(tone: Tone, word: &'static str, headline: String) -> Self {
-        let (frequency, id, commands, notes) = Default::default();
-        Self { tone, word, headline, frequency, id, commands, notes, is_saved: false }
+        Self {
+            tone,
+            word,
+            headline,
+            frequency: String::new(),
+            id: None,
+            commands: Vec::new(),
+            notes: Vec::new(),
+            is_saved: false,
+        }
     }
 
-    /// The first failure of the cause stands for all of them.
+    /// Describes a cause by its first failure.
     pub(crate) fn of_cause(cause: &CauseGroup, summary: &Summary, program: &str) -> Self {
         let failure = &summary.failures[cause.failures[0]];
         let (word, headline) = match &failure.cause {

@@ -1,4 +1,5 @@
-//! A part of a result as data. The terminal and the page each have one way to lay out each kind of content.
+//! The sections and blocks that a report consists of. They are plain data, which the terminal and the HTML page each lay
+//! out in their own way.
 
 use super::problem::Problem;
 use super::table::Table;
@@ -10,7 +11,7 @@ pub(crate) struct Section {
     pub(crate) id: &'static str,
     /// The heading on a page. A terminal has only the labels of the blocks.
     pub(crate) title: &'static str,
-    /// None of them is empty. A section without blocks is not shown.
+    /// The section's content, without any empty blocks. A section that has no blocks is not shown.
     pub(crate) blocks: Vec<Block>,
 }
 
@@ -38,7 +39,7 @@ pub(crate) struct Block {
     pub(crate) id: &'static str,
     /// The heading on a page, or empty.
     pub(crate) title: String,
-    /// Our own sentences on how to read the content. Only a page has room for them.
+    /// An explanation of how to read the content. It is only shown on a page.
     pub(crate) legend: String,
     pub(crate) tone: Option<Tone>,
     /// Whether a page hides the content until the reader clicks on the title.
@@ -47,9 +48,9 @@ pub(crate) struct Block {
 }
 
 pub(crate) enum Content {
-    /// A paragraph that may contain a user's text, so it is shown as it is.
+    /// A paragraph that may contain text from the user, so it is shown verbatim.
     Text(String),
-    /// A paragraph of our own words. What it quotes between backticks is code.
+    /// A paragraph that we wrote. Text between backticks is shown as code.
     Prose(String),
     Counts(Notation, Vec<(String, u64)>),
     List(Vec<Item>),
@@ -75,15 +76,15 @@ pub(crate) enum Notation {
 pub(crate) struct Item {
     /// What kind of entry it is, such as `error, 2 runs`.
     pub(crate) label: String,
-    /// It may contain a user's text.
+    /// The entry's main text, which may come from the user.
     pub(crate) headline: String,
     /// What to do about it, in our own words.
     pub(crate) advice: String,
-    /// The shell command that shows an example.
+    /// A shell command that reproduces an example.
     pub(crate) command: String,
-    /// Where that command shows the example.
+    /// Where the example appears in that command's run.
     pub(crate) place: String,
-    /// The example itself. Only a page has room for it.
+    /// The example itself. It is only shown on a page.
     pub(crate) example: String,
 }
 
@@ -154,7 +155,7 @@ impl Block {
         Self { tone: Some(Tone::Unsure), ..self }
     }
 
-    /// For a block that the other medium has no room for, or shows in another section.
+    /// Restricts the block to one medium, because the other has no room for it or shows it in a different section.
     pub(super) fn only_in(self, medium: Medium) -> Self {
         Self { only_in: Some(medium), ..self }
     }

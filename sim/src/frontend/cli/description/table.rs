@@ -1,4 +1,4 @@
-//! A table of a result as data.
+//! A table in a report, as plain data that each format lays out in its own way.
 
 use super::verdict::Tone;
 use super::wording::short_number;
@@ -14,13 +14,13 @@ pub(crate) struct Table {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Column {
-    /// What the row is about. Only the first column can be one.
+    /// The row's name. Only the first column can have this kind.
     Name,
     Words,
     /// A hash, a symbol or a place in a file.
     Code,
     Figure,
-    /// A figure that only a page has room for.
+    /// A figure that is only shown on a page, which has more room.
     FurtherFigure,
     Remarks,
 }
@@ -34,11 +34,11 @@ pub(crate) struct Cell {
     pub(crate) tone: Option<Tone>,
     /// A line below the text.
     pub(crate) note: String,
-    /// What a reader sees when they point at the text.
+    /// The tooltip that appears when the reader points at the text.
     pub(crate) hint: String,
-    /// The anchor that the text leads to.
+    /// The anchor that the text links to.
     pub(crate) link: String,
-    /// They follow the text, separated by commas.
+    /// More cells that follow the text, separated by commas.
     pub(crate) remarks: Vec<Cell>,
 }
 

@@ -1,4 +1,4 @@
-//! The line with the verdict.
+//! Builds the line that states the verdict of a run or a sweep.
 
 use super::wording::{LINE_MAX, counted};
 use crate::base::short_text::{grouped, printable};
@@ -6,13 +6,13 @@ use crate::engine::report::{Conclusion, RunReport, headline};
 use crate::search::sweep::Summary;
 use std::fmt;
 
-/// What kind of news a text is. Each format has a colour for it.
+/// Whether a piece of text is good or bad news. Each format has a colour for each tone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tone {
     Good,
     Unsure,
     Bad,
-    /// No news, such as a count of 0.
+    /// Nothing of note, such as a count of 0.
     Faint,
 }
 
@@ -20,7 +20,7 @@ pub(crate) struct VerdictLine {
     pub(crate) tone: Tone,
     /// What scripts look for, such as `ok` or `3 FAILED`.
     pub(crate) word: String,
-    /// It follows the word without a space.
+    /// The rest of the line. It follows the word directly, so it includes any separator.
     pub(crate) rest: String,
 }
 
@@ -75,10 +75,12 @@ impl VerdictLine {
         let missing = match summary.planned.saturating_sub(tally.runs) {
             0 => String::new(),
             missing => {
-                let why = match summary.interrupted {
-                    true if word == "INTERRUPTED" => "",
-                    true => "interrupted, ",
-                    false => "stopped, ",
+                let why = if !summary.interrupted {
+                    "stopped, "
+                } else if word == "INTERRUPTED" {
+                    ""
+                } else {
+                    "interrupted, "
                 };
                 format!("; {why}{} not started", counted(missing, "run"))
             }

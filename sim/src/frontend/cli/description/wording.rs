@@ -1,4 +1,4 @@
-//! What the sentences of all formats share.
+//! Formats the counts, rates and durations that appear in every kind of report.
 
 use crate::base::short_text::grouped;
 use crate::base::time::Span;
@@ -7,7 +7,7 @@ use std::time::Duration;
 /// Text from a file is cut after this number of characters.
 pub(crate) const LINE_MAX: usize = 1_000;
 
-/// `1 run`, `1,247 runs`, `3 searches`
+/// A number with its noun in the right form, such as `1 run`, `1,247 runs` or `3 searches`.
 pub(crate) fn counted(number: u64, noun: &str) -> String {
     let ending = match number {
         1 => "",
@@ -18,7 +18,7 @@ pub(crate) fn counted(number: u64, noun: &str) -> String {
     format!("{} {noun}{ending}", grouped(number))
 }
 
-/// A rate with two significant digits if it is low, and else as `whole` writes it.
+/// Formats a rate. One below 10 gets about two significant digits, and any other is formatted by `whole`.
 pub(crate) fn rate(rate: f64, whole: fn(u64) -> String) -> String {
     match rate {
         0.0 | 10.0.. => whole(rate as u64),
@@ -29,7 +29,7 @@ pub(crate) fn rate(rate: f64, whole: fn(u64) -> String) -> String {
     }
 }
 
-/// At most four digits: `999`, `9,999`, `12.3k`, `4.56M`.
+/// Formats a number with at most four digits, such as `999`, `9,999`, `12.3k` or `4.56M`.
 pub(crate) fn short_number(number: u64) -> String {
     const UNITS: [(u64, &str); 4] =
         [(1_000_000_000_000, "T"), (1_000_000_000, "G"), (1_000_000, "M"), (1_000, "k")];
@@ -48,7 +48,7 @@ pub(crate) fn short_number(number: u64) -> String {
     }
 }
 
-/// Two units at most: `950ms`, `42.5s`, `12m 5s`, `3h 20m`, `5d 3h`.
+/// Formats a duration with at most two units, such as `950ms`, `42.5s`, `12m 5s`, `3h 20m` or `5d 3h`.
 pub(crate) fn short_duration(time: Duration) -> String {
     let seconds = time.as_secs();
     match seconds {

@@ -18,10 +18,10 @@ use std::io;
 /// The width of the explanation of a violation.
 const WIDTH: usize = 80;
 
-/// The part of that which a timeline leaves for the places of its operations, if it has them.
+/// How much of that width a timeline reserves for its operations' line numbers, if they are known.
 const PLACE_WIDTH: usize = 20;
 
-/// The most operations of a timeline. Few violations need more: they count how often something happened.
+/// The maximum number of operations in a timeline. Only violations that count how often something happened need more.
 const ROWS_MAX: usize = 12;
 
 /// Prints the verdict of a history, how the file was read, and the conventions on which the verdict depends.
@@ -47,9 +47,8 @@ fn violation(
     history: &CheckedHistory,
     counterexample: &Counterexample,
 ) -> io::Result<()> {
-    for line in
-        counterexample.reason.lines().flat_map(|line| wrapped("", line.split_inclusive(' '), 0, WIDTH - 2))
-    {
+    let lines = counterexample.reason.lines();
+    for line in lines.flat_map(|line| wrapped("", line.split_inclusive(' '), 0, WIDTH - 2)) {
         output.line(format_args!("  {line}"))?;
     }
     output.line("")?;
@@ -60,8 +59,8 @@ fn violation(
             .line(format_args!("  ... and {} before these:", counted(earlier.len() as u64, "operation")))?;
     }
     let (operations, places): (Vec<_>, Vec<_>) = shown.iter().cloned().unzip();
-    let lines =
-        timeline(&operations, WIDTH - 2 - if history.result.places.is_empty() { 0 } else { PLACE_WIDTH });
+    let place_width = if history.result.places.is_empty() { 0 } else { PLACE_WIDTH };
+    let lines = timeline(&operations, WIDTH - 2 - place_width);
     let width = lines.iter().map(|line| line.chars().count()).max().unwrap_or(0);
     // The operations are in the order of their starts, like the lines.
     for (line, place) in lines.iter().zip(places) {
@@ -280,26 +279,28 @@ pub(crate) struct Tally {
     unanswered: u64,
     /// Files in a folder that have the name of a history, but no known format.
     pub(crate) skipped_histories: u64,
-    /// Files in a folder that are no histories.
+    /// Files in a folder that are not histories.
     pub(crate) others: u64,
 }
 
 impl Tally {
     pub(crate) fn conclusion(&self) -> Conclusion {
-        // Faults can keep one run of many from getting any answer. A history with answers that check nothing is a mistake.
+        // Faults can leave one run of many without any answer, so we tolerate that. But a history that has answers and
+        // still checks nothing is a mistake.
         let is_unchecked = self.unanswered < self.unchecked || self.ok == 0;
         Conclusion::of(0 < self.violations, 0 < self.undecided + self.skipped_histories, is_unchecked)
     }
 
     pub(crate) fn count(&mut self, history: &CheckedHistory) {
         let verdict = history.verdict();
-        self.unanswered +=
-            u64::from(matches!(verdict, HistoryVerdict::Unchecked) && history.result.answered == 0);
-        *match verdict {
-            HistoryVerdict::Ok => &mut self.ok,
-            HistoryVerdict::Violation => &mut self.violations,
-            HistoryVerdict::Undecided => &mut self.undecided,
-            HistoryVerdict::Unchecked => &mut self.unchecked,
-        } += 1;
+        match verdict {
+            HistoryVerdict::Ok => self.ok += 1,
+            HistoryVerdict::Violation => self.violations += 1,
+            HistoryVerdict::Undecided => self.undecided += 1,
+            HistoryVerdict::Unchecked => {
+                self.unchecked += 1;
+                self.unanswered += u64::from(history.result.answered == 0);
+            }
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! Prints the lines about a failure in colour.
+//! Saves failing runs, and prints their verdicts, explanations and warnings for the commands that make runs.
 
 use super::human_output::verdict_and_identity;
 use crate::engine::report::{RunReport, Verdict};
@@ -38,7 +38,7 @@ fn warn_if_unsaved(run: &ExaminedRun<'_>) {
     }
 }
 
-/// Saves a run of each suspect that is not known. After an interruption, the remaining ones are replayed by their seeds.
+/// Saves a run for each new suspect. After an interruption, the rest stay unsaved, and must be replayed by seed.
 pub(crate) fn save_suspects(
     sources: &SuspectSources,
     simulator: &Simulator,
@@ -51,7 +51,7 @@ pub(crate) fn save_suspects(
     }
 }
 
-/// Warns of each listed id that matches nothing.
+/// Prints the warnings about the ids in the `--known` file.
 pub(crate) fn warn_of_known(known: &KnownFile, summary: &Summary) {
     for warning in known.warnings(&summary.failures) {
         stderr_line!("{UNSURE}warning:{UNSURE:#} {warning}");
@@ -67,8 +67,8 @@ pub(crate) fn warn_of_unused(summary: &Summary, batches: &[Batch], positions: Ra
     }
 }
 
-/// Saves the failure of a server or of a long run before its repetition, during which a user may give up or the memory may run out.
-/// [`save`] completes the folder, and says if that is not possible.
+/// Saves a slow or long run before it is repeated, because the user may give up or memory may run out during that.
+/// [`save`] completes the folder later, and reports any error.
 pub(crate) fn save_first(run: &mut ExaminedRun<'_>, out: &Path) {
     if has_slow_runs(run.simulator) || matches!(&run.outcome, Outcome::Finished(report) if is_long(report)) {
         run.save(out);
@@ -83,7 +83,7 @@ pub(crate) fn announce_failure(report: &RunReport) -> io::Result<()> {
     }
 }
 
-/// Gives the result of a run at once, if its report has to wait for further runs.
+/// Prints a run's violation immediately, if its report has to wait for slow control runs.
 pub(crate) fn announce_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) {
     if let Some(found) = report.violation.as_ref().filter(|_| has_slow_controls(simulator, scenario, report))
     {
@@ -95,7 +95,7 @@ pub(crate) fn announce_controls(simulator: &Simulator, scenario: &Scenario, repo
     }
 }
 
-/// Makes the controls of a run that is saved already, and saves it again. Returns the lines that its explanation has gained.
+/// Makes the control runs for a run that is already saved, and saves it again. Returns the new lines of its explanation.
 pub(crate) fn complete(run: &mut ExaminedRun<'_>, out: &Path) -> Vec<String> {
     if !run.awaits_slow_controls() || is_interrupted() {
         return Vec::new();

@@ -106,7 +106,7 @@ pub(crate) struct RunObject<'a> {
     pub(crate) similar_runs: Option<Value>,
 }
 
-/// How a run ended or, if it passed, what the command that asked for this very run has concluded.
+/// How a run ended. For a run that passed, the command's overall conclusion takes its place, if there is one.
 #[derive(Serialize)]
 #[serde(untagged)]
 enum RunVerdict {

@@ -2,8 +2,8 @@
 //!
 //! Each scenario is a test suite. Each failed seed is a test case; all passed seeds together are one test case, and so
 //! are all undecided seeds. So the document stays small even for a sweep of a hundred thousand seeds. The suite
-//! `suspects` has a test case for each suspect. The suites `not tested` and `not judged` have none, so they change no count: the first
-//! lists the gaps in its output, and the properties of the second count each excuse.
+//! `suspects` has a test case for each suspect. The suites `not tested` and `not judged` have no test cases, so they don't
+//! affect the counts. The first lists the gaps in its output, and the second counts each excuse in its properties.
 
 use crate::base::serialized_name::serialized_name;
 use crate::engine::report::{Gap, NotJudged};
@@ -44,17 +44,18 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
     let mut all = Suite::default();
     let mut suites = String::new();
     // Both lists are in the order of the scenarios.
-    let (mut failures, mut undecided) = (summary.failures.iter(), summary.undecided.iter());
+    let mut failures = summary.failures.iter();
+    let mut undecided = summary.undecided.iter();
     for figures in summary.scenarios.iter().filter(|figures| figures.tally.runs > 0) {
         let own = failures.by_ref().take(usize::try_from(figures.tally.failed()).unwrap_or(usize::MAX));
         let undecided = undecided.by_ref().take(usize::try_from(figures.tally.cutoffs).unwrap_or(usize::MAX));
-        suites += &all.enclose(&figures.argument, of_scenario(figures, own, undecided));
+        suites += &all.enclose(&figures.argument, scenario_suite(figures, own, undecided));
     }
     if !description.suspects.is_empty() {
-        suites += &all.enclose("suspects", of_suspects(&description));
+        suites += &all.enclose("suspects", suspects_suite(&description));
     }
     if !summary.known_causes.is_empty() {
-        suites += &all.enclose("known causes", of_known_causes(summary));
+        suites += &all.enclose("known causes", known_causes_suite(summary));
     }
     if summary.tally.runs < summary.planned || summary.interrupted {
         let mut missing = Suite::default();
@@ -68,7 +69,7 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         suites += &all.enclose("sweep", missing);
     }
     if summary.hidden_failures().next().is_some() {
-        suites += &all.enclose("hidden failures", of_hidden_failures(summary));
+        suites += &all.enclose("hidden failures", hidden_failures_suite(summary));
     }
     let findings = summary.findings();
     // Undecided runs and suspects already have their own cases.
@@ -82,10 +83,10 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
     }
     let gaps = summary.not_tested(Lists::Whole);
     if !gaps.is_empty() {
-        suites += &all.enclose("not tested", of_gaps(&gaps));
+        suites += &all.enclose("not tested", gaps_suite(&gaps));
     }
     if !summary.reached.not_judged.excuses.is_empty() {
-        suites += &all.enclose("not judged", of_excuses(&summary.reached.not_judged));
+        suites += &all.enclose("not judged", excuses_suite(&summary.reached.not_judged));
     }
     let shard = summary.shard.map_or_else(String::new, |shard| format!(" shard {shard}"));
     output.line(DECLARATION)?;
@@ -102,7 +103,8 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
 /// Writes the document of a command that has ended without a summary.
 #[cfg(unix)]
 pub(crate) fn write_failures(output: &mut Output, failures: &[Failure]) -> io::Result<()> {
-    let (mut all, mut suite) = (Suite::default(), Suite::default());
+    let mut all = Suite::default();
+    let mut suite = Suite::default();
     failures.iter().for_each(|failure| suite.failure(&failure.argument, failure));
     let suite = all.enclose("sweep", suite);
     output.line(DECLARATION)?;
@@ -113,7 +115,7 @@ pub(crate) fn write_failures(output: &mut Output, failures: &[Failure]) -> io::R
     ))
 }
 
-fn of_scenario<'a>(
+fn scenario_suite<'a>(
     figures: &ScenarioFigures,
     failures: impl Iterator<Item = &'a Failure>,
     undecided: impl Iterator<Item = &'a UndecidedRun>,
@@ -140,7 +142,7 @@ fn of_scenario<'a>(
     suite
 }
 
-fn of_known_causes(summary: &Summary) -> Suite {
+fn known_causes_suite(summary: &Summary) -> Suite {
     let mut suite = Suite::default();
     for (id, cause) in &summary.known_causes {
         let kind = if cause.runs == 0 { "did_not_appear" } else { "known" };
@@ -149,7 +151,7 @@ fn of_known_causes(summary: &Summary) -> Suite {
     suite
 }
 
-fn of_hidden_failures(summary: &Summary) -> Suite {
+fn hidden_failures_suite(summary: &Summary) -> Suite {
     let mut suite = Suite::default();
     for (id, hidden) in summary.hidden_failures() {
         let text = format!("{}\n{}", hidden.headline, hidden.command);
@@ -158,7 +160,7 @@ fn of_hidden_failures(summary: &Summary) -> Suite {
     suite
 }
 
-fn of_suspects(Description { summary, suspects, .. }: &Description<'_>) -> Suite {
+fn suspects_suite(Description { summary, suspects, .. }: &Description<'_>) -> Suite {
     let mut suite = Suite::default();
     let case = if summary.fail_on_suspects { Case::Failure } else { Case::Error };
     for suspect in suspects {
@@ -168,12 +170,12 @@ fn of_suspects(Description { summary, suspects, .. }: &Description<'_>) -> Suite
     suite
 }
 
-fn of_gaps(gaps: &[Gap]) -> Suite {
+fn gaps_suite(gaps: &[Gap]) -> Suite {
     let lines = Vec::from_iter(gaps.iter().map(Gap::to_string)).join("\n");
     Suite { cases: format!("    <system-out>{}</system-out>\n", Xml(&lines)), ..Suite::default() }
 }
 
-fn of_excuses(not_judged: &NotJudged) -> Suite {
+fn excuses_suite(not_judged: &NotJudged) -> Suite {
     let property =
         |name: String, count: u64| format!("      <property name=\"{}\" value=\"{count}\"/>\n", Xml(&name));
     let mut properties = property("runs_without_answer".to_owned(), not_judged.runs_without_answer);
@@ -214,7 +216,9 @@ impl Suite {
             let message = text.lines().next().unwrap_or_default();
             format!(r#" type="{}" message="{}""#, Xml(kind), Xml(message))
         });
-        let (class, name, text) = (Xml(class), Xml(name), Xml(text));
+        let class = Xml(class);
+        let name = Xml(name);
+        let text = Xml(text);
         writeln!(
             self.cases,
             "    <testcase classname=\"{class}\" name=\"{name}\">\n      \
@@ -225,7 +229,9 @@ impl Suite {
 
     /// Adds the counts of `suite` to these, and returns its XML.
     fn enclose(&mut self, name: &str, suite: Suite) -> String {
-        let (name, counts, skipped) = (Xml(name), suite.counts(), suite.skipped);
+        let name = Xml(name);
+        let counts = suite.counts();
+        let skipped = suite.skipped;
         self.tests += suite.tests;
         self.failures += suite.failures;
         self.errors += suite.errors;
@@ -261,7 +267,7 @@ impl fmt::Display for Xml<'_> {
     }
 }
 
-/// Safe text that keeps its value as XML.
+/// Replaces characters that are unsafe to print with XML character references, which keep the document's meaning.
 fn safe(xml: &str) -> String {
     with_escapes(xml, |character| format!("&#{};", u32::from(character))).into_owned()
 }

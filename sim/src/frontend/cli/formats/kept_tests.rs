@@ -1,4 +1,5 @@
-//! Says how much of a kept test has passed. After a change of the program, the seeds that it lists may pass by chance.
+//! Tells the user how thoroughly a regression test from `keep` was run when it passes. After a change to the program,
+//! the seeds that it lists may pass by chance.
 
 use super::human_output::counted;
 use crate::base::program::program;
@@ -8,12 +9,12 @@ use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::scenarios::model::Expectation;
 use crate::search::sweep::{Batch, Source, Summary};
 
-/// After a single run.
+/// After a single passing run of a kept test, notes that the test has more seeds to try.
 pub(crate) fn note_single_run(source: &Source, report: &RunReport) {
     if report.verdict == Verdict::Ok && is_kept(source) {
         let tried = u64::from(source.listed_seeds().contains(&report.seed));
-        let (listed, file) =
-            (counted(source.listed_seeds().len() as u64, "seed"), path_argument(source.argument()));
+        let listed = counted(source.listed_seeds().len() as u64, "seed");
+        let file = path_argument(source.argument());
         stderr_line!(
             "{UNSURE}note:{UNSURE:#} this run tried {tried} of the {listed} that this test failed with; to try them \
              all, plus similar runs: {} sweep {file}",
@@ -22,7 +23,7 @@ pub(crate) fn note_single_run(source: &Source, report: &RunReport) {
     }
 }
 
-/// After a sweep, for each kept test whose runs have all passed. If the output `fits_screen`, several tests share one line.
+/// After a sweep, prints a note for each kept test whose runs all passed. With `fits_screen`, they share one line.
 pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch], fits_screen: bool) {
     let mut passed = Vec::new();
     for (figures, Batch { source, seeds }) in summary.scenarios.iter().zip(batches) {
@@ -34,8 +35,9 @@ pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch], fits_screen: bool
     }
     let figures = |listed: u64, runs: u64| (counted(listed, "seed"), counted(runs - listed, "similar run"));
     if fits_screen && 1 < passed.len() {
-        let (listed, similar) =
-            figures(passed.iter().map(|it| it.1).sum(), passed.iter().map(|it| it.2).sum());
+        let all_listed = passed.iter().map(|(_, listed, _)| listed).sum();
+        let all_runs = passed.iter().map(|(_, _, runs)| runs).sum();
+        let (listed, similar) = figures(all_listed, all_runs);
         let tests = counted(passed.len() as u64, "kept test");
         return note(format_args!(
             "{tests} pass with {listed} that they used to fail with, and in {similar}"
@@ -47,6 +49,7 @@ pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch], fits_screen: bool
     }
 }
 
+/// Whether a source looks like a test from `keep`: a user's own file that lists seeds and expects no violation.
 fn is_kept(source: &Source) -> bool {
     let Source::Fixed { scenario, diagnostics: Some(_), .. } = source else { return false };
     !scenario.seeds.is_empty()

@@ -1,4 +1,4 @@
-//! Results as text for people, and in the formats of other programs.
+//! The output formats: text for a terminal, HTML pages, JSON, JUnit and GitHub annotations.
 
 pub(super) mod text;
 pub(super) mod human_output;

@@ -1,4 +1,4 @@
-//! Progress of a command on stderr: a bar on a terminal, otherwise a line every ten seconds.
+//! Shows a command's progress on stderr: as a bar on a terminal, and otherwise as a line every ten seconds.
 
 use crate::base::short_text::grouped;
 use crate::frontend::cli::description::rate;
@@ -23,20 +23,21 @@ pub(crate) struct Progress {
     /// What is counted, in the plural.
     units: &'static str,
     bar: ProgressBar,
+    /// When the last line or dot was logged. `None` if no lines are logged, for example because there is a bar.
     last_logged: Option<Instant>,
-    /// Whether dots take the place of all lines but the first.
+    /// Whether only the first line is logged, with a dot in place of each later one.
     has_one_line: bool,
     started: Instant,
     done: u64,
     /// The part of `done` that was done before `started`.
     earlier: u64,
-    /// The value of `done` in the last line.
+    /// The value of `done` in the last line that was logged.
     logged: u64,
     total: Option<u64>,
 }
 
 impl Progress {
-    /// `total` is `None` for work that a time limit ends.
+    /// `total` is `None` if the work ends at a time limit instead.
     pub(crate) fn new(total: Option<u64>, units: &'static str) -> Self {
         let watched = is_watched();
         let target = if watched { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
@@ -107,7 +108,7 @@ impl Progress {
         (self.done - self.earlier, self.started.elapsed())
     }
 
-    /// The most units that a line has shown. The bar leaves no line.
+    /// The highest count that a logged line has shown. The bar doesn't count, because it disappears.
     pub(crate) fn logged(&self) -> u64 {
         self.logged
     }
@@ -154,7 +155,7 @@ impl Spinner {
         self.tick();
     }
 
-    /// Shows that the work goes on.
+    /// Shows that the work is still in progress.
     pub(crate) fn tick(&mut self) {
         self.bar.tick();
         if let Some(last) = self.last_logged

@@ -1,4 +1,4 @@
-//! The size that `seaworthy shrink` has reached.
+//! The messages about the result of `seaworthy shrink`: its size, the settings that it needs, and why it isn't smaller.
 
 use super::human_output::{counted, grouped};
 use crate::base::short_text::listed;
@@ -12,10 +12,10 @@ use serde::Serialize;
 use std::fmt;
 use std::time::Duration;
 
-/// A reader wonders why a shrunk run has so many steps.
+/// From this many steps on, we explain why a shrunk run is so long.
 const MANY_STEPS: u64 = 200;
 
-/// A [`Size`] whose faults are without the campaigns, which only choose who begins an election.
+/// A [`Size`] that counts campaigns separately from faults, because a campaign only chooses who begins an election.
 #[derive(Clone, Copy, Serialize)]
 pub(crate) struct ShownSize {
     #[serde(flatten)]
@@ -49,7 +49,8 @@ impl fmt::Display for ShownSize {
     }
 }
 
-/// `shrunk to 3 nodes, 1 fault, 2 operations, 9 events; violates durability with any seed (70 candidates tried)`
+/// Summarizes the result, as in
+/// `shrunk to 3 nodes, 1 fault, 2 operations, 9 events; violates durability with any seed (70 candidates tried)`.
 pub(crate) fn summary(shrunk: &ShrunkScenario) -> String {
     let ShrunkScenario { failure, candidates, any_seed, seed, stopped, .. } = shrunk;
     let size = ShownSize::of(shrunk);
@@ -59,7 +60,7 @@ pub(crate) fn summary(shrunk: &ShrunkScenario) -> String {
     format!("{GOOD}shrunk{GOOD:#} to {size}; {failure} {which_seeds} ({candidates} tried{end})")
 }
 
-/// Which settings of the `given` scenario matter; `None` if it has none.
+/// Says which settings of the `given` scenario the failure needs. Returns `None` if the scenario has no settings.
 pub(crate) fn needed_settings(given: &Scenario, shrunk: &ShrunkScenario) -> Option<String> {
     let needed = shrunk.scenario.named_settings();
     let others =
@@ -73,17 +74,17 @@ pub(crate) fn needed_settings(given: &Scenario, shrunk: &ShrunkScenario) -> Opti
     (!parts.is_empty()).then(|| format!("the failure {}", parts.join("; it ")))
 }
 
-/// The budget that would let the search for a server end, after it was stopped at `elapsed`.
+/// Estimates the budget that shrinking a server's failure would need, after it ran out of time at `elapsed`.
 pub(crate) fn advice_on_budget(shrunk: &ShrunkScenario, elapsed: Duration) -> String {
-    // The last passes take some thirty runs. Each event takes two, but many events go at once.
+    // The last passes take about thirty runs. Each action takes two more, but in a large scenario many go at once.
     let runs_left = 30 + 2 * shrunk.size.actions().min(50);
-    // The given run is no candidate.
+    // The original run is not counted as a candidate.
     let runs = shrunk.candidates + 1;
     let minutes = (elapsed.as_secs() * (runs + runs_left) / runs).div_ceil(60).max(1);
     format!("the budget ran out after {}; it needs about --budget {minutes}min", counted(runs, "run"))
 }
 
-/// Why the run of the result has many steps or actions, if it has.
+/// Explains why the shrunk run still has many steps or actions. Returns `None` if it doesn't, or if we can't tell.
 pub(crate) fn reason_for_size(
     shrunk: &ShrunkScenario,
     report: &RunReport,
@@ -96,9 +97,12 @@ pub(crate) fn reason_for_size(
                 .into(),
         );
     }
-    let (wait, steps) = (scenario.time_to_recover(), steps_of_wait(report, recording));
-    (scenario.duration.0 + wait.0 <= report.virtual_time.0 && MANY_STEPS <= steps).then(|| {
-        let [steps, all] = [steps, report.steps].map(grouped);
+    let wait = scenario.time_to_recover();
+    let steps = steps_of_wait(report, recording);
+    let waited_in_full = scenario.duration.0 + wait.0 <= report.virtual_time.0;
+    (waited_in_full && MANY_STEPS <= steps).then(|| {
+    let steps = grouped(steps);
+    let all = grouped(report.steps);
         format!("{steps} of the {all} steps are spent in the final {wait} wait; with a shorter wait, a correct system might fail too")
     })
 }

@@ -1,4 +1,4 @@
-//! The "Suspects" section for people.
+//! Prints the "Suspects" section of the text output. A suspect is probably a bug, but a correct system might do the same.
 
 use super::text::style_of;
 use crate::base::program::program;

@@ -1,4 +1,4 @@
-//! `seaworthy sweep --coverage`: what the runs covered, above the result.
+//! Prints what the runs covered, above the result of `seaworthy sweep --coverage`.
 
 use super::text::Layout;
 use crate::frontend::cli::description::{Description, sections};
@@ -6,7 +6,7 @@ use crate::frontend::cli::terminal::output::Output;
 use crate::search::sweep::Summary;
 use std::io;
 
-/// Prints the kinds of coverage that the user has asked for. With `--html` alone, the code is only on the page.
+/// Prints the kinds of coverage that the user asked for. With only `--html`, code coverage appears on the page instead.
 #[cfg_attr(
     not(feature = "process"),
     expect(unused_variables, reason = "only a system file has code coverage")

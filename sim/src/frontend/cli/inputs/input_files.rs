@@ -12,6 +12,9 @@ use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::path::{Path, PathBuf};
 use walkdir::{DirEntry, WalkDir};
 
+const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
+const ZSTD_MAGIC: &[u8] = b"\x28\xb5\x2f\xfd";
+
 /// A file that may contain a history, or the result of a shard.
 pub(crate) struct InputFile {
     /// `None` for the standard input.
@@ -46,14 +49,14 @@ pub(crate) fn find_files(arguments: &[String]) -> Result<Vec<InputFile>, Error> 
     Ok(found)
 }
 
-/// The files in which a run of Jepsen has its history, the most exact one first.
+/// The files in which a Jepsen run stores its history, starting with the most exact one.
 const RUN_HISTORIES: [&str; 3] = ["history.edn", "history.txt", "jepsen.log"];
 
-/// The other files that only such a run has.
+/// The other files that only a Jepsen run has.
 const RUN_RESULTS: [&str; 3] = ["results.edn", "test.fressian", "test.jepsen"];
 
-/// Like [`find_files`]. A run of Jepsen has its history in several files, and parts of it in the folder `independent`.
-/// Only one of them counts. Files with other names may be histories of their own.
+/// Like [`find_files`], but marks the duplicates in a Jepsen run. Such a run stores its history in several files, and parts
+/// of it in the `independent` folder, so only one of them counts. Files with other names may be separate histories.
 pub(crate) fn find_histories(arguments: &[String]) -> Result<Vec<InputFile>, Error> {
     let mut files = find_files(arguments)?;
     let in_folders = files.iter().filter(|file| file.is_in_folder).filter_map(|file| file.path.clone());
@@ -120,18 +123,20 @@ impl InputFile {
             ["gz", "zst", "xz", "bz2", "lz4", "lzma", "br", "zip", "7z", "tar", "tgz", "txz", "rar"];
         let Some(path) = &self.path else { return false };
         let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
-        if name.starts_with('.') || name == TRACE && path.with_file_name(RESULT).exists() {
+        let is_saved_trace = || name == TRACE && path.with_file_name(RESULT).exists();
+        if name.starts_with('.') || is_saved_trace() {
             return false;
         }
         // A rotated file ends in a number.
         let is_wrapper = |part: &&str| ARCHIVES.contains(part) || part.parse::<u32>().is_ok();
         let extension = name.split('.').skip(1).filter(|part| !is_wrapper(part)).last();
         let is_called_history = name.contains("histor") || name.starts_with("jepsen.");
+        // We can decompress only the first two kinds of archive.
         let is_unopened = ARCHIVES[2..].iter().any(|archive| name.rsplit('.').next() == Some(archive));
         match extension {
             Some(extension) if RECORDS.contains(&extension) => true,
             Some(extension) => {
-                TEXTS.contains(&extension) && (is_called_history || is_unopened && extension == "json")
+                TEXTS.contains(&extension) && (is_called_history || (is_unopened && extension == "json"))
             }
             None => is_called_history,
         }
@@ -147,7 +152,7 @@ impl InputFile {
         self.opener()()
     }
 
-    /// Like [`open`](Self::open) for several readings. They all have the same file, even if its name gets another one.
+    /// Returns a function that opens the file for each of several passes. They all read the same file, even if it is replaced.
     pub(crate) fn opener(&self) -> impl FnMut() -> io::Result<Box<dyn Read>> {
         let mut opened: Option<File> = None;
         move || {
@@ -164,10 +169,10 @@ impl InputFile {
     fn decompressed(file: Box<dyn Read>) -> io::Result<Box<dyn Read>> {
         let mut file = BufReader::with_capacity(1 << 16, file);
         let start = file.fill_buf()?;
-        if start.starts_with(b"\x1f\x8b") {
+        if start.starts_with(GZIP_MAGIC) {
             return Ok(Box::new(MultiGzDecoder::new(file)));
         }
-        if start.starts_with(b"\x28\xb5\x2f\xfd") {
+        if start.starts_with(ZSTD_MAGIC) {
             return Ok(Box::new(zstd::Decoder::with_buffer(file)?));
         }
         Ok(Box::new(file))

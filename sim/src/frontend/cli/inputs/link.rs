@@ -1,4 +1,4 @@
-//! A link of the playground as an argument.
+//! Reads the scenario and the seed from a playground link that is given as an argument.
 
 use crate::frontend::cli::Error;
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
@@ -6,8 +6,8 @@ use crate::output::link::Link;
 use crate::search::sweep::{Source, SourceError};
 use crate::simulator::Simulator;
 
-/// The scenario and the seed in `argument`; `None` if it is no link. Warns if they give another run than the one that
-/// was shared.
+/// Returns the scenario and the seed in `argument`, or `None` if it is not a link. Warns if they produce a different run
+/// from the one that was shared.
 pub(crate) fn open(simulator: &Simulator, argument: &str) -> Result<Option<(Source, u64)>, Error> {
     if !argument.contains("://") && !argument.contains("#run=") {
         return Ok(None);

@@ -1,4 +1,4 @@
-//! What an argument can name besides a scenario: files, saved failures, links and inputs of the fuzzer.
+//! Resolves the arguments that name something other than a scenario: files, saved failures, links and fuzzer inputs.
 
 pub(super) mod input_files;
 pub(super) mod saved_failures;
@@ -53,19 +53,17 @@ pub(crate) fn find_failure_and_artifact(
         return Ok((NamedRun { scenario: source.scenario(seed).into_owned(), seed }, None));
     }
     match (arguments.seed, find_artifact(Path::new(target))) {
-        (Some(seed), _) => Ok((
-            NamedRun { scenario: find_source(simulator, target)?.scenario(seed).into_owned(), seed },
-            None,
-        )),
+        (Some(seed), _) => {
+            let scenario = find_source(simulator, target)?.scenario(seed).into_owned();
+            Ok((NamedRun { scenario, seed }, None))
+        }
         (None, Some(dir)) => {
             let artifact = read(&dir, simulator.system())?;
             if let Some(warning) = artifact.warning() {
                 stderr_line!("{UNSURE}warning:{UNSURE:#} {warning}");
             }
-            Ok((
-                NamedRun { scenario: artifact.scenario.clone(), seed: artifact.result.run.seed },
-                Some(artifact),
-            ))
+            let run = NamedRun { scenario: artifact.scenario.clone(), seed: artifact.result.run.seed };
+            Ok((run, Some(artifact)))
         }
         (None, None) => Err(no_failure(simulator, command, target)),
     }

@@ -1,4 +1,4 @@
-//! Finds a saved failure without its full path: the last one, or by the beginning of its fingerprint.
+//! Finds a saved failure without its full path: either the most recent one, or by a prefix of its fingerprint.
 
 use crate::base::safe_text::portable_path;
 use crate::base::shared_sort::SharedSort;
@@ -31,13 +31,13 @@ pub(crate) fn full_target(system: &SystemDescription, arguments: &FailureArgumen
         Some(_) => None,
         None if path.exists() => last(system, path),
         None if out.join(path).join(RESULT).exists() => Some(portable_path(out.join(path))),
-        None => by_beginning(path, out)?,
+        None => find_by_prefix(path, out)?,
     };
     Ok(found.unwrap_or_else(|| target.clone()))
 }
 
-/// The newest failure of this system in `folder`, also if only its test can repeat it. Several programs may share the folder,
-/// so the failures of other systems count only if there is no other: reading one then names its program.
+/// The newest failure of this system in `folder`, even if only its test can repeat it. Several programs may share the
+/// folder, so we only fall back to another system's failure if this one has none. Reading it then names the right program.
 fn last(system: &SystemDescription, folder: &Path) -> Option<String> {
     let saved = newest_first(folder);
     let newest = saved.first()?;
@@ -56,8 +56,8 @@ fn last(system: &SystemDescription, folder: &Path) -> Option<String> {
     Some(portable_path(own))
 }
 
-/// The failure for `9c1f`, which is in `out`, or for `folder/9c1f`; `None` if `path` does not have this form.
-fn by_beginning(path: &Path, out: &Path) -> Result<Option<String>, Error> {
+/// Finds a failure by a prefix, such as `9c1f` in `out`, or `folder/9c1f`. Returns `None` if `path` is not such a prefix.
+fn find_by_prefix(path: &Path, out: &Path) -> Result<Option<String>, Error> {
     let digits = name(path).to_ascii_lowercase();
     if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return Ok(None);

@@ -1,4 +1,4 @@
-//! The result of `shrink`, which is saved so that `keep` need not shrink again.
+//! Saves the result of `shrink` next to its failure, so that `keep` doesn't have to shrink it again.
 
 use crate::base::catch_panic::catch_panic;
 use crate::engine::report::{Fingerprint, RunReport};
@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 const SHRUNK: &str = "shrink-result.json";
 
-/// Saves the result of a search that has ended by itself. Returns the file.
+/// Saves the result, unless the search was cut short. Returns the file.
 pub(crate) fn save(
     simulator: &Simulator,
     arguments: &FailureArguments,
@@ -23,24 +23,23 @@ pub(crate) fn save(
     shrunk: &ShrunkScenario,
     limits: &ShrinkLimits,
 ) -> Option<PathBuf> {
-    let had_too_few = limits.candidates < CANDIDATES && limits.candidates.get() <= shrunk.candidates;
-    // Needless bugs are removed before the search, which then has another run.
+    let hit_lowered_limit = limits.candidates < CANDIDATES && limits.candidates.get() <= shrunk.candidates;
+    if shrunk.stopped || hit_lowered_limit {
+        return None;
+    }
+    // Needless bugs are removed before the search, which then starts from a run with a different fingerprint.
     let known = shrunk.given_fingerprint.filter(|_| shrunk.scenario.injected == failure.scenario.injected);
     let repeated = || catch_panic(|| simulator.run(&failure.scenario, failure.seed).fingerprint).ok();
-    if !shrunk.stopped
-        && !had_too_few
-        && let Some(path) = known.or_else(repeated).map(|fingerprint| path(arguments, fingerprint))
-        && fs::create_dir_all(path.with_file_name("")).is_ok()
-        && OutputKind::ShrunkScenario.check(&path, arguments.target.as_slice()).is_ok()
-    {
-        // The folder may be read-only. Then `keep` shrinks again.
-        return OutputKind::ShrunkScenario.write(&path, &shrunk.scenario.to_short_json()).ok().map(|()| path);
-    }
-    None
+    let path = path(arguments, known.or_else(repeated)?);
+    // Errors are ignored, because the folder may be read-only. `keep` then shrinks the failure again.
+    fs::create_dir_all(path.with_file_name("")).ok()?;
+    OutputKind::ShrunkScenario.check(&path, arguments.target.as_slice()).ok()?;
+    OutputKind::ShrunkScenario.write(&path, &shrunk.scenario.to_short_json()).ok()?;
+    Some(path)
 }
 
-/// The failure itself if it is a result of `shrink`, or else the saved result if that still fails in the same way.
-/// `report` is that of the failure.
+/// Returns the failure itself if it is a result of `shrink`, or else the saved result if that still fails in the same
+/// way. `report` is the failure's report.
 pub(crate) fn find(
     simulator: &Simulator,
     arguments: &FailureArguments,
@@ -53,10 +52,10 @@ pub(crate) fn find(
         let seeds = [scenario.seeds.first().copied().unwrap_or(0), failure.seed];
         let shrunk =
             seeds.into_iter().find_map(|seed| ShrunkScenario::recognize(simulator, &scenario, seed))?;
-        // Shrinking leaves out the injected bugs if the failure doesn't need them.
-        (simulator.run(&scenario, shrunk.seed).cause() == report.cause()
-            && scenario.injected.iter().all(|bug| failure.scenario.injected.contains(bug)))
-        .then_some(shrunk)
+        let has_same_cause = simulator.run(&scenario, shrunk.seed).cause() == report.cause();
+        // Shrinking may have removed injected bugs that the failure doesn't need, but it never adds any.
+        let has_no_new_bugs = scenario.injected.iter().all(|bug| failure.scenario.injected.contains(bug));
+        (has_same_cause && has_no_new_bugs).then_some(shrunk)
     };
     let shrunk = ShrunkScenario::recognize(simulator, &failure.scenario, failure.seed).or_else(saved)?;
     note(format_args!("already shrunk to {}", ShownSize::of(&shrunk)));

@@ -1,4 +1,4 @@
-//! Lets `check` read the history file of a run of our store, whose commands and answers stand as they are printed.
+//! Lets `check` read a history of the built-in store, whose commands and answers are written as they are at its prompt.
 
 use crate::checking::linearizability::parse_answer;
 use seaworthy_core::kv::{Answer, Command};

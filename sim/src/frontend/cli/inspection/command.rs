@@ -1,4 +1,4 @@
-//! Runs a command of the user on a node, with the streams of this process.
+//! `replay --exec` and `--shell`: runs the user's command on a node, connected to this process's standard streams.
 
 use super::repetition::{Tool, give_order};
 use crate::base::safe_text::safe_text;
@@ -18,16 +18,17 @@ use std::cell::{Cell, RefCell};
 use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
-/// What a shell reports for a command whose reader has gone.
+/// The exit code that a shell reports for a command that was killed by SIGPIPE.
 const BROKEN_PIPE: u8 = 141;
 
 pub(super) struct UserCommand {
     script: String,
     node: NodeId,
     node_name: String,
-    /// Zero unless the moment is a time, which may lie between two events.
+    /// The time to stop at, which may lie between two events. It is zero if the moment was given in another way.
     at: Time,
     has_begun: Cell<bool>,
+    /// Whether the command is waiting for input.
     need: Cell<InputNeed>,
     result: RefCell<Option<Result<Exit, Error>>>,
 }
@@ -52,7 +53,8 @@ impl UserCommand {
     }
 
     fn run(&self, cluster: &mut dyn Cluster) -> Result<Exit, Error> {
-        let (node, name) = (self.node, &self.node_name);
+        let node = self.node;
+        let name = &self.node_name;
         if !give_order(cluster, node, &Order::Command(self.script.clone())) {
             note(format_args!(
                 "{name} is down: the command can see its disk, but no server is running there"
@@ -89,9 +91,10 @@ impl UserCommand {
     }
 }
 
-/// `None` if nothing comes within this time, and no bytes at the end of the input.
+/// Reads from stdin. Returns `None` if nothing arrives within `wait`, and an empty vector at the end of the input.
 fn read_input(wait: Duration) -> Option<Vec<u8>> {
-    let (stdin, timeout) = (io::stdin(), Timespec::try_from(wait).ok());
+    let stdin = io::stdin();
+    let timeout = Timespec::try_from(wait).ok();
     poll(&mut [PollFd::new(&stdin, PollFlags::IN)], timeout.as_ref()).ok().filter(|ready| 0 < *ready)?;
     let mut bytes = vec![0; 64 << 10];
     let count = rustix::io::retry_on_intr(|| rustix::io::read(&stdin, &mut bytes[..])).unwrap_or(0);
@@ -99,11 +102,14 @@ fn read_input(wait: Duration) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// Writes output of the command, which must not control a terminal. Returns how the replay ends if that fails.
+/// Writes the command's output, and escapes any control sequences for a terminal. If the write fails, this returns the
+/// result with which the replay should end.
 fn pass_on(mut stream: impl Write + IsTerminal, bytes: &[u8]) -> Option<Result<Exit, Error>> {
-    let written = match stream.is_terminal() {
-        true => stream.write_all(safe_text(&String::from_utf8_lossy(bytes).replace("\r\n", "\n")).as_bytes()),
-        false => stream.write_all(bytes),
+    let written = if stream.is_terminal() {
+        let text = String::from_utf8_lossy(bytes).replace("\r\n", "\n");
+        stream.write_all(safe_text(&text).as_bytes())
+    } else {
+        stream.write_all(bytes)
     };
     let error = written.and_then(|()| stream.flush()).err()?;
     Some(if error.kind() == io::ErrorKind::BrokenPipe {

@@ -1,4 +1,4 @@
-//! Writes what a run has produced up to a moment into a new folder.
+//! `replay --export`: writes a run's files, logs, core dumps and packets, up to a chosen moment, into a new folder.
 
 use super::repetition::Tool;
 use super::targets::Target;
@@ -25,14 +25,14 @@ use std::path::{Path, PathBuf};
 const UNFINISHED: &str = "unfinished-seaworthy-export";
 
 pub(super) struct Export {
-    /// Absolute, because the hosts write the cores.
+    /// The folder's absolute path. It must be absolute because the hosts write the core dumps themselves.
     folder: PathBuf,
     cores: Vec<(Target, Purpose)>,
-    /// `None` after the moment.
+    /// The writers for the logs and the packet capture. They are `None` once the moment has passed.
     streams: RefCell<Option<(Logs, Capture)>>,
     /// For each core, the command that opens it.
     commands: RefCell<Vec<String>>,
-    /// The first one.
+    /// The first error that occurred.
     error: RefCell<Option<io::Error>>,
 }
 
@@ -65,7 +65,7 @@ impl Export {
     }
 
     fn create(folder: &Path, roles: NodeRoles, crashes: Vec<Target>) -> io::Result<Self> {
-        let (folder, mut cores) = (std::path::absolute(folder)?, Vec::new());
+        let folder = std::path::absolute(folder)?;
         folder.to_str().ok_or_else(|| io::Error::other("its path is not UTF-8"))?;
         if folder.join(UNFINISHED).exists() {
             set_aside(&folder)?;
@@ -75,10 +75,11 @@ impl Export {
         File::create_new(folder.join(UNFINISHED))?;
         let streams =
             RefCell::new(Some((Logs::default(), Capture::create(&folder.join("packets.pcap"), roles)?)));
+        let mut cores = Vec::new();
         for target in crashes {
-            let of_node = folder_of(&folder, target.node.into());
-            fs::create_dir_all(&of_node)?;
-            let core = of_node.join(format!("step-{}-pid-{}.core", target.step, target.pid));
+            let node_folder = folder_of(&folder, target.node.into());
+            fs::create_dir_all(&node_folder)?;
+            let core = node_folder.join(format!("step-{}-pid-{}.core", target.step, target.pid));
             cores.push((target, Purpose::Core(core)));
         }
         Ok(Self { folder, cores, streams, commands: RefCell::default(), error: RefCell::default() })

@@ -1,4 +1,5 @@
-//! Connects gdb with the host of a halted process. The run waits for that host meanwhile, so a thread deals with the user.
+//! `replay --gdb`: connects gdb to the host of a halted process. The run blocks on that host in the meantime, so a separate
+//! thread talks to the user.
 
 use super::repetition::{Tool, give_last_host_order};
 use super::targets::Target;
@@ -23,7 +24,7 @@ use tempfile::TempDir;
 pub(super) struct Gdb {
     halt: [(Target, Purpose); 1],
     folder: TempDir,
-    /// `None` if the user starts gdb. That thread may wait for Enter beyond the end of the run.
+    /// The thread that runs gdb. It is `None` if the user starts gdb, because it may then wait for Enter after the run ends.
     session: Cell<Option<JoinHandle<io::Result<()>>>>,
     is_over: Cell<bool>,
     error: Cell<Option<String>>,
@@ -42,35 +43,36 @@ impl Gdb {
             .tempdir()
             .map_err(no_socket)?;
         let ready = UnixListener::bind(folder.path().join(READY_SOCKET)).map_err(no_socket)?;
-        let (path, text, starts_gdb) = (folder.path().to_owned(), target.text.clone(), command.is_some());
+        let path = folder.path().to_owned();
+        let text = target.text.clone();
+        let starts_gdb = command.is_some();
         let session = thread::spawn(move || {
             ready.accept()?;
             if !path.join(GDB_SOCKET).exists() {
                 return Ok(());
             }
             stderr_line!("{text}");
-            let result = attend(command.as_deref(), &path);
-            // If gdb has not come, this ends the wait of the host.
+            let result = run_session(command.as_deref(), &path);
+            // If gdb never connected, this unblocks the host.
             let _ = UnixStream::connect(path.join(GDB_SOCKET));
             result
         });
-        let (halt, session) =
-            ([(target, Purpose::Debug(folder.path().to_owned()))], starts_gdb.then_some(session));
         Ok(Self {
-            halt,
+            halt: [(target, Purpose::Debug(folder.path().to_owned()))],
             folder,
-            session: Cell::new(session),
+            session: Cell::new(starts_gdb.then_some(session)),
             is_over: Cell::new(false),
             error: Cell::new(None),
         })
     }
 }
 
-/// Returns when gdb has ended, or when the user wants to go on.
-fn attend(command: Option<&str>, folder: &Path) -> io::Result<()> {
-    /// The codes of a shell that cannot run a command.
+/// Runs gdb, or tells the user how to. Returns when gdb exits, or when the user presses Enter.
+fn run_session(command: Option<&str>, folder: &Path) -> io::Result<()> {
+    /// The exit codes of a shell that cannot run a command.
     const NOT_RUN: [i32; 2] = [126, 127];
-    let (script, socket) = (folder.join("attach.gdb"), folder.join(GDB_SOCKET));
+    let script = folder.join("attach.gdb");
+    let socket = folder.join(GDB_SOCKET);
     let sysroot = Some(folder.join(SYSROOT)).filter(|path| path.exists()).unwrap_or_default();
     fs::write(
         &script,
@@ -85,7 +87,7 @@ fn attend(command: Option<&str>, folder: &Path) -> io::Result<()> {
         stderr_line!("Or press Enter to continue without one. Use --gdb to open it here.");
         return io::stdin().read_line(&mut String::new()).map(drop);
     };
-    // gdb carries out its options in order, and those of the user need the process.
+    // gdb processes its options in order, so our script must attach to the process before the user's options run.
     let (program, options) = command.split_once(' ').unwrap_or((command, ""));
     let mut shell = Command::new("sh");
     shell.args(["-c", &format!(r#"exec {program} -q -x "$1" {options}"#), "sh"]).arg(script);
@@ -118,7 +120,7 @@ impl Tool for Gdb {
     }
 
     fn finish(&self, _: &Recording) -> Result<Option<Exit>, Error> {
-        // If the process has not halted, this ends the wait of the thread.
+        // If the process never halted, this unblocks the session thread.
         let _ = UnixStream::connect(self.folder.path().join(READY_SOCKET));
         if let Some(session) = self.session.take() {
             session

@@ -1,7 +1,7 @@
-//! `replay --gdb`, `--exec`, `--shell` and `--export`: looks into a run of Linux programs at one moment.
+//! `replay --gdb`, `--exec`, `--shell` and `--export`: inspects a run of Linux programs at a chosen moment.
 //!
-//! The run is made twice. The first time gives its [`Outline`]: where the moment is, and which processes run and crash. The second
-//! time, a [`Tool`] acts.
+//! The run is made twice. The first pass produces its [`Outline`], which says at which event the moment falls, and which
+//! processes run and crash. In the second pass, a [`Tool`] acts at that moment.
 
 mod outline;
 mod targets;
@@ -28,27 +28,29 @@ use std::rc::Rc;
 
 type Run = (RunReport, Recording);
 
-/// Refuses what cannot work before any run is made, and takes over the `--break` of a system file.
+/// Rejects invalid options before any run is made. For a system file, it also converts `--break` to `--at`.
 pub(super) fn prepare(arguments: &mut Arguments) -> Result<(), Error> {
     let has_programs = arguments.system.files().is_some() || arguments.system.unpacked.is_some();
     let Command::Replay(replay) = &mut arguments.command else { return Ok(()) };
-    let own = &mut replay.inspection;
-    if !has_programs && (own.has_tool() || own.on.is_some() || own.process.is_some()) {
+    let inspection = &mut replay.inspection;
+    if !has_programs && (inspection.has_tool() || inspection.on.is_some() || inspection.process.is_some()) {
         return Err(Error::Input(
             "--gdb, --exec, --shell, --export, --on and --process need a system file; to debug any other system, use --break STEP".into(),
         ));
     }
     if let Some(step) = replay.break_at.take_if(|_| has_programs) {
-        (own.at, own.breaks) = (Some(Moment::Step(step.get())), true);
+        inspection.at = Some(Moment::Step(step.get()));
+        inspection.breaks = true;
     }
-    if own.has_tool() {
+    if inspection.has_tool() {
         // The first run must end even if a program loops endlessly.
         set_least_timeout(FILE_TIMEOUT);
     }
-    own.export.as_deref().map_or(Ok(()), export::check_folder)
+    inspection.export.as_deref().map_or(Ok(()), export::check_folder)
 }
 
-/// Returns the run for its report, or the exit code of a command. `saved` is the fingerprint that the user expects.
+/// Makes both passes. Returns the run, so that it can be reported, or else the exit code with which a tool ended the
+/// command. `saved` is the fingerprint that the user expects.
 pub(super) fn inspect(
     arguments: &InspectionArguments,
     (roles, nodes): (NodeRoles, u64),
@@ -65,14 +67,13 @@ pub(super) fn inspect(
             "{UNSURE}warning:{UNSURE:#} this run differs from the saved one, so its steps and times may differ too"
         );
     }
-    let (event, node) = (outline.event_of_moment(&report)?, outline.node(named, &report)?);
+    let event = outline.event_of_moment(&report)?;
+    let node = outline.node(named, &report)?;
     let tool: Rc<dyn Tool> = if let Some(folder) = &arguments.export {
         Rc::new(export::Export::new(folder, roles, targets::crashes(&outline, &report, event))?)
     } else if arguments.debugs() {
-        Rc::new(gdb::Gdb::new(
-            arguments.gdb.clone(),
-            targets::for_gdb(&outline, &report, (event, node), arguments)?,
-        )?)
+        let target = targets::for_gdb(&outline, &report, (event, node), arguments)?;
+        Rc::new(gdb::Gdb::new(arguments.gdb.clone(), target)?)
     } else {
         Rc::new(command::UserCommand::new(arguments, node, outline.name_of(node)))
     };
@@ -89,12 +90,13 @@ pub(super) fn inspect(
     Ok(ControlFlow::Continue(again))
 }
 
-/// The node of `--on`. The name of a role stands for its first node.
+/// Resolves the value of `--on` to a node. The name of a role stands for the role's first node.
 fn node_named(name: &str, roles: NodeRoles, nodes: u64) -> Result<NodeId, Error> {
     let names = roles.names_of_nodes(nodes);
-    let mut of_roles = roles.with_numbers(nodes).map(|(role, numbers)| (role.name(), numbers.start));
-    let found = of_roles.find(|(role, _)| *role == name);
-    let found = found.or(names.iter().map(String::as_str).zip(1..).find(|(own, _)| *own == name));
+    let mut first_nodes = roles.with_numbers(nodes).map(|(role, numbers)| (role.name(), numbers.start));
+    let by_role = first_nodes.find(|(role, _)| *role == name);
+    let by_name = names.iter().map(String::as_str).zip(1..).find(|(node_name, _)| *node_name == name);
+    let found = by_role.or(by_name);
     values::node(name).or_else(|mistake| {
         let services =
             if names.is_empty() { String::new() } else { format!(", or one of {}", names.join(", ")) };

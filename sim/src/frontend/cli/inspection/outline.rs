@@ -1,4 +1,5 @@
-//! What the first of the two runs finds out. Events are numbered from 1, and the end of the run counts as the last one.
+//! The first pass of an inspection, which finds the event at the chosen moment and lists the run's processes. Events are
+//! numbered from 1, and the end of the run counts as the last one.
 
 use super::Run;
 use crate::base::node_role::name_of_node;
@@ -16,25 +17,25 @@ use std::rc::Rc;
 
 #[derive(Default)]
 pub(super) struct Outline {
-    /// How many runs the simulator makes for its result. All else is about the last one.
+    /// How many runs the simulator makes to produce its result. All other fields describe the last of them.
     pub(super) runs: u32,
     moment: Option<Moment>,
     /// The event that follows the moment.
     next_event: Option<u64>,
-    /// The first node that takes a step from the step of the moment on.
+    /// The first node to take a step at or after the moment, if the moment is a step.
     next_node: Option<NodeId>,
     nodes: Vec<NodeId>,
     /// The name of each node; empty without roles.
     names: Vec<String>,
     now: Point,
-    /// The event of the last start of each node.
+    /// For each node, the event in which it last started.
     starts: BTreeMap<NodeId, u64>,
     pub(super) processes: Vec<Process>,
-    /// The positions of those that have not ended, by node and id.
+    /// The indexes in `processes` of those that are still running, by node and pid.
     living: BTreeMap<(NodeId, i32), usize>,
 }
 
-/// A step of a node.
+/// A point in the run, given as an event, a step and a time.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Point {
     pub(super) event: u64,
@@ -42,19 +43,20 @@ pub(super) struct Point {
     pub(super) at: Time,
 }
 
-/// A process for as long as it has one program.
+/// A process that runs one program. If it calls `exec`, it counts as a new process.
 pub(super) struct Process {
     pub(super) node: NodeId,
-    /// The event in which its host has started.
+    /// The event in which its host started.
     pub(super) start: u64,
     pub(super) pid: i32,
     pub(super) program: String,
     /// The steps in which it runs, each with its first thread. Never empty.
     pub(super) steps: Vec<(Point, i32)>,
     pub(super) calls: u64,
+    /// Whether it has bound a socket.
     pub(super) has_bound: bool,
     pub(super) end: Option<Point>,
-    /// `None` if it has ended with its host, or has started another program.
+    /// Its exit code. `None` if it is still running, ended together with its host, or called `exec`.
     pub(super) code: Option<i32>,
     pub(super) has_crashed: bool,
 }
@@ -70,7 +72,7 @@ impl Outline {
             (observer.0.take(), report)
         };
         let first = once();
-        // The simulator remembers which nodes are standbys, and may need fewer runs from the second time on.
+        // The simulator remembers which nodes are standbys, so it may need fewer runs the second time. Count them again.
         if first.0.runs <= 1 { first } else { once() }
     }
 
@@ -84,8 +86,8 @@ impl Outline {
     }
 
     pub(super) fn node(&self, named: Option<NodeId>, report: &RunReport) -> Result<NodeId, Error> {
-        let of_failure = report.violation.as_ref().and_then(|found| found.node);
-        let node = named.or(self.next_node).or(of_failure).unwrap_or(NodeId::new(1));
+        let failed_node = report.violation.as_ref().and_then(|found| found.node);
+        let node = named.or(self.next_node).or(failed_node).unwrap_or(NodeId::new(1));
         let unknown =
             || Error::Input(format!("this run has no {node}: its last node is n{}", self.nodes.len()));
         self.nodes.contains(&node).then_some(node).ok_or_else(unknown)
@@ -96,7 +98,7 @@ impl Outline {
         name_of_node(node, &self.names)
     }
 
-    fn end_where(&mut self, has_ended: impl Fn(NodeId) -> bool) {
+    fn end_processes_where(&mut self, has_ended: impl Fn(NodeId) -> bool) {
         for (_, position) in self.living.extract_if(.., |(node, _), _| has_ended(*node)) {
             self.processes[position].end = Some(self.now);
         }
@@ -107,13 +109,12 @@ impl Outline {
             if let Some(replaced) = self.living.insert((node, pid), self.processes.len()) {
                 self.processes[replaced].end = Some(self.now);
             }
-            let (start, steps) = (self.starts[&node], Vec::new());
             self.processes.push(Process {
                 node,
-                start,
+                start: self.starts[&node],
                 pid,
                 program,
-                steps,
+                steps: Vec::new(),
                 calls: 0,
                 has_bound,
                 end: None,
@@ -137,9 +138,12 @@ impl Inspector for Observer {
 
     fn between_events(&self, cluster: &mut dyn Cluster, next: Option<Time>) {
         let outline = &mut *self.0.borrow_mut();
-        outline.end_where(|node| !cluster.is_running(node));
-        let (previous, at) = (outline.now.event, next.unwrap_or(cluster.time()));
-        (outline.now.event, outline.now.at, outline.nodes) = (previous + 1, at, cluster.node_ids());
+        outline.end_processes_where(|node| !cluster.is_running(node));
+        let previous = outline.now.event;
+        let at = next.unwrap_or(cluster.time());
+        outline.now.event = previous + 1;
+        outline.now.at = at;
+        outline.nodes = cluster.node_ids();
         outline.next_event = outline.next_event.or(match outline.moment {
             Some(Moment::Step(step)) if step <= cluster.last_step() => Some(previous),
             Some(Moment::Time(time)) if time <= at.since_start() => Some(previous + 1),
@@ -156,21 +160,25 @@ impl Inspector for Observer {
     }
 
     fn before_start(&self, host: HostId) -> Vec<Order> {
-        let (Some(node), outline) = (host.node(), &mut *self.0.borrow_mut()) else { return Vec::new() };
-        outline.end_where(|other| other == node);
+        let Some(node) = host.node() else { return Vec::new() };
+        let outline = &mut *self.0.borrow_mut();
+        outline.end_processes_where(|other| other == node);
         outline.starts.insert(node, outline.now.event);
         vec![Order::ReportProcesses]
     }
 
     fn on_observed(&self, host: HostId, observed: Observed) {
-        let (Some(node), outline) = (host.node(), &mut *self.0.borrow_mut()) else { return };
+        let Some(node) = host.node() else { return };
+        let outline = &mut *self.0.borrow_mut();
         if let Observed::Ran(activity) = observed {
             outline.add(node, activity);
         } else if let Observed::Ended { pid, code, has_crashed } = observed
             && let Some(position) = outline.living.remove(&(node, pid))
         {
             let process = &mut outline.processes[position];
-            (process.end, process.code, process.has_crashed) = (Some(outline.now), Some(code), has_crashed);
+            process.end = Some(outline.now);
+            process.code = Some(code);
+            process.has_crashed = has_crashed;
         }
     }
 }

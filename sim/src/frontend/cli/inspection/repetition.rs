@@ -1,4 +1,4 @@
-//! The second of the two runs, in which a tool acts.
+//! The second pass of an inspection, which repeats the run and lets a [`Tool`] act on it.
 
 use super::Run;
 use super::outline::Outline;
@@ -16,21 +16,22 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
-/// What the user does with a run.
+/// A way to inspect a run: gdb, a command on a node, or an export.
 pub(super) trait Tool {
     /// The processes that must halt, and why.
     fn halts(&self) -> &[(Target, Purpose)] {
         &[]
     }
 
-    /// A further order for each host that starts.
+    /// An extra order to give each host when it starts.
     fn order_at_start(&self) -> Option<Order> {
         None
     }
 
+    /// Called once, when the run reaches the chosen moment.
     fn at_moment(&self, _cluster: &mut dyn Cluster) {}
 
-    /// Comes before each event, and at the end.
+    /// Called before each event, and at the end of the run.
     fn between_events(&self, _cluster: &mut dyn Cluster, _event: u64, _is_end: bool) {}
 
     fn on_observed(&self, now: Time, host: HostId, observed: Observed);
@@ -42,7 +43,7 @@ pub(super) trait Tool {
         false
     }
 
-    /// Comes after the run. An exit code takes the place of the report.
+    /// Called after the run. If it returns an exit code, the command ends with that code instead of printing a report.
     fn finish(&self, recording: &Recording) -> Result<Option<Exit>, Error>;
 }
 
@@ -56,16 +57,22 @@ struct Repetition {
 }
 
 pub(super) fn repeat(outline: &Outline, moment: u64, tool: Rc<dyn Tool>, run: &dyn Fn() -> Run) -> Run {
-    let (runs_left, event, now) = (Cell::new(outline.runs), Cell::new(0), Cell::new(Time::ZERO));
-    inspect(Rc::new(Repetition { tool, runs_left, moment, event, now }), run)
+    let repetition = Repetition {
+        tool,
+        runs_left: Cell::new(outline.runs),
+        moment,
+        event: Cell::new(0),
+        now: Cell::new(Time::ZERO),
+    };
+    inspect(Rc::new(repetition), run)
 }
 
-/// Returns `false` if the node is down, or if its host has ended.
+/// Sends an order to a node's host. Returns `false` if the node is down, or if its host has exited.
 pub(super) fn give_order(cluster: &dyn Cluster, node: NodeId, order: &Order) -> bool {
     cluster.is_running(node) && give_last_host_order(cluster, node, order)
 }
 
-/// The real process of a node that is down lasts until its next start.
+/// Like [`give_order`], but also reaches a node that is down, whose real process lives on until the node's next start.
 pub(super) fn give_last_host_order(cluster: &dyn Cluster, node: NodeId, order: &Order) -> bool {
     let connection: &Rc<RefCell<Connection>> =
         cluster.connection().downcast_ref().expect("a system file has processes");
@@ -81,14 +88,19 @@ fn order_to_halt((target, purpose): &(Target, Purpose)) -> Order {
 
 impl Inspector for Repetition {
     fn begin_run(&self) -> bool {
-        self.runs_left.replace(self.runs_left.get().saturating_sub(1)) == 1
+        // Only the last run is inspected.
+        let runs_left = self.runs_left.get();
+        self.runs_left.set(runs_left.saturating_sub(1));
+        runs_left == 1
     }
 
     fn between_events(&self, cluster: &mut dyn Cluster, next: Option<Time>) {
         let event = self.event.get() + 1;
         self.event.set(event);
         self.now.set(next.unwrap_or(cluster.time()));
-        for halt in self.tool.halts().iter().filter(|(it, _)| it.start < event && it.event == event) {
+        for halt in
+            self.tool.halts().iter().filter(|(target, _)| target.start < event && target.event == event)
+        {
             give_order(cluster, halt.0.node, &order_to_halt(halt));
         }
         if event == self.moment {
@@ -98,8 +110,9 @@ impl Inspector for Repetition {
     }
 
     fn before_start(&self, host: HostId) -> Vec<Order> {
-        let is_due =
-            |it: &Target| host == it.node.into() && it.start == self.event.get() && it.event <= it.start;
+        let is_due = |target: &Target| {
+            host == target.node.into() && target.start == self.event.get() && target.event <= target.start
+        };
         let halts = self.tool.halts().iter().filter(|(target, _)| is_due(target));
         halts.map(order_to_halt).chain(self.tool.order_at_start()).collect()
     }

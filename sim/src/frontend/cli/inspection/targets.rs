@@ -1,4 +1,4 @@
-//! Chooses the processes that halt, for gdb or for a core.
+//! Chooses which processes to halt, and when, so that gdb can attach to them or their cores can be dumped.
 
 use super::outline::{Outline, Process};
 use crate::base::property::{Property, rule};
@@ -11,7 +11,7 @@ use seaworthy_core::types::NodeId;
 use seaworthy_wire::inspection::{Halt, Purpose, Trigger};
 use std::collections::BTreeSet;
 
-/// The longest time from a panic to the end of its process, and from that to the end of its node.
+/// The longest time from a panic until its process exits, and from that exit until its node goes down.
 const DYING_TIME: Span = Span::millis(100);
 /// Shells, whose exit only passes on how another program ended.
 const SHELLS: [&str; 4] = ["sh", "dash", "bash", "busybox"];
@@ -23,14 +23,14 @@ pub(super) struct Target {
     pub(super) node_name: String,
     /// The event in which its host starts.
     pub(super) start: u64,
-    /// The host gets its order before this event, or at its start if that is not earlier.
+    /// The host receives its order before this event, or when it starts if that is no earlier.
     pub(super) event: u64,
     /// The step in which the process ends, or else the next one in which it runs. This is 0 if it does neither.
     pub(super) step: u64,
     pub(super) pid: i32,
     program: String,
     trigger: Trigger,
-    /// Sentences for the user of gdb.
+    /// The message to show before gdb attaches.
     pub(super) text: String,
 }
 
@@ -79,15 +79,17 @@ impl Target {
     }
 }
 
-/// The processes that crash before an event, and the one that fails the run by its end.
+/// The processes that crash before `event`, and the one whose exit fails the run.
 pub(super) fn crashes(outline: &Outline, report: &RunReport, event: u64) -> Vec<Target> {
-    let failed = failed_process(outline, report).filter(|it| !it.has_crashed && !is_shell(it));
-    let all = outline.processes.iter().filter(|it| it.has_crashed).chain(failed);
-    all.filter(|it| it.end.is_some_and(|end| end.event < event))
-        .filter_map(|it| Target::at_end(outline, it))
+    let failed = failed_process(outline, report).filter(|process| !process.has_crashed && !is_shell(process));
+    let all = outline.processes.iter().filter(|process| process.has_crashed).chain(failed);
+    all.filter(|process| process.end.is_some_and(|end| end.event < event))
+        .filter_map(|process| Target::at_end(outline, process))
         .collect()
 }
 
+/// Chooses the process for gdb. Without `--at`, that is the one whose exit fails the run. Otherwise, it is the server
+/// process that runs next after the moment.
 pub(super) fn for_gdb(
     outline: &Outline,
     report: &RunReport,
@@ -95,8 +97,9 @@ pub(super) fn for_gdb(
     arguments: &InspectionArguments,
 ) -> Result<Target, Error> {
     let named = arguments.process.as_deref();
-    let is_named = |it: &&Process| {
-        it.node == node && named.is_none_or(|word| word == name(it) || word == it.pid.to_string())
+    let is_named = |process: &&Process| {
+        process.node == node
+            && named.is_none_or(|word| word == name(process) || word == process.pid.to_string())
     };
     let at_end =
         |process: Option<&Process>| Target::at_end(outline, process.filter(|_| arguments.at.is_none())?);
@@ -106,10 +109,11 @@ pub(super) fn for_gdb(
     let remaining =
         outline.processes.iter().filter(|it| it.node == node && it.end.is_none_or(|end| event <= end.event));
     let servers = server_programs(outline, node);
-    let rank = |it: &&Process| {
-        let next =
-            it.steps.iter().find(|(point, _)| event <= point.event).map_or(u64::MAX, |(point, _)| point.step);
-        (!servers.contains(&*it.program), it.start, is_shell(it), next, std::cmp::Reverse(it.calls))
+    let rank = |process: &&Process| {
+        let next = process.steps.iter().find(|(point, _)| event <= point.event);
+        let next_step = next.map_or(u64::MAX, |(point, _)| point.step);
+        let is_server = servers.contains(&*process.program);
+        (!is_server, process.start, is_shell(process), next_step, std::cmp::Reverse(process.calls))
     };
     let Some(chosen) = remaining.clone().filter(is_named).min_by_key(rank) else {
         return at_end(outline.processes.iter().filter(is_named).rfind(|it| it.has_crashed)).ok_or_else(|| {
@@ -122,22 +126,21 @@ pub(super) fn for_gdb(
         });
     };
     let mut target = Target::at_event(outline, chosen, event);
-    if let Some(others) =
-        list(remaining.filter(|it| it.start == chosen.start && it.pid != chosen.pid && !is_shell(it)))
-    {
+    let others = remaining.filter(|it| it.start == chosen.start && it.pid != chosen.pid && !is_shell(it));
+    if let Some(others) = list(others) {
         target.text += &format!("\nUse --process to choose another one: {others}.");
     }
     Ok(target)
 }
 
-/// The process whose end has failed the run.
+/// The process whose exit made the run fail.
 fn failed_process<'a>(outline: &'a Outline, report: &RunReport) -> Option<&'a Process> {
     if report.evidence().rule == Some(rule::NO_DEADLOCK) {
         return None;
     }
     let node = report.violation.as_ref().filter(|found| found.property == Property::NoPanic)?.node?;
-    let (servers, start) =
-        (server_programs(outline, node), outline.processes.iter().rfind(|it| it.node == node)?.start);
+    let servers = server_programs(outline, node);
+    let start = outline.processes.iter().rfind(|it| it.node == node)?.start;
     let is_late =
         |it: &&Process| it.end.is_some_and(|end| Time::ZERO + report.virtual_time <= end.at + DYING_TIME);
     let ended =
@@ -172,7 +175,7 @@ fn label(process: &Process) -> String {
     format!("{} ({})", process.pid, printable(name(process), 40))
 }
 
-/// `None` if there are none.
+/// Lists the first few processes for a message. Returns `None` if there are none.
 fn list<'a>(mut processes: impl Iterator<Item = &'a Process>) -> Option<String> {
     let first = Vec::from_iter(processes.by_ref().take(LISTED_MAX).map(label)).join(", ");
     match processes.count() {

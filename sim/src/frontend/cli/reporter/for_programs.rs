@@ -1,4 +1,4 @@
-//! The reporters whose output a program reads. What a person needs to examine a failure of `run` goes to stderr.
+//! The reporters for JSON, JUnit and GitHub. Their stdout is for programs, so advice about a failure of `run` goes to stderr.
 
 use super::{Reporter, SingleRun, TracePrinter};
 use crate::engine::report::RunReport;
@@ -26,7 +26,8 @@ impl Reporter for Json {
         true
     }
 
-    /// The object names the folder, so it has to wait. The failure must be known even if saving it takes all memory.
+    /// The JSON object must wait, because it names the saved folder. So we announce the failure on stderr first, in case
+    /// saving it runs out of memory.
     fn verdict_of_single_run(&self, _: &mut Output, report: &RunReport) -> io::Result<()> {
         announce_failure(report)
     }

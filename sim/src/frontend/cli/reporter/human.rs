@@ -1,4 +1,4 @@
-//! The reporter whose output people read.
+//! The reporter for `--format human`, which prints runs and the full report of a sweep as text.
 
 use super::{Reporter, SingleRun, TracePrinter};
 use crate::base::short_text::printable;
@@ -16,17 +16,18 @@ use crate::frontend::cli::terminal::output::{BAD, UNSURE, is_quiet, is_raft};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
 use std::io;
 
-/// The most runs of one cause that are listed after the smallest.
+/// The maximum number of runs to list for a cause, in addition to the smallest one.
 const OTHERS_MAX: usize = 3;
 
-/// The most names in a list of marks, and the most excused exits of a single run.
+/// The maximum number of names in a list of marks.
 const MARKS_MAX: usize = 100;
+/// The maximum number of excused exits to list for a single run.
 const EXITS_MAX: usize = 5;
 
-/// What shows the rest of them.
-const ALL: &str = "--format json";
+/// The option that shows a shortened list in full.
+const OPTION_FOR_ALL: &str = "--format json";
 
-/// Of a sweep, it prints the full report that `--all-rows` asks for.
+/// For a sweep, this reporter prints the full `--all-rows` report. The one-screen report is printed by `Screen`.
 pub(super) struct Human;
 
 impl Reporter for Human {
@@ -46,9 +47,11 @@ impl Reporter for Human {
         human_output::run(output, report)?;
         if !is_quiet() {
             let layout = Layout::INDENTED;
-            layout.at_most(MARKS_MAX, ALL).print(output, &marks::of_run(&report.reached))?;
+            layout.at_most(MARKS_MAX, OPTION_FOR_ALL).print(output, &marks::of_run(&report.reached))?;
             layout.print(output, &application::tests_of_run(&report.reached))?;
-            layout.at_most(EXITS_MAX, ALL).print(output, &application::excused_exits(&report.reached))?;
+            layout
+                .at_most(EXITS_MAX, OPTION_FOR_ALL)
+                .print(output, &application::excused_exits(&report.reached))?;
             layout.print(output, &gaps::not_judged(report))?;
             let gaps = gaps::of_run(report);
             if !gaps.blocks.is_empty() {
@@ -123,7 +126,7 @@ impl Reporter for Human {
             layout.print_apart(output, &scenarios::of_sweep(description))?;
             #[cfg(feature = "process")]
             layout.print_apart(output, &sections::log_lines::of_sweep(description))?;
-            layout.at_most(MARKS_MAX, ALL).print(output, &marks::of_sweep(&summary.reached))?;
+            layout.at_most(MARKS_MAX, OPTION_FOR_ALL).print(output, &marks::of_sweep(&summary.reached))?;
             layout.print(output, &application::tests_of_sweep(summary))?;
             layout.print(output, &application::excused_exits(&summary.reached))?;
         }
@@ -142,12 +145,13 @@ impl Reporter for Human {
     }
 }
 
-/// Prints the id of the cause that was just shown, how many runs have it, the next smallest of them, and an empty line.
+/// Prints the id of the cause that was just shown, how many runs share it, the next smallest of them, and an empty line.
 fn other_runs(output: &mut Output, cause: &CauseGroup, summary: &Summary) -> io::Result<()> {
     human_output::cause_lines(cause).iter().try_for_each(|line| output.line(line))?;
     let others = &cause.failures[1..];
     if !others.is_empty() {
-        let (runs, name) = (counted(cause.failures.len() as u64, "run"), printable(&cause.title(), LINE_MAX));
+        let runs = counted(cause.failures.len() as u64, "run");
+        let name = printable(&cause.title(), LINE_MAX);
         let shared = cause.shared;
         output.line(format_args!("{BAD}Same {shared} in {runs}{BAD:#} ({name}). Besides the one above:"))?;
     }

@@ -1,4 +1,5 @@
-//! One reporter per output format, which `run`, `sweep` and `merge` tell what has happened.
+//! The [`Reporter`] trait, which has one implementation per output format. `run`, `sweep` and `merge` call its methods as
+//! results come in.
 
 mod human;
 mod for_programs;
@@ -14,7 +15,7 @@ use std::time::Duration;
 /// Prints a line of a trace.
 pub(super) type TracePrinter = fn(&mut Output, &TraceLine) -> io::Result<()>;
 
-/// How `run` made a run.
+/// What the `run` command knows about a run, in addition to its outcome.
 #[derive(Clone, Copy)]
 pub(super) struct SingleRun {
     /// Whether the run's trace was printed.
@@ -23,7 +24,7 @@ pub(super) struct SingleRun {
     pub(super) wall: Duration,
 }
 
-/// Prints results in one format. By default an event prints nothing.
+/// Prints results in one format. Most methods are events, and print nothing by default.
 pub(super) trait Reporter {
     /// `None` if the format has no place for a trace.
     fn trace_printer(&self) -> Option<TracePrinter> {
@@ -35,25 +36,25 @@ pub(super) trait Reporter {
         false
     }
 
-    /// Whether [`cause_of_sweep`](Self::cause_of_sweep) tells people what has happened.
+    /// Whether the format explains causes to a person, in [`cause_of_sweep`](Self::cause_of_sweep).
     fn explains_causes(&self) -> bool {
         false
     }
 
-    /// `run` begins a run that is not its first.
+    /// The `run` command is about to start a run other than its first.
     fn next_run(&self, _: &mut Output) -> io::Result<()> {
         Ok(())
     }
 
-    /// A run of `run` has ended with a verdict. It is not saved or explained yet.
+    /// The `run` command has a verdict for a run, which is not saved or explained yet.
     fn verdict_of_single_run(&self, _: &mut Output, _: &RunReport) -> io::Result<()> {
         Ok(())
     }
 
-    /// `run` has made a run, and saved it if it has failed.
+    /// The `run` command has finished a run, and saved it if it failed.
     fn single_run(&self, output: &mut Output, run: &ExaminedRun<'_>, how: SingleRun) -> io::Result<()>;
 
-    /// `run` has made all runs.
+    /// The `run` command has finished all its runs.
     fn all_single_runs(&self, _: &mut Output, _: &Summary) -> io::Result<()> {
         Ok(())
     }
@@ -68,7 +69,7 @@ pub(super) trait Reporter {
         Ok(())
     }
 
-    /// `sweep` has ended, and this run is the smallest with its cause. [`sweep`](Self::sweep) follows the last one.
+    /// `sweep` has ended, and this run is the smallest one with its cause. [`sweep`](Self::sweep) follows the last cause.
     fn cause_of_sweep(
         &self,
         _: &mut Output,
@@ -84,7 +85,7 @@ pub(super) trait Reporter {
         Ok(())
     }
 
-    /// `sweep` found this failure before it was resumed. `file` is the scenario's.
+    /// `sweep` found this failure before it was resumed. `file` is the scenario's file.
     fn earlier_failure(&self, _: &mut Output, _file: Option<&str>, _: &Failure) -> io::Result<()> {
         Ok(())
     }

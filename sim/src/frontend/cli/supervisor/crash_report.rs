@@ -1,4 +1,4 @@
-//! Prints the runs that a worker has not finished, and the failures that it had found.
+//! Reports on a worker that crashed or was stopped: the runs that it did not finish, and the failures that it had found.
 
 use super::SINGLE_PROCESS;
 use crate::base::short_text::printable;
@@ -31,7 +31,7 @@ impl CrashReport {
         Self { out, format, text, printed: Vec::new() }
     }
 
-    /// Prints each failure once. The journal has it a second time after it was saved.
+    /// Prints each failure once. The journal lists a failure a second time after it is saved, and we use the later entry.
     pub(super) fn failures(&mut self, noted: Vec<Failure>) -> io::Result<()> {
         for failure in &noted {
             let is_same = |other: &&Failure| other.seed == failure.seed && other.argument == failure.argument;
@@ -45,7 +45,7 @@ impl CrashReport {
         Ok(())
     }
 
-    /// Prints the run that has ended the process.
+    /// Prints the run that crashed the process.
     pub(super) fn crash(&mut self, status: ExitStatus, run: &NotedRun<'_>) -> io::Result<()> {
         let failure = self.failure_of(run, format!("the system under test ended the process ({status})"));
         self.print(&format!("{BAD}CRASH{BAD:#}"), &failure, &failure.cause.detail())?;
@@ -54,7 +54,7 @@ impl CrashReport {
         Ok(())
     }
 
-    /// Prints a crash that no single run repeats.
+    /// Prints a crash that no single run reproduces.
     pub(super) fn crash_without_run(&mut self, status: ExitStatus, runs: &[NotedRun<'_>]) -> io::Result<()> {
         if runs.is_empty() {
             return self
@@ -72,7 +72,8 @@ impl CrashReport {
         Ok(())
     }
 
-    /// Ends the report with the runs in progress at a signal from outside. One of them may hang, or use up the memory.
+    /// Ends the report with the runs that were in progress when an outside signal arrived. One of them may hang, or use up
+    /// all memory.
     pub(super) fn stopped(mut self, signal: i32, runs: &[NotedRun<'_>]) -> io::Result<()> {
         for run in runs {
             let run =
@@ -82,10 +83,11 @@ impl CrashReport {
         self.finish()
     }
 
-    /// Repeats the failures in the format for programs.
+    /// Repeats the failures on stdout, if the format is one for programs.
     pub(super) fn finish(mut self) -> io::Result<()> {
         self.text.flush()?;
-        let (output, mut failures) = (&mut Output::stdout(), self.printed.iter());
+        let output = &mut Output::stdout();
+        let mut failures = self.printed.iter();
         match self.format {
             Some(Format::Json | Format::Jsonl) => {
                 failures.try_for_each(|failure| json_output::failure(output, failure))?
@@ -127,7 +129,8 @@ impl CrashReport {
         }
     }
 
-    /// Saves a scenario that no argument selects, and returns its path. If that fails, it is printed for the standard input.
+    /// Saves a scenario that no argument selects, and returns its path. If that fails, this prints the scenario and returns
+    /// `-`, so that the user can pass it on standard input.
     fn save(&self, scenario: &Scenario) -> String {
         let text = scenario.to_json();
         let path = self.out.join(format!("scenario-{}.json", Fingerprint(xxh3_64(text.as_bytes()))));

@@ -22,8 +22,8 @@ use worker::{EndedWorker, Workers};
 /// The variable `SEAWORTHY_SINGLE_PROCESS` disables the second process that reports crashes, for example for a debugger.
 const SINGLE_PROCESS: &str = "SEAWORTHY_SINGLE_PROCESS";
 
-/// Returns in the process that must carry out the command. The supervisor exits instead, so that the rest of the user's `main`
-/// runs once.
+/// Starts a worker and supervises it. This only returns in the process that should carry out the command. The
+/// supervisor exits instead, so that the rest of the user's `main` runs only once.
 pub(super) fn continue_in_worker(simulator: &Simulator, arguments: &Arguments) -> Result<(), Error> {
     // Our own Raft has no unsafe code, and the system of `--system` has its own process.
     let is_needed = simulator.system().program.is_none()
@@ -35,7 +35,7 @@ pub(super) fn continue_in_worker(simulator: &Simulator, arguments: &Arguments) -
         repeat(simulator, run, &out)?;
         process::exit(0);
     }
-    // A worker that has not recognized its supervisor would start workers without end.
+    // If a worker failed to recognize its supervisor, it must not start workers of its own, or that would never end.
     if env::var_os(worker::JOURNAL).is_some() {
         return Ok(());
     }
@@ -64,23 +64,22 @@ fn destination(command: &Command) -> Option<(PathBuf, Option<Format>)> {
     })
 }
 
-/// Makes one run. Its result is in the journal.
+/// Makes a single run in a worker. The supervisor reads its result from the journal.
 fn repeat(simulator: &Simulator, run: NotedRun<'_>, out: &Path) -> Result<(), Error> {
     match run {
         NotedRun::Named(argument, seed) => {
             let source = Source::find(&argument, simulator.system())?;
             let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.run(scenario, seed));
-            super::formats::failure::save(
-                &mut ExaminedRun::new(simulator, (&source, seed), outcome, None),
-                out,
-            );
+            let mut examined = ExaminedRun::new(simulator, (&source, seed), outcome, None);
+            super::formats::failure::save(&mut examined, out);
         }
         NotedRun::Whole(scenario, seed) => drop(simulator.run(&scenario, seed)),
     }
     Ok(())
 }
 
-/// Reports a worker that has not finished, and returns the exit code. Of several runs in progress, each is repeated alone.
+/// Reports a worker that did not finish, and returns the exit code. If several runs were in progress, each is repeated
+/// alone to find the one that crashes.
 fn report(ended: EndedWorker, workers: &mut Workers, mut report: CrashReport) -> io::Result<i32> {
     let EndedWorker { status, unfinished, failures, .. } = ended;
     report.failures(failures)?;
@@ -109,8 +108,8 @@ fn report(ended: EndedWorker, workers: &mut Workers, mut report: CrashReport) ->
     Ok(if unfinished.is_empty() { Exit::Internal } else { Exit::Failed }.code().into())
 }
 
-/// The signal that has ended a process, unless its own code raises such a signal. A user, a scheduler or a limit such as that
-/// of the CPU time hits whichever run is in progress.
+/// The signal that ended a process, unless it is one that the process's own code raises. A signal from a user, a
+/// scheduler or a CPU limit hits whichever run is in progress, so that run is not to blame.
 fn outside_signal(status: ExitStatus) -> Option<i32> {
     status
         .signal()
@@ -120,7 +119,7 @@ fn outside_signal(status: ExitStatus) -> Option<i32> {
 fn remove_unfinished_folders(out: &Path, worker: u32) {
     for entry in out.read_dir().into_iter().flatten().flatten() {
         if entry.file_name().to_string_lossy().starts_with(&unfinished_prefix(worker)) {
-            // No command reads a folder that stays.
+            // A leftover folder is harmless, because no command reads it.
             let _ = fs::remove_dir_all(entry.path());
         }
     }

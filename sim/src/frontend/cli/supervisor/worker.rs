@@ -15,16 +15,16 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use std::{env, fs, io, thread};
 
-/// The variable with the folder of the journal.
+/// The environment variable that tells a worker the folder of its journal.
 pub(super) const JOURNAL: &str = "SEAWORTHY_JOURNAL";
 
-/// The file in that folder with the only run that the worker makes, instead of its command.
+/// If this file exists in the journal's folder, the worker makes only the run in it, instead of running its command.
 const ONLY_RUN: &str = "only-run";
 
 /// How often the supervisor looks for a signal and for the end of the worker.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// What a worker has left.
+/// A worker's exit status, and what its journal contained.
 pub(super) struct EndedWorker {
     pub(super) id: u32,
     pub(super) status: ExitStatus,
@@ -35,7 +35,7 @@ pub(super) struct EndedWorker {
 /// Starts workers, one at a time, and passes Ctrl-C and SIGTERM on to them.
 #[derive(Default)]
 pub(super) struct Workers {
-    /// The signal that is not passed on yet, or 0.
+    /// The signal that has been received but not passed on yet, or 0.
     received: Arc<AtomicUsize>,
     /// The last signal that was passed on.
     pub(super) interruption: Option<i32>,
@@ -45,7 +45,8 @@ impl Workers {
     /// Runs this program again with the same arguments. With `only`, it makes that run and prints nothing.
     pub(super) fn run(&mut self, only: Option<&NotedRun<'_>>) -> io::Result<EndedWorker> {
         let folder = tempfile::Builder::new().prefix(&prefix(process::id())).tempdir()?;
-        let (mut command, mut words) = (Command::new(env::current_exe()?), env::args_os());
+        let mut command = Command::new(env::current_exe()?);
+        let mut words = env::args_os();
         command.arg0(words.next().unwrap_or_default()).args(words).env(JOURNAL, folder.path());
         if let Some(run) = only {
             fs::write(folder.path().join(ONLY_RUN), serde_json::to_vec(run)?)?;
@@ -53,7 +54,7 @@ impl Workers {
         }
         let mut child = command.spawn()?;
         for signal in [SIGINT, SIGTERM] {
-            // Without a handler, the signal ends this process, and so the worker.
+            // If this fails, the signal kills this process, and the worker then exits too.
             let _ = flag::register_usize(signal, Arc::clone(&self.received), signal as usize);
         }
         let status = self.wait(&mut child);
@@ -90,19 +91,21 @@ impl Workers {
     }
 }
 
-/// The folder names the supervisor, because the variable also reaches programs that the worker starts.
+/// The prefix of the journal folder's name. It includes the supervisor's pid, because programs that the worker starts
+/// inherit the variable too, and must not take themselves for workers.
 fn prefix(supervisor: u32) -> String {
     format!("seaworthy-journal-{supervisor}-")
 }
 
-/// If this process is a worker: opens its journal, and returns the folder of that.
+/// If this process is a worker, opens its journal and returns the journal's folder.
 pub(super) fn begin() -> Option<PathBuf> {
-    let (folder, supervisor) = (PathBuf::from(env::var_os(JOURNAL)?), parent_id());
+    let folder = PathBuf::from(env::var_os(JOURNAL)?);
+    let supervisor = parent_id();
     folder.file_name()?.to_str()?.strip_prefix(&prefix(supervisor))?;
     journal::open(&folder);
     HAS_SUPERVISOR.store(true, Ordering::SeqCst);
     let abandoned = folder.clone();
-    // SIGKILL cannot be passed on.
+    // The supervisor can't pass SIGKILL on, so the worker exits by itself when its supervisor disappears.
     thread::spawn(move || {
         while parent_id() == supervisor {
             thread::sleep(TICK);

@@ -1,8 +1,9 @@
-//! Ctrl-C and SIGTERM end a command in an orderly way, with its results so far.
+//! Handles Ctrl-C and SIGTERM, so that a command ends in an orderly way and prints its results so far.
 //!
-//! A run then has a second to end. But a step may hang. So a second Ctrl-C ends the process at once, and SIGTERM after [`GRACE_TIME`]. A second SIGTERM does not,
-//! because `timeout` and GNU parallel send several. They do the same with SIGINT, so those within [`SAME_INTERRUPT`] count as one.
-//! SIGHUP is left alone, so that `nohup` works.
+//! A run in progress gets a second to finish. Because a step may hang, a second Ctrl-C ends the process immediately, and
+//! SIGTERM ends it after [`GRACE_TIME`]. A second SIGTERM has no effect, because `timeout` and GNU parallel send several.
+//! They do the same with SIGINT, so all SIGINTs within [`SAME_INTERRUPT`] count as one. SIGHUP is left alone, so that
+//! `nohup` works.
 
 #![allow(clippy::disallowed_methods, reason = "only real time can tell that a run hangs")]
 
@@ -18,15 +19,16 @@ use std::{io, process, thread};
 /// How long the started runs may take after SIGTERM. Slurm and Kubernetes wait 30 seconds by default.
 const GRACE_TIME: Duration = Duration::from_secs(20);
 
-/// For how long a further SIGINT counts as a copy of the first.
+/// For this long after the first SIGINT, another one counts as a duplicate.
 pub(crate) const SAME_INTERRUPT: Duration = Duration::from_secs(1);
 
-/// How often the flags are looked at.
+/// How often the signal flags are polled.
 pub(crate) const TICK: Duration = Duration::from_millis(100);
 
-/// Whether the command can do without the runs that it has started.
+/// Whether a signal should also abort the runs that are in progress.
 static ENDS_LONG_RUNS: AtomicBool = AtomicBool::new(false);
-/// Whether the parent process acts on a second Ctrl-C. This one gets the first twice: from the terminal and from the parent.
+/// Whether a supervisor handles the second Ctrl-C. A worker can't, because it receives the first one twice: from the
+/// terminal and from the supervisor.
 pub(crate) static HAS_SUPERVISOR: AtomicBool = AtomicBool::new(false);
 /// Set by both signals.
 static INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
@@ -36,17 +38,17 @@ static IS_NEXT_INTERRUPT_NEW: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::def
 static TERMINATED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 static INSTALLED: Once = Once::new();
-/// Whether a child process uses the terminal, and Ctrl-C is meant for that.
+/// Whether a child process is using the terminal, in which case Ctrl-C is meant for the child.
 static IS_LEFT_TO_CHILD: AtomicBool = AtomicBool::new(false);
 
 /// Installs the handlers. Both signals set the returned flag.
 pub(crate) fn watch() -> &'static AtomicBool {
-    // A signal without a handler ends the process at once.
+    // If installing fails, a signal simply ends the process immediately.
     INSTALLED.call_once(|| drop(install()));
     &INTERRUPTED
 }
 
-/// As [`watch`], and the signals also end long runs. The caller must leave their reports out.
+/// Like [`watch`], but the signals also abort long runs. The caller must ignore the reports of aborted runs.
 pub(crate) fn watch_and_end_long_runs() -> &'static AtomicBool {
     ENDS_LONG_RUNS.store(true, Ordering::SeqCst);
     watch()
@@ -67,10 +69,11 @@ pub(crate) fn leave_to_child<T>(wait: impl FnOnce() -> io::Result<T>) -> io::Res
     result
 }
 
-/// Undoes a SIGCHLD that the parent has left ignored. The kernel would then discard the exit status of each child process.
+/// Stops ignoring SIGCHLD, if we inherited that from the parent. The kernel would otherwise discard the exit status of
+/// every child process.
 #[cfg(unix)]
 pub(crate) fn keep_exit_statuses() {
-    // Any handler does so, and it cannot be refused for this signal.
+    // Installing any handler has that effect, and it can't fail for this signal.
     let _ = flag::register(signal_hook::consts::SIGCHLD, Arc::default());
 }
 
@@ -84,9 +87,10 @@ pub(crate) fn is_terminated() -> bool {
     TERMINATED.load(Ordering::SeqCst)
 }
 
-/// The exit code of an interrupted command: 128 and the number of the signal, as a shell reports it.
+/// The exit code of an interrupted command: 128 plus the number of the signal, as a shell reports it.
 pub(crate) fn exit_code() -> u8 {
-    128 + if is_terminated() { SIGTERM } else { SIGINT } as u8
+    let signal = if is_terminated() { SIGTERM } else { SIGINT };
+    128 + signal as u8
 }
 
 fn install() -> io::Result<()> {
@@ -94,15 +98,17 @@ fn install() -> io::Result<()> {
         flag::register_conditional_shutdown(SIGINT, 128 + SIGINT, Arc::clone(&IS_NEXT_INTERRUPT_NEW))?;
     }
     flag::register(SIGINT, Arc::clone(&INTERRUPTED))?;
-    thread::Builder::new().spawn(keep_time)?;
+    thread::Builder::new().spawn(watch_deadlines)?;
     flag::register(SIGTERM, Arc::clone(&TERMINATED))?;
     flag::register(SIGTERM, Arc::clone(&INTERRUPTED))?;
     Ok(())
 }
 
-fn keep_time() {
-    const TIME_LIMIT: Duration = Duration::from_secs(3);
-    let (mut since_interrupted, mut since_terminated) = (Duration::ZERO, Duration::ZERO);
+/// Runs on its own thread, and does whatever is due a certain time after a signal.
+fn watch_deadlines() {
+    const HINT_DELAY: Duration = Duration::from_secs(3);
+    let mut since_interrupted = Duration::ZERO;
+    let mut since_terminated = Duration::ZERO;
     while since_terminated < GRACE_TIME {
         thread::sleep(TICK);
         if !is_interrupted() {
@@ -115,7 +121,7 @@ fn keep_time() {
         IS_NEXT_INTERRUPT_NEW.store(SAME_INTERRUPT <= since_interrupted, Ordering::SeqCst);
         if is_terminated() {
             since_terminated += TICK;
-        } else if since_interrupted == TIME_LIMIT {
+        } else if since_interrupted == HINT_DELAY {
             note("still finishing; a second Ctrl-C ends the program at once");
         }
     }

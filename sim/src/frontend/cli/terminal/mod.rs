@@ -1,4 +1,4 @@
-//! The streams and signals of the process.
+//! The process's connection to its terminal: its output streams, colours, line widths and signals.
 
 pub(super) mod output;
 pub(super) mod screen_size;

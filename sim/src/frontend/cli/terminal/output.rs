@@ -1,4 +1,5 @@
-//! All output of the command line, in colour only on a terminal. Here, the text of users is made safe.
+//! All of the command line's output goes through this module. It adds colour only on a terminal, and escapes control
+//! characters in text that came from the user.
 
 use super::screen_size::rows_of;
 use super::style::rendered;
@@ -46,7 +47,7 @@ impl Output {
         if self.is_in_paragraph { self.line("") } else { Ok(()) }
     }
 
-    /// Writes lines that have their line ends.
+    /// Writes text that already includes its line endings.
     pub(crate) fn text(&mut self, text: &[u8]) -> io::Result<()> {
         self.attempt(|stream| stream.write_all(safe_text(&String::from_utf8_lossy(text)).as_bytes()))
     }
@@ -113,7 +114,7 @@ pub(crate) fn note(line: impl fmt::Display) {
     }
 }
 
-/// `eprintln!` with styles, and for the text of users.
+/// Like `eprintln!`, but renders styles, and escapes text that came from the user.
 macro_rules! stderr_line {
     ($($arguments:tt)*) => {
         $crate::frontend::cli::terminal::output::print_to_stderr(format_args!($($arguments)*))
@@ -156,7 +157,7 @@ pub(crate) fn end_dots() {
     }
 }
 
-/// Prints the errors or warnings about a file to stderr. They bring their own colours, which are used if their text is safe.
+/// Prints a file's errors or warnings to stderr. They have their own colours, which we keep unless the text needs escaping.
 pub(crate) fn print_diagnostics(diagnostics: &Diagnostics) {
     let styled = diagnostics.render(true);
     let plain = anstream::adapter::strip_str(&styled).to_string();

@@ -12,7 +12,7 @@ pub(crate) fn rows_of(text: &str) -> usize {
     plain(text).split('\n').map(|line| width(line).div_ceil(SCREEN_COLUMNS).max(1)).sum()
 }
 
-/// A line of at most `columns`. A longer one loses its styles and its middle, because both ends of an error matter.
+/// Shortens a line to at most `columns`. A longer line loses its styles and its middle, because both ends of an error matter.
 pub(crate) fn clipped(line: &str, columns: usize) -> String {
     let text = plain(line).replace('\n', " ");
     if width(&text) <= columns && !line.contains('\n') {
@@ -20,9 +20,10 @@ pub(crate) fn clipped(line: &str, columns: usize) -> String {
     } else if width(&text) <= columns {
         return text;
     }
-    let left = columns.saturating_sub(width(OMISSION));
-    let start = within(left - left * 2 / 5, text.chars());
-    let end = within(left * 2 / 5, text.chars().rev());
+    let available = columns.saturating_sub(width(OMISSION));
+    let end_columns = available * 2 / 5;
+    let start = within(available - end_columns, text.chars());
+    let end = within(end_columns, text.chars().rev());
     format!("{}{OMISSION}{}", start.trim_end(), String::from_iter(end.trim_end().chars().rev()))
 }
 
@@ -43,7 +44,7 @@ fn width(text: &str) -> usize {
     text.chars().map(width_of_character).sum()
 }
 
-/// At least 1, so that no line can be endless.
+/// Counts every character as at least one column, so that zero-width characters can't make a line arbitrarily long.
 fn width_of_character(character: char) -> usize {
     columns_of(character.encode_utf8(&mut [0; 4])).max(1)
 }

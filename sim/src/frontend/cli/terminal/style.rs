@@ -1,10 +1,11 @@
-//! Colours. In a line, a style is a placeholder until the line is printed, so that all escape sequences in it count as text.
+//! Colours for the terminal. A style is only a placeholder until its line is printed, so that any real escape sequence in
+//! the line must have come from the user, and can be escaped.
 
 use crate::base::safe_text::safe_text;
 use anstyle::AnsiColor;
 use std::fmt;
 
-/// `{style}` begins it, and `{style:#}` ends it.
+/// A text style. In a format string, `{style}` begins it, and `{style:#}` ends it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Style(usize);
 
@@ -24,7 +25,7 @@ const STYLES: [anstyle::Style; 4] = [
     anstyle::Style::new().dimmed(),
 ];
 
-/// Stands before the number of a style. JSON and paths cannot contain it, and Unicode keeps it for such use within a program.
+/// Precedes the number of a style. JSON and paths can't contain it, and Unicode reserves U+FDD0 for a program's internal use.
 const PLACEHOLDER: &str = "\0\u{fdd0}";
 
 impl fmt::Display for Style {
@@ -33,7 +34,7 @@ impl fmt::Display for Style {
     }
 }
 
-/// The safe text of `lines`, with the escape sequences of its styles.
+/// Escapes unsafe characters in `lines`, and replaces the placeholders with real escape sequences.
 pub(super) fn rendered(lines: &str) -> String {
     let mut parts = lines.split(PLACEHOLDER);
     let mut plain = parts.next().unwrap_or_default().to_owned();
@@ -44,7 +45,7 @@ pub(super) fn rendered(lines: &str) -> String {
         styled.extend([&style.map_or(anstyle::Reset.to_string(), ToString::to_string), text]);
         plain.push_str(text);
     }
-    // A command could begin in one style and end in the next, so lines with escapes have none.
+    // An unsafe sequence could begin in one style and end in the next, so text that needs escaping loses its styles.
     let safe = safe_text(&plain);
     if safe == plain { styled } else { safe.into_owned() }
 }

@@ -11,18 +11,18 @@ use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
 
-const RIGHT: &str = "use the `seaworthy` command, because this program cannot test system files";
+const HELP: &str = "use the `seaworthy` command, because this program cannot test system files";
 
 pub(super) fn convert_compose(_: &NewArguments, _: &mut Output) -> Result<Exit, Error> {
-    Err(Error::Input(format!("for --compose, {RIGHT}")))
+    Err(Error::Input(format!("for --compose, {HELP}")))
 }
 
 pub(super) fn write_lcov(_: &Path, _: &Summary) -> Result<String, Error> {
-    Err(Error::Input(format!("for --lcov, {RIGHT}")))
+    Err(Error::Input(format!("for --lcov, {HELP}")))
 }
 
 pub(super) fn read_observed(json: &Value) -> Result<Option<Arc<dyn Observed>>, String> {
-    if json.is_null() { Ok(None) } else { Err(format!("it is the result of a system file; {RIGHT}")) }
+    if json.is_null() { Ok(None) } else { Err(format!("it is the result of a system file; {HELP}")) }
 }
 
 pub(super) fn list_exchanges(_: &SystemDescription) -> (u64, Vec<String>) {

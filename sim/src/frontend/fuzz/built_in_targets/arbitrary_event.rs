@@ -1,5 +1,4 @@
-//! Arbitrary events for a single server, read from bytes: any message from any peer, and everything that its driver may
-//! do.
+//! Decodes a fuzzer's bytes into events for a single server: any message from any peer, and anything that its driver may do.
 //!
 //! Terms and indexes are mostly close to the server's own, since it ignores most others; some have the largest possible
 //! value. Every event has the same number of bytes, so that the mutation of one byte changes one thing.
@@ -20,10 +19,10 @@ use seaworthy_core::types::{Bytes, EntryId, Instant, LogIndex, NodeId, Round, Se
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-/// The largest number of events.
-const MOST_EVENTS: usize = 200;
+/// The maximum number of events in an input.
+const EVENTS_MAX: usize = 200;
 
-/// Number of node ids, from 1 on. The server under test is node 1.
+/// The number of node ids, which start at 1. The server under test is node 1.
 const SERVERS: u64 = 5;
 
 /// The configuration of the server, and the state from which it starts.
@@ -38,15 +37,16 @@ struct Header {
     limits: u8,
 }
 
-/// One event.
+/// One event. Each byte is reduced to a valid range when it is used.
 #[derive(Arbitrary, Clone, Copy, Debug)]
 pub(super) struct Event {
+    /// Selects the event, modulo 32: 0 to 9 are the driver's events, and the rest are messages.
     kind: u8,
     peer: u8,
     term: u8,
     index: u8,
     /// All other parameters of the event.
-    more: u8,
+    details: u8,
 }
 
 /// Reads a server, and the events that happen to it.
@@ -54,7 +54,7 @@ pub(super) fn read<F: Bugs>(bytes: &[u8], bugs: F) -> (Server<F>, Vec<Event>) {
     let mut input = Unstructured::new(bytes);
     let header = Header::arbitrary(&mut input).expect("missing bytes are read as zeros");
     let mut events = Vec::new();
-    while !input.is_empty() && events.len() < MOST_EVENTS {
+    while !input.is_empty() && events.len() < EVENTS_MAX {
         events.push(Event::arbitrary(&mut input).expect("missing bytes are read as zeros"));
     }
     (header.server(bugs), events)
@@ -62,13 +62,18 @@ pub(super) fn read<F: Bugs>(bytes: &[u8], bugs: F) -> (Server<F>, Vec<Event>) {
 
 impl Header {
     fn server<F: Bugs>(&self, bugs: F) -> Server<F> {
-        let flags = |bit: u8| self.flags >> bit & 1 == 1;
-        let limit = |most: usize| if self.limits & 1 == 1 { 1 } else { most };
+        let flag = |bit: u8| (self.flags >> bit) & 1 == 1;
+        let pre_vote = !flag(0);
+        let check_quorum = !flag(1);
+        let has_leases = flag(2) && check_quorum;
+        let is_learner = flag(3);
+        let is_blank = flag(4);
+        let limit = |default: usize| if self.limits & 1 == 1 { 1 } else { default };
         let defaults = Config::new(NodeId::new(1), u64::from(self.limits));
         let config = Config {
-            pre_vote: !flags(0),
-            check_quorum: !flags(1),
-            lease_drift_ppm: (flags(2) && !flags(1)).then_some(10_000),
+            pre_vote,
+            check_quorum,
+            lease_drift_ppm: has_leases.then_some(10_000),
             max_batch_entries: limit(defaults.max_batch_entries),
             max_inflight_messages: limit(defaults.max_inflight_messages),
             max_apply_entries: limit(defaults.max_apply_entries),
@@ -78,7 +83,7 @@ impl Header {
             max_chunk_bytes: if self.limits & 2 == 2 { 8 } else { defaults.max_chunk_bytes },
             ..defaults
         };
-        let durable = if flags(4) { DurableState::default() } else { self.founding(flags(3)) };
+        let durable = if is_blank { DurableState::default() } else { self.founding(is_learner) };
         Server::new(config, durable, Instant(1 << 40), bugs)
     }
 
@@ -107,6 +112,7 @@ impl Header {
 impl Event {
     /// Whether the target `restart_equivalence` compares the server with a restarted one before this event.
     pub(super) fn is_probe(self) -> bool {
+        // This is true for a quarter of all events.
         self.kind >= 192
     }
 
@@ -117,10 +123,10 @@ impl Event {
                 server.now = server.now.max(server.raft.deadline());
                 server.step(Input::Timeout);
             }
-            1 => server.now = server.now + Duration::from_millis(u64::from(self.more)),
+            1 => server.now = server.now + Duration::from_millis(u64::from(self.details)),
             2 => server.persist(1),
             3 => server.persist_all(),
-            4 => *server = server.restarted(usize::from(self.more) % (server.pending() + 1)),
+            4 => *server = server.restarted(usize::from(self.details) % (server.pending() + 1)),
             5 => server.step(Input::Campaign),
             6..=8 => self.request(server),
             9 => self.instruct(server),
@@ -136,7 +142,7 @@ impl Event {
         let view = server.raft.view();
         let term = Term(view.term.0.saturating_add(1 + u64::from(self.term % 4)));
         let last = self.id(server);
-        let body = if self.more & 1 == 1 {
+        let body = if self.details & 1 == 1 {
             Body::RequestVote { last, transfer: true }
         } else if view.commit <= last.index && last.term <= term {
             let entries = Event { term: 7, ..self }.entries(server, last);
@@ -160,7 +166,7 @@ impl Event {
         const COMMANDS: [&str; 4] = ["SET a 1", "GET a", "APPEND a x", "SADD"];
         let mode = [ReadMode::Leader, ReadMode::Follower, ReadMode::Lease, ReadMode::Stale]
             [usize::from(self.peer) % 4];
-        let command = Command::parse(COMMANDS[usize::from(self.more) % COMMANDS.len()]);
+        let command = Command::parse(COMMANDS[usize::from(self.details) % COMMANDS.len()]);
         let operation = command.map_or(Operation::Register, Operation::Command);
         let session = SessionId(u64::from(self.index));
         let request = Request { session, sequence: u64::from(self.term), operation };
@@ -175,7 +181,7 @@ impl Event {
             };
             Instruction::ChangeMembership((0..).zip(all).map(change).collect())
         };
-        let instruction = match self.more % 8 {
+        let instruction = match self.details % 8 {
             0 => changes(&[Change::AddVoter]),
             1 => changes(&[Change::Remove]),
             2 => changes(&[Change::AddLearner]),
@@ -199,8 +205,8 @@ impl Event {
         })
     }
 
-    /// An entry id close to the end of the log, the commit index, the snapshot or the start. Its term is the one in the
-    /// server's log, or another one.
+    /// An entry id close to the end of the log, the commit index, the snapshot or the start. Its term is usually the one in
+    /// the server's log, but may be arbitrary.
     fn id(self, server: &Server<impl Bugs>) -> EntryId {
         let view = server.raft.view();
         let points = [view.last.index.0, view.commit.0, server.raft.node().log().base().index.0, 0];
@@ -216,13 +222,13 @@ impl Event {
 
     fn message(self, server: &Server<impl Bugs>) -> Message {
         let id = self.id(server);
-        let granted = self.more & 1 == 1;
+        let granted = self.details & 1 == 1;
         let round = last_sent(server, |body| match body {
             Body::AppendEntries { round, .. } => Some(*round),
             Body::InstallSnapshot(chunk) => Some(chunk.round),
             _ => None,
         });
-        let round = round.filter(|_| self.more & 64 == 0).unwrap_or(Round(u64::from(self.more)));
+        let round = round.filter(|_| self.details & 64 == 0).unwrap_or(Round(u64::from(self.details)));
         let body = match self.kind % 32 {
             10..=12 => Body::AppendEntries {
                 prev: id,
@@ -235,7 +241,7 @@ impl Event {
                 Body::AppendReply { round, outcome }
             }
             15 => {
-                let refused = LogIndex(id.index.0.wrapping_add(u64::from(self.more % 4)));
+                let refused = LogIndex(id.index.0.wrapping_add(u64::from(self.details % 4)));
                 Body::AppendReply { round, outcome: AppendOutcome::Rejected { refused, hint: id } }
             }
             16 | 17 => Body::RequestVote { last: id, transfer: granted },
@@ -249,29 +255,29 @@ impl Event {
                     _ => None,
                 });
                 let snapshot = known.unwrap_or(SnapshotId { last: id, size: 4, checksum: 0 });
-                Body::SnapshotReply { round, snapshot, received: u64::from(self.more), refusal: None }
+                Body::SnapshotReply { round, snapshot, received: u64::from(self.details), refusal: None }
             }
             25 => Body::TimeoutNow,
-            26 => Body::ReadIndex { id: u64::from(self.more) },
+            26 => Body::ReadIndex { id: u64::from(self.details) },
             27 => {
                 let pending = last_sent(server, |body| match body {
                     Body::ReadIndex { id } => Some(*id),
                     _ => None,
                 });
-                Body::ReadIndexReply { id: pending.unwrap_or(u64::from(self.more)), index: id.index }
+                Body::ReadIndexReply { id: pending.unwrap_or(u64::from(self.details)), index: id.index }
             }
             28 => Body::Stale,
-            29 => Body::Blank { incarnation: u64::from(self.more), round },
+            29 => Body::Blank { incarnation: u64::from(self.details), round },
             _ => Body::AppendEntries { prev: id, entries: Vec::new(), commit: self.commit(id), round },
         };
         Message { from: self.peer(), to: server.config.id, term: self.term(server), body }
     }
 
     fn commit(self, prev: EntryId) -> LogIndex {
-        LogIndex(match self.more / 16 % 4 {
+        LogIndex(match self.details / 16 % 4 {
             0 => 0,
             1 => prev.index.0,
-            2 => prev.index.0.saturating_add(u64::from(self.more % 4)),
+            2 => prev.index.0.saturating_add(u64::from(self.details % 4)),
             _ => u64::MAX,
         })
     }
@@ -279,8 +285,8 @@ impl Event {
     /// Up to three entries, which usually follow `prev`.
     fn entries(self, server: &Server<impl Bugs>, prev: EntryId) -> Vec<Entry> {
         let term = self.term(server).max(prev.term);
-        let first = if self.more == 255 { prev.index.0 } else { prev.index.0.wrapping_add(1) };
-        let payload = match self.more / 4 % 4 {
+        let first = if self.details == 255 { prev.index.0 } else { prev.index.0.wrapping_add(1) };
+        let payload = match self.details / 4 % 4 {
             0 => Payload::Noop,
             1 => Payload::Data(Bytes::from("SET a 1")),
             2 => Payload::Data(
@@ -291,46 +297,45 @@ impl Event {
             ))),
         };
         let id = |offset| EntryId { term, index: LogIndex(first.wrapping_add(offset)) };
-        (0..u64::from(self.more) % 4)
+        (0..u64::from(self.details) % 4)
             .map(|offset| Entry { id: id(offset), payload: payload.clone() })
             .collect()
     }
 
-    /// A chunk of a snapshot: of an empty store, so that the chunks of several messages fit together, or of invalid
-    /// data.
+    /// A chunk of a snapshot. The snapshot is either invalid data or an empty store, so that the chunks of several messages
+    /// can fit together.
     fn chunk(self, server: &Server<impl Bugs>, last: EntryId, round: Round) -> Body {
-        let data = if self.more & 2 == 2 {
+        let data = if self.details & 2 == 2 {
             Bytes::from("nonsense")
         } else {
             StateMachine::new(Limits::default()).encode()
         };
-        let membership = Membership::new((1..=u64::from(self.more / 4) % 4).map(NodeId::new));
+        let membership = Membership::new((1..=u64::from(self.details / 4) % 4).map(NodeId::new));
         let snapshot = Snapshot { last, membership: membership.clone(), data: data.clone().into() }.id();
         let middle = data.len() / 2;
-        let (offset, bytes) = match self.more / 32 % 4 {
+        let (offset, bytes) = match self.details / 32 % 4 {
             0 => (0, &data[..]),
             1 => (0, &data[..middle]),
             2 => (middle, &data[middle..]),
-            _ => (usize::from(self.more), &data[..1]),
+            _ => (usize::from(self.details), &data[..1]),
         };
         let incarnation = last_sent(server, |body| match body {
             Body::Blank { incarnation, .. } => Some(*incarnation),
             _ => None,
         });
-        let newcomer = incarnation.filter(|_| self.more & 1 == 1);
-        let (offset, bytes) = (offset as u64, bytes.to_vec().into());
+        let newcomer = incarnation.filter(|_| self.details & 1 == 1);
         Body::InstallSnapshot(Box::new(SnapshotChunk {
             snapshot,
             membership,
-            offset,
-            bytes,
+            offset: offset as u64,
+            bytes: bytes.to_vec().into(),
             newcomer,
             round,
         }))
     }
 }
 
-/// The value that `of` returns for the latest of the last 16 sent messages for which it returns one.
-fn last_sent<T>(server: &Server<impl Bugs>, of: impl Fn(&Body) -> Option<T>) -> Option<T> {
-    server.sent.iter().rev().take(16).find_map(|message| of(&message.body))
+/// Searches the last 16 sent messages, newest first, and returns the first value that `extract` finds.
+fn last_sent<T>(server: &Server<impl Bugs>, extract: impl Fn(&Body) -> Option<T>) -> Option<T> {
+    server.sent.iter().rev().take(16).find_map(|message| extract(&message.body))
 }

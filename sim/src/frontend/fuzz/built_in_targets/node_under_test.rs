@@ -26,7 +26,7 @@ pub(super) struct Server<F: Bugs> {
     written: WriteSeq,
     /// Messages that wait until a write is durable.
     held: Vec<Send>,
-    /// The results of work beside the steps. The server learns of them before its next write is durable.
+    /// The results of background work. They are delivered to the server before its next write becomes durable.
     finished_work: VecDeque<FinishedWork>,
     /// Requests without an answer.
     open: SortedSet<Token>,
@@ -68,8 +68,8 @@ impl<F: Bugs> Server<F> {
         server
     }
 
-    /// The server after a crash and a restart. Of the pending writes, only the `kept` oldest survive. The seed differs,
-    /// as it does after every restart.
+    /// The server after a crash and a restart. Only the `kept` oldest pending writes survive. The seed changes, as it does
+    /// after every restart.
     pub(super) fn restarted(&self, kept: usize) -> Self {
         let mut durable = self.durable.clone();
         self.queue.iter().take(kept).for_each(|(_, record)| durable.persist(record.clone()));
@@ -145,17 +145,19 @@ impl<F: Bugs> Server<F> {
             "{message:?} has a wrong sender or receiver"
         );
         let hard_state = self.durable.hard_state;
-        let (term, last) = (message.term, self.durable.log.last());
-        let voted = |node| term < hard_state.term || term == hard_state.term && hard_state.vote == Some(node);
+        let term = message.term;
+        let last = self.durable.log.last();
+        let voted =
+            |node| term < hard_state.term || (term == hard_state.term && hard_state.vote == Some(node));
         let is_durable = match &message.body {
             Body::VoteReply { granted: true } => voted(message.to),
             Body::RequestVote { last: claimed, .. } => {
                 voted(message.from) && (term < hard_state.term || *claimed == last)
             }
             Body::AppendReply { outcome: AppendOutcome::Accepted { matched }, .. } => {
-                // An acknowledgement of nothing relies on nothing.
+                // An empty acknowledgement doesn't rely on anything being durable.
                 let acknowledges = LogIndex::ZERO < *matched;
-                !acknowledges || term < hard_state.term || term == hard_state.term && *matched <= last.index
+                !acknowledges || term < hard_state.term || (term == hard_state.term && *matched <= last.index)
             }
             _ => true,
         };

@@ -4,11 +4,11 @@ use seaworthy_history::models::{Keyed, Register};
 use seaworthy_history::{Budget, Verdict, brute_force, check};
 use seaworthy_history_files::formats::{Events, Format, ReadError, read_history};
 
-/// The most operations for which every order is tried.
+/// The maximum number of operations for which the brute-force checker tries every order.
 const OPERATIONS_MAX: usize = 6;
 
-/// Reads arbitrary bytes as a history in each format. A mistake must have a place in the text, and the verdict about a
-/// short history must be that of a checker which tries every order.
+/// Reads arbitrary bytes as a history in each format. An error must point to a place in the text, and the verdict for a
+/// short history must match the brute-force checker's.
 ///
 /// # Panics
 /// If this does not hold.

@@ -31,11 +31,12 @@ fn compare(server: &Server<impl Bugs>, event: Event) {
     let mut running = server.clone();
     running.persist_all();
     let mut restarted = running.restarted(0);
-    let (before, after) = (running.raft.view(), restarted.raft.view());
+    let before = running.raft.view();
+    let after = restarted.raft.view();
     assert_eq!((before.term, before.vote, before.last), (after.term, after.vote, after.last));
     assert_eq!((before.snapshot, before.membership), (after.snapshot, after.membership));
     if before.snapshot.is_none() {
-        // A blank server answers with the random id of its start, which differs.
+        // A blank server's answer contains a random id that changes with each start, so the two can't be compared.
         return;
     }
     let Some(probe) = event.probe(&running) else { return };
@@ -52,15 +53,15 @@ fn compare(server: &Server<impl Bugs>, event: Event) {
     assert_equivalent(&running.durable, &restarted.durable);
 }
 
-/// Both have the same durable state, except that one may have compacted more of its log.
+/// Asserts that both have the same durable state, except that one may have compacted more of its log.
 fn assert_equivalent(running: &DurableState, restarted: &DurableState) {
     assert_eq!(running.hard_state, restarted.hard_state);
     let base = running.log.base().max(restarted.log.base());
-    let [running, restarted] = [running, restarted].map(|durable| {
+    let entries_after_base = |durable: &DurableState| {
         let entries = durable.log.entries().iter();
-        entries.filter(|entry| base.index < entry.id.index).collect::<Vec<_>>()
-    });
-    assert_eq!(running, restarted);
+        entries.filter(|entry| base.index < entry.id.index).cloned().collect::<Vec<_>>()
+    };
+    assert_eq!(entries_after_base(running), entries_after_base(restarted));
 }
 
 #[cfg(test)]

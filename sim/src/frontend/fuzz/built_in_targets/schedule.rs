@@ -21,10 +21,10 @@ use std::collections::BTreeMap;
 
 /// Step limit of a run. Most bugs show early, and without a limit the fuzzer prefers runs with many messages, which are
 /// slow and cover little.
-const MOST_STEPS: u64 = 200;
+const STEPS_MAX: u64 = 200;
 
 /// Step limit of a run of [`long_schedule`].
-const MOST_STEPS_OF_LONG: u64 = 1_000;
+const LONG_STEPS_MAX: u64 = 1_000;
 
 /// Runs a cluster with all checkers. Any bytes are a valid schedule; empty input gives a run without faults. `reached`
 /// is called with a hash of the abstract state of the cluster whenever it changes.
@@ -32,15 +32,15 @@ const MOST_STEPS_OF_LONG: u64 = 1_000;
 /// # Panics
 /// If a property is violated.
 pub fn schedule(bytes: &[u8], reached: &mut dyn FnMut(u64)) -> RunReport {
-    assert_holds(&System::<Raft>::new(), read(bytes), MOST_STEPS, reached)
+    assert_holds(&System::<Raft>::new(), read(bytes), STEPS_MAX, reached)
 }
 
-/// The same with a higher step limit.
+/// Like [`schedule`], but with a higher step limit.
 ///
 /// # Panics
 /// If a property is violated.
 pub fn long_schedule(bytes: &[u8], reached: &mut dyn FnMut(u64)) -> RunReport {
-    assert_holds(&System::<Raft>::new(), read(bytes), MOST_STEPS_OF_LONG, reached)
+    assert_holds(&System::<Raft>::new(), read(bytes), LONG_STEPS_MAX, reached)
 }
 
 impl<S: Simulated> System<S> {
@@ -52,7 +52,7 @@ impl<S: Simulated> System<S> {
     pub fn fuzz(&self, bytes: &[u8]) {
         let (scenario, randomness) = read(bytes);
         if let Some(scenario) = self.description().adapt(scenario, 0) {
-            assert_holds(self, (scenario, randomness), MOST_STEPS_OF_LONG, &mut |_| {});
+            assert_holds(self, (scenario, randomness), LONG_STEPS_MAX, &mut |_| {});
         }
     }
 }
@@ -74,7 +74,8 @@ fn assert_holds<S: Simulated>(
         random: &mut random,
         options,
     });
-    let (mut steps, mut before) = (world.steps(), None);
+    let mut steps = world.steps();
+    let mut before = None;
     let stop = loop {
         if let Err(stop) = world.step() {
             break stop;
@@ -91,7 +92,8 @@ fn assert_holds<S: Simulated>(
     };
     let (report, _) = world.into_report(stop);
     if report.verdict == Verdict::Violation {
-        let ((word, rest), program) = (headline(&report), program_of(&system.description()));
+        let (word, rest) = headline(&report);
+        let program = program_of(&system.description());
         panic!("{word} {rest}\nReplay:  {program} replay FILE, with the path of the failing input");
     }
     report
@@ -198,7 +200,7 @@ impl Plan {
         let Self { header, message_faults, actions, settings } = self;
         let cluster = settings.apply(header.cluster());
         let nodes = cluster.servers();
-        // Node 1 campaigns at once: until an election timeout there would only be uninteresting events.
+        // Node 1 campaigns immediately, because nothing interesting would happen before the first election timeout.
         let mut at = Span::millis(1);
         let mut timeline = vec![TimelineEvent { at, action: Action::Campaign(Target::Node(1)) }];
         for planned in actions {
@@ -337,7 +339,7 @@ impl MessageFault {
 }
 
 impl PlannedAction {
-    /// The time since the previous action: mostly that of a few messages, sometimes almost an election timeout.
+    /// The time since the previous action. It is usually a few message delays, and sometimes almost an election timeout.
     fn pause(&self) -> Span {
         let pause = u64::from(self.pause);
         Span::millis(pause * pause / 512)
@@ -345,7 +347,8 @@ impl PlannedAction {
 
     fn action(&self, nodes: u64, leases: bool) -> Option<Action> {
         let node = |number: u8| Target::Node(u64::from(number) % nodes + 1);
-        let (first, second) = (node(self.first), node(self.second));
+        let first = node(self.first);
+        let second = node(self.second);
         let share = Ppm::new(u32::from(self.first) * 1_000);
         let change = |add: &[Target], learn: &[Target], remove: &[Target], node| Action::ChangeMembership {
             add: add.into(),

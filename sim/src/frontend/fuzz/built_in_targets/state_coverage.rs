@@ -15,8 +15,8 @@ struct Highest {
     membership: LogIndex,
 }
 
-/// A hash of the abstract state of these nodes, each with whether it is running. It is a sum, so that their order makes
-/// no difference.
+/// Hashes the abstract state of these nodes. Each is given as whether it is running, and its view. The nodes' hashes are
+/// summed, so that their order makes no difference.
 pub(super) fn abstract_state_hash<'a>(nodes: impl Iterator<Item = (bool, &'a View)> + Clone) -> u64 {
     let mut highest = Highest::default();
     for (_, view) in nodes.clone() {

@@ -1,4 +1,4 @@
-//! The corpus of a fuzz target as the runs of a test.
+//! Turns a fuzz target's corpus into runs for `Sweep::corpus`, so that `cargo test` can replay it.
 
 use crate::output::artifact::FuzzInput;
 use crate::scenarios::SystemDescription;
@@ -16,7 +16,8 @@ pub(crate) fn batches(path: &Path, system: &SystemDescription) -> Result<Vec<Bat
         return Err(format!("{} contains no inputs: run `cargo fuzz run` to fill it", path.display()));
     }
     let batch = |file: &PathBuf| {
-        let (name, mut bytes) = (file.to_string_lossy(), Vec::new());
+        let name = file.to_string_lossy();
+        let mut bytes = Vec::new();
         File::open(file)
             .and_then(|open| open.take(FuzzInput::BYTES_MAX + 1).read_to_end(&mut bytes))
             .map_err(|error| unreadable(file, error))?;

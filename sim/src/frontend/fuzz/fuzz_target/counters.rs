@@ -1,4 +1,5 @@
-//! The adapter to libFuzzer's counters: those of branches, and the extra ones by which it treats a new count of a mark like a new branch.
+//! Access to libFuzzer's coverage counters. We read its branch counters, and feed it extra counters, so that it treats a
+//! mark that is reached a new number of times like a new branch.
 
 use crate::search::guided::OTHER_GOALS;
 use std::sync::atomic::{AtomicU8, Ordering};
@@ -16,7 +17,7 @@ macro_rules! libfuzzer_counters {
     };
 }
 
-/// libFuzzer's counters of branches, as whole words; none outside of Linux.
+/// Returns libFuzzer's branch counters as whole words. The slice is empty outside Linux.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! libfuzzer_branch_counters {
@@ -27,7 +28,7 @@ macro_rules! libfuzzer_branch_counters {
         #[cfg(target_os = "linux")]
         let counters: &'static [AtomicU64] = {
             use ::std::sync::atomic::AtomicU8;
-            // SAFETY: it adds no byte. A build without coverage would lack the section, and could not be linked.
+            // SAFETY: this adds no bytes to the section. A build without coverage would otherwise lack it, and fail to link.
             #[unsafe(link_section = "__sancov_cntrs")]
             #[used]
             static NO_COUNTERS: [AtomicU8; 0] = [];
@@ -39,7 +40,8 @@ macro_rules! libfuzzer_branch_counters {
                 #[link_name = "\u{1}__stop___sancov_cntrs"]
                 static STOP: AtomicU8;
             }
-            let (start, stop) = (&raw const START, &raw const STOP);
+            let start = &raw const START;
+                let stop = &raw const STOP;
             // SAFETY: the section is writable, lives as long as the program, and holds only counts, which may have any value.
             unsafe { ::std::slice::from_raw_parts(start, stop.addr() - start.addr()).align_to().1 }
         };
@@ -52,7 +54,7 @@ macro_rules! libfuzzer_branch_counters {
 pub struct Counters([AtomicU8; OTHER_GOALS]);
 
 impl Counters {
-    /// Counters of which none has been reached.
+    /// Counters that are all zero.
     pub const fn zeros() -> Self {
         Self([const { AtomicU8::new(0) }; OTHER_GOALS])
     }

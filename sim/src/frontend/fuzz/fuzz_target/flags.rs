@@ -1,14 +1,14 @@
-//! The flags of libFuzzer whose defaults do not suit a simulation.
+//! Overrides the libFuzzer flags whose defaults don't suit a simulation.
 
 use crate::output::artifact::FuzzInput;
 use std::ffi::OsString;
 
-/// A run passes thousands of branches. If their counts were coverage too, every third run would be a new one. Weighing the rare
-/// ones takes much time, and the search does not use libFuzzer's choice of inputs.
+/// A run passes thousands of branches, so if their hit counts were coverage too, every third run would look new. Entropic
+/// scheduling is slow, and is pointless because our search chooses its own inputs.
 const FLAGS: [(&str, usize); 3] =
     [("-use_counters=", 0), ("-entropic=", 0), ("-max_len=", FuzzInput::DEFAULT_BYTES_MAX)];
 
-/// Replaces the process by one with those of the flags that the user has not set: libFuzzer reads them from its arguments only.
+/// Re-executes the process with any of these flags that the user hasn't set. libFuzzer only reads them from its arguments.
 pub fn restart_with_flags() {
     let arguments = Vec::from_iter(std::env::args_os().skip(1));
     let missing = missing_flags(&arguments);

@@ -17,7 +17,7 @@ pub(super) struct KnownInputs {
 #[derive(Default)]
 struct Counts {
     inputs: u64,
-    /// The inputs that failed for each listed id.
+    /// The number of inputs that failed for each listed id.
     known: BTreeMap<String, u64>,
 }
 

@@ -61,7 +61,7 @@ macro_rules! fuzz_message_orders {
         ::libfuzzer_sys::fuzz_target!(
             init: {
                 $crate::internal::fuzz_target::restart_with_flags();
-                // Later, libFuzzer would take the exit after a wrong option for a crash.
+                // Check the options now, because libFuzzer would later mistake the exit for a crash.
                 ::std::sync::LazyLock::force(&SEAWORTHY_FUZZER);
             },
             |input: $crate::internal::fuzz_target::InputBytes| -> ::libfuzzer_sys::Corpus {
@@ -91,9 +91,9 @@ const INPUTS_PER_REPETITION: u64 = 200;
 pub struct MessageOrders {
     search: GuidedSearch,
     has_warned_of_length: bool,
-    /// Inputs in a row that were no scenario; `None` once the fuzzer has called [`Self::mutate`].
+    /// The number of consecutive inputs that were not scenarios. `None` once the fuzzer has called [`Self::mutate`].
     invalid_inputs: Option<u32>,
-    /// The inputs that have passed; `None` if none is to be repeated.
+    /// The number of inputs that have passed. `None` if inputs are never repeated.
     passed: Option<u64>,
     undecided: UndecidedRuns,
     known: KnownInputs,
@@ -110,7 +110,7 @@ impl MessageOrders {
         Self::with_counters(simulator, &[])
     }
 
-    /// The same with libFuzzer's counters of branches, which then guide the search.
+    /// Like [`Self::new`], with libFuzzer's branch counters, which then guide the search.
     pub fn with_counters(simulator: UsersSimulator, counters: &'static [AtomicU64]) -> Self {
         let simulator = simulator.0;
         set_program(program_of(simulator.system()).to_owned());
@@ -142,7 +142,7 @@ impl MessageOrders {
         }
     }
 
-    /// Runs an input, and returns whether it may enter the corpus. `reach` gets a number for each of its marks.
+    /// Runs an input, and returns whether it may enter the corpus. It calls `reach` with a hash for each mark reached.
     ///
     /// # Panics
     /// If a property is violated, unless `SEAWORTHY_KNOWN` lists the cause. The failure is saved first.
@@ -152,7 +152,7 @@ impl MessageOrders {
         self.try_run(bytes, reach).unwrap_or_else(|failure| panic!("{failure}"))
     }
 
-    /// The same, but a violation ends the process without a panic, whose backtrace would say nothing about it.
+    /// Like [`Self::run`], but a violation aborts the process. A panic would only add an irrelevant backtrace.
     pub fn run_or_abort(&mut self, bytes: &InputBytes, reach: &mut dyn FnMut(usize)) -> bool {
         self.try_run(bytes, reach).unwrap_or_else(|failure| {
             eprintln!("\n{failure}\n");
@@ -174,7 +174,7 @@ impl MessageOrders {
         );
         let input = match decoded {
             Ok(input) => input,
-            // libFuzzer begins with these.
+            // libFuzzer always starts with an empty input, which needs no warning.
             Err(_) if bytes.trim_ascii().is_empty() => return Ok(false),
             Err(error) => {
                 let reason = safe_text(error.problems.first().map_or("", |problem| &problem.message));
@@ -203,7 +203,7 @@ impl MessageOrders {
         }
     }
 
-    /// Mutants rely on the run of their parent, and a saved failure on its own.
+    /// Repeats an input from time to time, to check determinism. Mutants and saved failures both rely on it.
     fn repeat_if_due(&mut self, input: &FuzzInput, first: &RunReport) -> Result<(), String> {
         let is_due = self.passed.is_some_and(|passed| passed.is_multiple_of(INPUTS_PER_REPETITION));
         self.passed = self.passed.map(|passed| passed + 1);
@@ -211,13 +211,13 @@ impl MessageOrders {
             return Ok(());
         }
         let second = self.search.repeat(input);
-        match *first == second {
-            true => Ok(()),
-            false => Err(format!(
-                "the system is not deterministic: {}. Set SEAWORTHY_FUZZ_NO_REPETITION=1 to fuzz it anyway",
-                difference(first, &second)
-            )),
+        if *first == second {
+            return Ok(());
         }
+        Err(format!(
+            "the system is not deterministic: {}. Set SEAWORTHY_FUZZ_NO_REPETITION=1 to fuzz it anyway",
+            difference(first, &second)
+        ))
     }
 
     /// Writes the next input to `buffer`, and returns its length; 0 if none is short enough. The search chooses its own parents,
@@ -235,12 +235,12 @@ impl MessageOrders {
     }
 }
 
-/// The command that examines the failures of a system. That of a user is the program of the crate around `fuzz/`.
+/// The command that examines a system's failures. For a user's system, it runs the crate that contains `fuzz/`.
 pub(crate) fn program_of(system: &SystemDescription) -> &'static str {
     system.program.unwrap_or("cargo run --")
 }
 
-/// Makes the runs of a plain sweep until the process is killed, so that the search can be compared with one in the same build.
+/// Runs a plain sweep until the process is killed, as a baseline for the guided search in the same build.
 fn count_failures_of_sweep(simulator: &Simulator, bugs: &[String], first_seed: u64) {
     let mix = Mix::random(simulator.system());
     for (source, seed) in (0..u64::MAX).map(|number| mix.locate(first_seed, number)) {

@@ -1,4 +1,4 @@
-//! `seaworthy bugs --study`: what checkers find that see less, as a table for a document.
+//! `seaworthy bugs --study`: compares how well checkers find bugs when they can see less, and prints a Markdown table.
 
 use super::parallel_bug_searches::search_all;
 use crate::frontend::cli::arguments::{BugsArguments, HumanOrJson};
@@ -84,16 +84,17 @@ fn print(study: &Study, output: &mut Output) -> io::Result<()> {
 
 /// `12 / 90 | 0.4 / 2.1`, or `12 / - (15 of 20) | 0.4 / -` if only 15 of 20 searches found the bug.
 fn cell(result: &VisibilityResult, searches: usize) -> String {
-    let seeds = |runs: Option<u64>| runs.map_or_else(|| "-".to_owned(), grouped);
+    let count = |runs: Option<u64>| runs.map_or_else(|| "-".to_owned(), grouped);
     let cpu =
         |seconds: Option<f64>| seconds.map_or_else(|| "-".to_owned(), |seconds| format!("{seconds:.1}"));
-    let (runs, times) = (result.runs, result.cpu_seconds);
+    let runs = result.runs;
+    let times = result.cpu_seconds;
     let share =
         if result.found < searches { format!(" ({} of {searches})", result.found) } else { String::new() };
     format!(
         "{} / {}{share} | {} / {}",
-        seeds(runs.median),
-        seeds(runs.worst),
+        count(runs.median),
+        count(runs.worst),
         cpu(times.median),
         cpu(times.worst)
     )

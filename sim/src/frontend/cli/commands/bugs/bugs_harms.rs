@@ -1,4 +1,5 @@
-//! `seaworthy bugs --harm`: how soon `harm` shows what each broken rule costs, and how soon a sweep by harms alone does.
+//! `seaworthy bugs --harm`: compares two ways of finding the harm that a bug causes. One follows its broken rule with
+//! the `harm` search, and the other is a plain `--harms-only` sweep.
 
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
@@ -16,8 +17,8 @@ use std::ops::Range;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-/// The time of each search, unless `--for` sets it.
-const TIME: Span = Span::seconds(10);
+/// The time limit of each search, unless `--for` sets one.
+const DEFAULT_TIME_LIMIT: Span = Span::seconds(10);
 
 /// Prints a line for each bug whose first failure in `seeds` breaks a rule, and names the bugs that were not found.
 pub(super) fn follow_all(
@@ -27,15 +28,18 @@ pub(super) fn follow_all(
     seeds: &Range<u64>,
     output: &mut Output,
 ) -> io::Result<Exit> {
-    let (interrupt, is_human) = (interrupt::watch(), arguments.format == HumanOrJson::Human);
-    let limit = Duration::from(arguments.time_limit.unwrap_or(TIME));
-    // The CPU time of another process is not known while it runs.
+    let interrupt = interrupt::watch();
+    let is_human = arguments.format == HumanOrJson::Human;
+    let limit = Duration::from(arguments.time_limit.unwrap_or(DEFAULT_TIME_LIMIT));
+    // We can't measure another process's CPU time while it runs, so such a system is limited in real time.
     let is_linked = simulator.system().declaration.is_linked;
     let stopwatch = || {
-        let (cpu, real) = (ProcessTime::now(), Instant::now());
+        let cpu = ProcessTime::now();
+        let real = Instant::now();
         move || if is_linked { cpu.elapsed() } else { real.elapsed() }
     };
-    let (mut bugs, mut not_found) = (Vec::new(), Vec::new());
+    let mut bugs = Vec::new();
+    let mut not_found = Vec::new();
     for search in searches {
         let time = stopwatch();
         let first = search.run_while(seeds.clone(), interrupt, &mut |_| time() < limit);
@@ -49,12 +53,12 @@ pub(super) fn follow_all(
         let scenario = search.scenario_of(&first.found_in, seed);
         let Ok(harm_search) = HarmSearch::new(simulator, &scenario, seed) else { continue };
         let time = stopwatch();
-        let goes_on = &mut |_| time() < limit && !interrupt.load(Ordering::Relaxed);
-        let followed = harm_search.run(threads(arguments.jobs), goes_on);
+        let should_continue = &mut |_| time() < limit && !interrupt.load(Ordering::Relaxed);
+        let followed = harm_search.run(threads(arguments.jobs), should_continue);
         let followed = attempt(followed.harm.map(|(_, harm)| harm), followed.runs, time());
         let time = stopwatch();
-        let by_harms = BugSearch::at_random(&simulator.clone().harms_only(), search.bug());
-        let swept = by_harms.run_while(seeds.clone(), interrupt, &mut |_| time() < limit);
+        let harms_only_search = BugSearch::at_random(&simulator.clone().harms_only(), search.bug());
+        let swept = harms_only_search.run_while(seeds.clone(), interrupt, &mut |_| time() < limit);
         let time = time();
         let harm = match swept.end {
             SearchEnd::Violation { found, .. } => Some(found),

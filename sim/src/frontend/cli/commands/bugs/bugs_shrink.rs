@@ -1,4 +1,4 @@
-//! `seaworthy bugs --shrink`: how small the run becomes that found a bug.
+//! `seaworthy bugs --shrink`: shrinks the run that found each bug, and reports how small it becomes.
 
 use crate::frontend::cli::arguments::BugsArguments;
 use crate::frontend::cli::formats::human_output::counted;
@@ -13,8 +13,8 @@ use crate::simulator::Simulator;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// The columns that `--shrink` adds to the table: faults and operations after shrinking, events after shrinking, and
-/// the events in which a model checker showed the bug.
+/// The columns that `--shrink` adds to the table: the faults and operations after shrinking, the events after
+/// shrinking, and the number of events that a model checker needed to show the bug.
 pub(super) const COLUMNS: [&str; 3] = ["shrunk", "events", "known"];
 
 /// Shrinks the first run of each bug with the verdict `Found`, one after the other, each with all threads.
@@ -65,19 +65,15 @@ fn shrink_run(
     shrink(scenario, seed, &options).ok().map(|shrunk| ShrinkResult::from(&shrunk))
 }
 
-/// The cells of a bug in these columns. `≤` marks a run for which the time limit was reached.
+/// A bug's cells for [`COLUMNS`]. `≤` marks a run whose shrinking hit the time limit.
 pub(super) fn cells(bug: &BugResult) -> [String; 3] {
     let depth = bug.depth.map_or_else(String::new, |depth| depth.to_string());
-    bug.shrunk.map_or_else(
-        || ["-".to_owned(), "-".to_owned(), depth.clone()],
-        |run| {
-            let mark = if run.cut_short { "≤" } else { "" };
-            [format!("{mark}{}", run.actions()), format!("{mark}{}", run.size.events), depth.clone()]
-        },
-    )
+    let Some(run) = bug.shrunk else { return ["-".to_owned(), "-".to_owned(), depth] };
+    let mark = if run.cut_short { "≤" } else { "" };
+    [format!("{mark}{}", run.actions()), format!("{mark}{}", run.size.events), depth]
 }
 
-/// The sizes over all bugs, as one line.
+/// Summarizes the shrunk sizes of all bugs in one line.
 pub(super) fn summary(summary: &ShrinkSummary) -> String {
     let ShrinkSummary { bugs, few, of_known_depth, within_twice, cut_short } = summary;
     let bugs = counted(*bugs as u64, "run");

@@ -32,7 +32,7 @@ use std::time::Duration;
 
 /// Default seeds of the first search.
 const SEEDS: Range<u64> = 0..1_000;
-/// With `--for`, more than any search can run.
+/// The default seeds with `--for`, which are more than any search can finish.
 const SEEDS_WITH_TIME_LIMIT: Range<u64> = 0..1_000_000_000;
 
 /// Searches for the named bugs, or for all, and prints the results.
@@ -117,11 +117,12 @@ fn failed(report: &BugsReport) -> u64 {
 fn all_named(simulator: &Simulator, names: &[String]) -> Result<&'static [InjectedBug], Error> {
     let system = simulator.system();
     if names.is_empty() && system.bugs.is_empty() {
-        let right = system.help_for_bug("", str::to_owned);
-        return Err(Error::Input(format!("specify an injected bug; {right}")));
+        let help = system.help_for_bug("", str::to_owned);
+        return Err(Error::Input(format!("specify an injected bug; {help}")));
     }
     let named = names.iter().map(|name| find_bug(simulator, name).copied()).collect::<Result<Vec<_>, _>>()?;
-    Ok(if names.is_empty() { system.bugs.to_vec() } else { named }.leak())
+    let bugs = if names.is_empty() { system.bugs.to_vec() } else { named };
+    Ok(bugs.leak())
 }
 
 /// Saves the run that found a bug first, and prints it with the commands to examine it.
@@ -152,7 +153,7 @@ fn save_found(
     }
 }
 
-/// `count` ranges of the same length, one after the other.
+/// Returns `count` consecutive ranges of the same length, starting with `first`.
 fn ranges(first: &Range<u64>, count: NonZeroUsize) -> Result<Vec<Range<u64>>, Error> {
     let length = first.end - first.start;
     let range = |position: usize| {
@@ -190,7 +191,7 @@ fn describe_bug(bug: &BugResult, output: &mut Output) -> io::Result<()> {
         output.line(format_args!("{FAINT}  cluster{FAINT:#}   {} or more", counted(bug.nodes, "node")))?;
     }
     if bug.caught_by != InjectedBug::ANY_PROPERTY {
-        output.line(format_args!("{FAINT}  caught by{FAINT:#} {}", catchers(bug)))?;
+        output.line(format_args!("{FAINT}  caught by{FAINT:#} {}", expected_checks(bug)))?;
     }
     if let Some(why) = bug.why {
         let scenario = &bug.searched_in;
@@ -198,7 +199,8 @@ fn describe_bug(bug: &BugResult, output: &mut Output) -> io::Result<()> {
     }
     if let (Some(seed), Some(detail)) = (bug.first_seed, &bug.detail) {
         output.line(format_args!("{FAINT}  seed {seed}{FAINT:#}: {detail}"))?;
-        let (program, name) = (program(), shell_quoted(bug.bug));
+        let program = program();
+        let name = shell_quoted(bug.bug);
         let source = shell_quoted(bug.first_source.as_deref().unwrap_or(SWARM));
         let again = format!("{program} run {source} --seed {seed} --inject {name}");
         output.line(format_args!("{FAINT}  run it{FAINT:#}    {again}"))?;
@@ -206,11 +208,11 @@ fn describe_bug(bug: &BugResult, output: &mut Output) -> io::Result<()> {
     output.line("")
 }
 
-/// Found by a comparison of two runs of the same seed, not by a property.
+/// What reports show for a bug that is found by comparing two runs of the same seed, rather than by a property.
 const SECOND_RUN: &str = "a second run";
 
-/// The checks of which one must find the bug.
-fn catchers(bug: &BugResult) -> String {
+/// The names of the checks that are expected to find the bug. Any one of them is enough.
+fn expected_checks(bug: &BugResult) -> String {
     let names: Vec<String> = bug.caught_by.iter().map(Property::to_string).collect();
     if names.is_empty() { SECOND_RUN.to_owned() } else { names.join(", ") }
 }
@@ -233,7 +235,8 @@ fn table(report: &BugsReport) -> String {
         };
         let MedianAndWorst { median, worst } = bug.runs;
         let cpu = bug.cpu_seconds.median.map_or_else(|| "-".to_owned(), |cpu| format!("{cpu:.1}s"));
-        let (first, step) = (number(bug.first_seed), number(bug.step));
+        let first = number(bug.first_seed);
+        let step = number(bug.step);
         let kind =
             bug.first_source.clone().filter(|_| bug.searched_in == SWARM).unwrap_or_else(|| "-".to_owned());
         let mut row = vec![name, found_by, first, number(median), number(worst), step, cpu, kind];
@@ -259,7 +262,7 @@ fn failure_line(bug: &BugResult) -> String {
     let what = match bug.verdict {
         BugVerdict::Missed => "was not found".to_owned(),
         BugVerdict::Misattributed => {
-            format!("was found by the wrong checker; expected: {}", catchers(bug))
+            format!("was found by the wrong checker; expected: {}", expected_checks(bug))
         }
         BugVerdict::Panicked => "made the simulator panic".to_owned(),
         BugVerdict::Found | BugVerdict::Interrupted => unreachable!("these verdicts are no failures"),

@@ -27,11 +27,12 @@ pub(super) fn search_all<T: Send>(
     let locate = |number: u64| (&searches[(number / per_bug) as usize], &ranges[(number % per_bug) as usize]);
     let work = |number| {
         let (search, range) = locate(number);
-        // A search measures the CPU time of its thread.
+        // A search measures its thread's CPU time, so it must not share the thread with other work.
         interleaving::alone(|| run(search, range))
     };
     let mut progress = Progress::new(Some(total), "searches");
-    let (mut results, mut failed) = (Vec::new(), 0);
+    let mut results = Vec::new();
+    let mut failed = 0;
     run_parallel_ordered(total, jobs, interrupt, &work, &mut |number, result| {
         results.push(result);
         if results.len() == ranges.len() {
@@ -43,7 +44,7 @@ pub(super) fn search_all<T: Send>(
     progress.finish()
 }
 
-/// Ends a search when its time is up, and tells of one that takes long.
+/// Ends a search when its time is up, and prints a note from time to time while it runs.
 pub(super) struct SearchWatch {
     bug: &'static str,
     started: Instant,

@@ -19,8 +19,8 @@ pub(crate) fn convert_compose(arguments: &NewArguments, output: &mut Output) -> 
     if path != "-" {
         check_new(path)?;
     }
-    let of_secrets = secrets.map(|(file, text)| write_secrets(&file, &text));
-    let advice = of_secrets.transpose()?.into_iter().chain(advice);
+    let secrets_advice = secrets.map(|(file, text)| write_secrets(&file, &text)).transpose()?;
+    let advice = secrets_advice.into_iter().chain(advice);
     if path == "-" {
         output.line(text.trim_end())?;
         for line in advice {
@@ -37,7 +37,7 @@ pub(crate) fn convert_compose(arguments: &NewArguments, output: &mut Output) -> 
     Ok(Exit::Ok)
 }
 
-/// Returns the line that tells the user.
+/// Writes the file of secrets, and returns a message about it for the user.
 fn write_secrets(file: &Path, text: &str) -> Result<String, Error> {
     compose::write_secrets(file, text)
         .map_err(|error| cannot_create(file.parent().unwrap_or(file), &error))?;

@@ -1,4 +1,4 @@
-//! Writes the lines that a sweep has reached in the format of lcov.
+//! Writes a sweep's line coverage in lcov format.
 
 use crate::base::short_text::printable;
 use crate::frontend::cli::Error;
@@ -8,7 +8,7 @@ use crate::search::sweep::Summary;
 use seaworthy_systems::process::features::SweepFeatures;
 use std::path::Path;
 
-/// Returns the message for the user. A line of the source has the count 1 if any run has reached it.
+/// Writes the file, and returns a message for the user. A source line's count is 1 if any run reached it, or else 0.
 pub(crate) fn write(path: &Path, summary: &Summary) -> Result<String, Error> {
     let cannot_write = |why: &str| Error::Input(format!("cannot write {}: {why}", path.display()));
     let features = SweepFeatures::of(summary);

@@ -26,7 +26,7 @@ pub(super) fn read_observed(json: &Value) -> Result<Option<Arc<dyn Observed>>, S
     Ok(features.map_err(|error| format!("it is damaged: {error}"))?.map(|features| Arc::new(features) as _))
 }
 
-/// Returns the function that numbers the runs which resemble a saved failure.
+/// Returns a function that generates the scenario and seed of the nth run that resembles a saved failure.
 pub(super) fn similar_runs(artifact: &Artifact) -> Result<impl Fn(u64) -> (Scenario, u64) + Sync, Error> {
     let stalls = stalls(artifact)?;
     Ok(move |number| similar_run(&artifact.scenario, artifact.result.run.seed, &stalls, number))

@@ -12,10 +12,11 @@ use crate::frontend::cli::{Error, Exit, Output};
 use place::Place;
 use std::fs;
 
-/// Creates the project in a new folder, whose name it gets.
+/// Creates the project in a new folder, and names it after the folder.
 pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
     let folder = &arguments.file;
-    let (language, kind) = (arguments.language.unwrap_or_default(), arguments.kind.unwrap_or_default());
+    let language = arguments.language.unwrap_or_default();
+    let kind = arguments.kind.unwrap_or_default();
     let starter = SdkStarter::of(language);
     if arguments.server && matches!(language, Language::Typescript | Language::Java) {
         return Err(Error::Input("a server starter requires --language rust, python or go".into()));
@@ -25,18 +26,18 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
             "the Raft starter requires --language rust; to write Raft in Python, see `seaworthy explain tutorial`".into(),
         ));
     }
-    let of_kind = match kind {
+    let kind_folder = match kind {
         _ if arguments.server => "server/",
         Kind::Linearizable | Kind::Raft => "linearizable/",
         Kind::Convergent => "convergent/",
     };
     let shown = path_argument(folder);
     let is_crate = starter.is_none() && !arguments.program;
-    let is_name = |name: &&str| {
+    let is_valid_name = |name: &&str| {
         name.starts_with(|c: char| c.is_ascii_alphabetic())
             && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
     };
-    let name = folder.file_name().and_then(|name| name.to_str()).filter(is_name).ok_or_else(|| {
+    let name = folder.file_name().and_then(|name| name.to_str()).filter(is_valid_name).ok_or_else(|| {
         let project = if is_crate { "crate" } else { "project" };
         Error::Input(format!(
             "{shown} is not a valid {project} name: start with a letter, and use only letters, digits and dashes, such as my-protocol"
@@ -46,14 +47,14 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         return Err(Error::Input(format!("{shown} already exists, and was not changed")));
     }
     let place = Place::of(folder);
-    if place == Place::InNewFolderOfMine || place == Place::Member && !is_crate {
+    if place == Place::InNewFolderOfMine || (place == Place::Member && !is_crate) {
         return Err(Error::Input(format!(
             "cannot create {shown}: Cargo expects every folder directly inside the clone's mine/ to be a Rust crate. \
              Choose a place outside mine/"
         )));
     }
     let files = match &starter {
-        Some(starter) => starter.files(name, of_kind)?,
+        Some(starter) => starter.files(name, kind_folder)?,
         None if arguments.program => {
             let file = |(path, text): &(&str, &str)| ((*path).to_owned(), text.replace("my-protocol", name));
             sdk_files::PROGRAM_STARTER.iter().map(file).collect()
@@ -61,7 +62,8 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         None => rust_crate::files(name, kind, arguments.server, place)?,
     };
     // `create_folder` fails if a path such as new/../old leads to a folder that exists.
-    (folder.parent().map_or(Ok(()), fs::create_dir_all))
+    let created_parent = folder.parent().map_or(Ok(()), fs::create_dir_all);
+    created_parent
         .and_then(|()| create_folder(folder, |draft| sdk_files::write(draft, &files)))
         .map_err(|error| Error::Input(format!("cannot create {shown}: {error}")))?;
     print_next_steps(arguments, &files, output)?;
@@ -86,9 +88,9 @@ fn print_next_steps(
     let starter = SdkStarter::of(arguments.language.unwrap_or_default());
     let enter = Shell::NATIVE.change_folder(&folder.to_string_lossy());
     let in_folder = |commands: &[&str]| Shell::NATIVE.sequence(&[&[&*enter], commands].concat());
-    let of_program =
+    let program_commands =
         arguments.program.then_some(&["seaworthy process check", "seaworthy sweep --max-failures 1"][..]);
-    if let Some(test_commands) = of_program.or(starter.map(|starter| starter.test_commands)) {
+    if let Some(test_commands) = program_commands.or(starter.map(|starter| starter.test_commands)) {
         let (node, _) =
             files.iter().find(|(_, text)| text.contains("The bug:")).expect("a starter has a bug");
         output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it:"))?;
@@ -132,8 +134,8 @@ impl SdkStarter {
         Some(Self { sdk, sdk_folder, test_commands })
     }
 
-    /// The path and the text of each file of the project `name`. `of_kind` is the folder below `starter`.
-    fn files(&self, name: &str, of_kind: &str) -> Result<Vec<(String, String)>, Error> {
+    /// The path and the text of each file of the project `name`. `kind_folder` is the folder below `starter`.
+    fn files(&self, name: &str, kind_folder: &str) -> Result<Vec<(String, String)>, Error> {
         if ["seaworthy", "seaworthy-sim", "seaworthy-sdk"].contains(&&*name.to_lowercase().replace('_', "-"))
         {
             return Err(Error::Input(format!(
@@ -144,7 +146,7 @@ impl SdkStarter {
             let Some(path) = path.strip_prefix("starter/") else {
                 return Some((format!("{}{path}", self.sdk_folder), (*text).to_owned()));
             };
-            let path = path.strip_prefix("common/").or_else(|| path.strip_prefix(of_kind))?;
+            let path = path.strip_prefix("common/").or_else(|| path.strip_prefix(kind_folder))?;
             Some((path.replace("gitignore", ".gitignore"), text.replace("my-protocol", name)))
         };
         Ok(self.sdk.iter().filter_map(place).collect())

@@ -1,5 +1,5 @@
-//! Where a new project lies, relative to a clone of Seaworthy. Every folder in the clone's `mine/` is a member of its
-//! workspace, so a crate there reuses the clone's build.
+//! Determines where a new project is, relative to a clone of Seaworthy. Every folder in the clone's `mine/` is a member
+//! of its workspace, so a crate there reuses the clone's build.
 
 use std::path::{Component, Path, PathBuf};
 

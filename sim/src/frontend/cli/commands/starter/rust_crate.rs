@@ -1,4 +1,4 @@
-//! The starter in Rust: a crate with a protocol, its tests and its fuzz target.
+//! Generates the Rust starter project, which is a crate with a protocol, its tests and its fuzz target.
 
 use super::place::Place;
 use crate::frontend::cli::Error;
@@ -19,12 +19,12 @@ const RESERVED: &str = "abstract as async await become box break const continue 
     type typeof unsafe unsized use virtual where while yield alloc core std test build deps examples incremental \
     libfuzzer_sys message_orders seaworthy_sim";
 
-/// What the commands of the convergent protocol derive their traits from.
+/// The dependencies that the convergent protocol needs for the derives on its commands.
 const DERIVES: &str = r#"
 arbitrary = { version = "1", features = ["derive"] }
 serde = { version = "1", features = ["derive"] }"#;
 
-/// What the server needs, besides `seaworthy-tokio`.
+/// The dependencies that the server needs, in addition to `seaworthy-tokio`.
 const SERVER_LIBRARIES: &str = r#"
 axum = { version = "0.8", default-features = false, features = ["http1", "tokio"] }
 hyper-util = { version = "0.1", features = ["client-legacy", "http1", "tokio"] }
@@ -40,14 +40,17 @@ pub(super) fn files(
 ) -> Result<Vec<(String, String)>, Error> {
     let Layout { manifest, config, origin, fuzzer_origin } = Layout::at(place);
     // In a clone, the two crates are in neighboring folders.
-    let beside = origin.strip_suffix("sim\"").filter(|_| origin.starts_with("path"));
-    let tokio = beside.map_or(origin.to_owned(), |start| format!("{start}tokio\""));
-    let of_server =
+    let shared_prefix = origin.strip_suffix("sim\"").filter(|_| origin.starts_with("path"));
+    let tokio = shared_prefix.map_or(origin.to_owned(), |start| format!("{start}tokio\""));
+    let server_dependencies =
         format!("\nseaworthy-tokio = {{ {tokio}, features = [\"axum\", \"hyper\"] }}{SERVER_LIBRARIES}");
     let (system, protocol, test, dependencies) = match kind {
-        _ if is_server => {
-            ("\"axum-store\"", included!("tokio/starter/lib.rs"), template!("server.rs"), &*of_server)
-        }
+        _ if is_server => (
+            "\"axum-store\"",
+            included!("tokio/starter/lib.rs"),
+            template!("server.rs"),
+            &*server_dependencies,
+        ),
         Kind::Linearizable => (
             "\"primary-backup\"",
             included!("examples/src/primary_backup.rs"),
@@ -70,7 +73,7 @@ pub(super) fn files(
     let module = name.replace('-', "_");
     if RESERVED.split(' ').any(|reserved| reserved == module)
         || dependencies.replace('-', "_").contains(&format!("\n{module} ="))
-        || place == Place::Member && module.to_lowercase().split('_').next() == Some("seaworthy")
+        || (place == Place::Member && module.to_lowercase().split('_').next() == Some("seaworthy"))
     {
         return Err(Error::Input(format!(
             "{name} is a reserved name in Rust or in this crate: choose another name, such as my-protocol"
@@ -97,7 +100,7 @@ pub(super) fn files(
         ("\nDEPENDENCIES", dependencies),
         (system, &format!("{name:?}")),
     ];
-    let further: &[_] = match kind {
+    let extra_files: &[_] = match kind {
         _ if is_server => &[("src/store.rs", included!("tokio/starter/store.rs"))],
         Kind::Raft => &[
             ("src/raft.rs", included!("examples/src/raft_starter/raft.rs")),
@@ -105,7 +108,11 @@ pub(super) fn files(
         ],
         Kind::Linearizable | Kind::Convergent => &[],
     };
-    Ok(files.iter().chain(further).map(|(path, text)| ((*path).to_owned(), fill_in(text, &values))).collect())
+    Ok(files
+        .iter()
+        .chain(extra_files)
+        .map(|(path, text)| ((*path).to_owned(), fill_in(text, &values)))
+        .collect())
 }
 
 /// The parts of a crate that depend on whether it belongs to the workspace of a clone.
@@ -114,7 +121,7 @@ struct Layout {
     config: &'static str,
     /// Where the crate finds `seaworthy-sim`, in the TOML of a dependency.
     origin: &'static str,
-    /// The same for the fuzz target, which is one folder deeper.
+    /// Like `origin`, for the fuzz target, which is one folder deeper.
     fuzzer_origin: &'static str,
 }
 
@@ -138,7 +145,7 @@ impl Layout {
     }
 }
 
-/// The sources from which this program was built, which are the ones that fit its template.
+/// Where a new crate should get `seaworthy-sim`. It uses the sources that built this program, because they match the template.
 fn origin() -> &'static str {
     const ORIGIN: &str = env!("SEAWORTHY_ORIGIN");
     let is_gone = ORIGIN.starts_with("path") && !Path::new(env!("CARGO_MANIFEST_DIR")).is_dir();

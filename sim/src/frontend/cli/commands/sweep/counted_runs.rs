@@ -1,4 +1,4 @@
-//! What a sweep has learned from the runs that it has counted so far, and the form in which it saves that.
+//! The results that a sweep has accumulated so far, and the form in which it saves them for `--resume`.
 
 use super::observation::{Observation, StoredObservation};
 use crate::engine::report::{Fingerprint, RunReport, Verdict};
@@ -18,14 +18,15 @@ pub(super) struct CountedRuns<'a> {
     pub(super) failures: FailuresByCause<'a>,
     pub(super) suspects: SuspectSources,
     pub(super) observation: Observation<'a>,
-    /// The runs that have failed or shown a new suspect, for `--max-failures`. Unlike the summary, this ignores what their repetitions showed.
+    /// The number of runs that failed or showed a new suspect, for `--max-failures`. Unlike the summary, this ignores what
+    /// their repetitions showed.
     pub(super) failed: u64,
     /// The real time that the sweep took before it was resumed.
     pub(super) earlier_time: Duration,
     first_passed: Option<PassedRun>,
 }
 
-/// A run that a resumed sweep repeats, to notice changes that no file shows.
+/// A passing run that a resumed sweep repeats, to detect changes to the system that don't show in any file.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct PassedRun {
     pub(super) argument: String,
@@ -33,7 +34,7 @@ pub(super) struct PassedRun {
     pub(super) fingerprint: Fingerprint,
 }
 
-/// The first runs of a sweep, without a gap. Their number therefore also says which run is next.
+/// The saved results of a sweep's first runs. They have no gaps, so their count also tells which run comes next.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct StoredRuns {
     pub(super) wall_time: Duration,
@@ -85,7 +86,7 @@ impl<'a> CountedRuns<'a> {
         }
     }
 
-    /// Takes over the stored runs, apart from their observation. `None` if they don't belong to these batches.
+    /// Restores the stored runs, except for their observation. Returns `None` if they don't belong to these batches.
     pub(super) fn restore(
         &mut self,
         stored: StoredRuns,
@@ -105,12 +106,12 @@ impl<'a> CountedRuns<'a> {
     pub(super) fn plan(&mut self, unused: &[Batch], arguments: &SweepArguments) {
         let earlier = self.summary.runs_of_earlier_versions();
         let all = earlier.saturating_add(runs(unused));
-        // This option fixes the total, however a version divides it among the scenarios.
+        // `--runs` fixes the total, regardless of how each version divides it among the scenarios.
         let has_fixed_total = arguments.runs.is_some();
         self.summary.planned = if has_fixed_total { self.summary.planned.clamp(earlier, all) } else { all };
     }
 
-    /// `elapsed` is the time that this process has spent on the sweep.
+    /// Takes a snapshot for the progress file. `elapsed` is the time that this process has spent on the sweep.
     pub(super) fn to_stored(&self, elapsed: Duration) -> Result<StoredRuns, String> {
         Ok(StoredRuns {
             wall_time: self.earlier_time + elapsed,

@@ -1,4 +1,4 @@
-//! Says that a sweep is longer than its user may expect, and how to make it shorter.
+//! The notices that tell the user that a sweep may take longer than they expect, and how to shorten it.
 
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::human_output::{counted, grouped};
@@ -7,12 +7,12 @@ use std::time::Duration;
 
 const SECONDS_PER_DAY: u64 = 24 * 60 * 60;
 
-/// A run of a cluster often takes ten seconds, so that this many take a day.
+/// A run of real servers often takes ten seconds, so this many runs take about a day.
 const MANY_RUNS_OF_SERVER: u64 = SECONDS_PER_DAY / 10;
 
 const ADVICE: &str = "limit it with --runs 100 or --for 10min";
 
-/// For a sweep with `--seeds`, whose random runs no option limits.
+/// The notice for a sweep that has `--seeds`, but no option that limits its random runs.
 pub(super) fn about_seeds(arguments: &SweepArguments) -> Option<&'static str> {
     let has_whole_mix = arguments.scenarios.is_empty()
         && arguments.swarm_seeds.is_none()
@@ -21,14 +21,14 @@ pub(super) fn about_seeds(arguments: &SweepArguments) -> Option<&'static str> {
         .then_some("--seeds does not limit the random runs; --runs N limits all runs of the sweep")
 }
 
-/// For a server, whose first run alone may take minutes.
+/// The notice for a large sweep of a server. It comes before the first run, which alone may take minutes.
 pub(super) fn before_first_run(total: u64) -> Option<String> {
     (MANY_RUNS_OF_SERVER <= total).then(|| {
         format!("this sweep has {} runs, which can take days for a server: {ADVICE}", grouped(total))
     })
 }
 
-/// By the pace of the runs that are done. That of the first seconds says little.
+/// The notice for a sweep that needs at least another day at its current pace. The first seconds are too noisy to judge.
 #[allow(clippy::float_arithmetic, reason = "no run sees this time")]
 pub(super) fn by_pace(done: u64, total: u64, elapsed: Duration) -> Option<String> {
     let days =
@@ -38,7 +38,7 @@ pub(super) fn by_pace(done: u64, total: u64, elapsed: Duration) -> Option<String
     })
 }
 
-/// For a sweep that has turned out to be long. `profile` is cargo's name for the kind of build: `debug` or `release`.
+/// The notice for a long sweep in a debug build. `profile` is Cargo's name for the kind of build: `debug` or `release`.
 pub(super) fn about_profile(profile: &str, elapsed: Duration) -> Option<&'static str> {
     (profile == "debug" && LOG_INTERVAL <= elapsed)
         .then_some("this is a `dev` build; with `cargo run --release`, a sweep is up to twice as fast")

@@ -1,4 +1,5 @@
-//! What a sweep prints to stderr as its runs end, in any order: the progress, the first failure of each cause, and each new suspect.
+//! What a sweep prints to stderr while it runs: the progress, the first failure of each cause, and each new suspect.
+//! Runs arrive here in the order in which they finish.
 
 use super::length_notice;
 use crate::base::declaration::Declaration;
@@ -17,18 +18,18 @@ use std::path::Path;
 
 pub(super) struct LiveOutput {
     progress: Progress,
-    /// By the name of their cause.
+    /// The failures that have been announced, by their cause.
     announced: SortedMap<String, Failure>,
-    /// Whether the report at the end says what has happened, so that a failure only needs to be named.
+    /// Whether the final report explains each failure, so that a live line only needs to name it.
     is_explained_later: bool,
     /// Whether these lines share one screen with the result.
     fits_screen: bool,
-    /// Whether the live lines are shown before the report.
+    /// Whether the user sees these lines as they are printed. A test harness only shows them at the end.
     is_watched: bool,
     has_announced_wait: bool,
-    /// The number of runs that this process must make; `None` with a time limit, and once a line has said how long they take.
+    /// The number of runs that this process must make. `None` with a time limit, and after an estimate has been printed.
     runs_to_estimate: Option<u64>,
-    /// Whether a line may still advise `--release`. It would not speed up a system in another process.
+    /// Whether we may still suggest `--release`. It would not speed up a system that runs in another process.
     may_advise_release: bool,
     jobs: u64,
 }
@@ -37,8 +38,9 @@ impl LiveOutput {
     /// `done` is the number of runs from before the sweep was resumed.
     pub(super) fn new(arguments: &SweepArguments, done: u64, total: u64, system: &Declaration) -> Self {
         let is_server = system.server.is_some();
-        if let Some(line) =
-            length_notice::before_first_run(total - done).filter(|_| is_server && !arguments.has_budget())
+        if is_server
+            && !arguments.has_budget()
+            && let Some(line) = length_notice::before_first_run(total - done)
         {
             note(line);
         }
@@ -48,7 +50,7 @@ impl LiveOutput {
         let fits_screen = arguments.fits_screen();
         Self {
             fits_screen,
-            // A test shows all output at the end, where progress would only stand before the report.
+            // A test shows all its output at the end, where progress lines would only get in the way of the report.
             progress: if arguments.test_defaults && is_explained_later {
                 progress.without_lines()
             } else if fits_screen {
@@ -70,7 +72,7 @@ impl LiveOutput {
     pub(super) fn advance(&mut self, failed: u64) {
         self.progress.advance(failed);
         let (done, elapsed) = self.progress.pace();
-        // Until each job has ended a run, most of the work is in runs that are not counted.
+        // The pace is misleading until every job has finished a run, because most of the work is still in progress.
         if let Some(total) = self.runs_to_estimate.filter(|_| self.jobs <= done)
             && let Some(line) = length_notice::by_pace(done, total, elapsed)
         {
@@ -85,28 +87,23 @@ impl LiveOutput {
         }
     }
 
-    /// Prints one line about a failure that the limit of failures cannot leave out, if its cause is new.
+    /// Prints one line about a failure, if its cause is new. The failure must be certain to fall within `--max-failures`.
     pub(super) fn announce(&mut self, failure: &Failure, outcome: &Outcome) {
         self.announced.get_or_insert_with(failure.cause_key(), || {
-            self.progress.print(&match self.is_explained_later {
-                true if self.fits_screen => clipped(&failure.notice(), 2 * SCREEN_COLUMNS),
-                true => failure.notice(),
-                false => {
-                    let id = failure.cause_id().map(|id| format!(" (cause {id})"));
-                    format!(
-                        "{} seed {}: {}{}",
-                        failure.argument,
-                        failure.seed,
-                        verdict(outcome),
-                        id.unwrap_or_default()
-                    )
-                }
-            });
+            let line = if !self.is_explained_later {
+                let id = failure.cause_id().map(|id| format!(" (cause {id})")).unwrap_or_default();
+                format!("{} seed {}: {}{id}", failure.argument, failure.seed, verdict(outcome))
+            } else if self.fits_screen {
+                clipped(&failure.notice(), 2 * SCREEN_COLUMNS)
+            } else {
+                failure.notice()
+            };
+            self.progress.print(&line);
             failure.clone()
         });
     }
 
-    /// Says what has happened in a recorded failure, and where it is saved. The report may be many minutes away.
+    /// Says where a recorded failure is saved and what happened in it, because the report may be many minutes away.
     pub(super) fn announce_saved(&self, run: &ExaminedRun<'_>) {
         let (true, Some(explained), Some(folder)) = (self.is_watched, run.explained(), run.folder()) else {
             return;
@@ -116,10 +113,9 @@ impl LiveOutput {
             return;
         }
         let notes = explained.notes.iter().filter(|note| note.starts_with(LEAD)).cloned().collect();
-        Explanation { notes, ..Explanation::default() }
-            .text_lines()
-            .iter()
-            .for_each(|line| self.progress.print(line));
+        for line in &(Explanation { notes, ..Explanation::default() }).text_lines() {
+            self.progress.print(line);
+        }
     }
 
     pub(super) fn announce_suspect(&self, suspect: &Suspect, source: &Source, seed: u64) {
@@ -134,18 +130,20 @@ impl LiveOutput {
         }
     }
 
-    /// A run has failed that may be left out, so it is not named. The sweep fails either way, and an earlier run may take long.
+    /// Says that a run has failed, without naming it, because earlier runs may still push it beyond `--max-failures`. The
+    /// sweep fails either way, and those runs may take a long time.
     pub(super) fn announce_wait(&mut self) {
         if self.announced.is_empty() && !std::mem::replace(&mut self.has_announced_wait, true) {
             self.progress.log("a run has failed; waiting for earlier runs");
         }
     }
 
-    /// Removes the progress bar. Says so if its lines have shown runs that `summary` does not count.
+    /// Removes the progress bar, and tells the user if the live lines showed runs that `summary` does not count.
     pub(super) fn finish(self, summary: &Summary) {
         // Undecided runs, a changed file or a suspect can end a sweep before a failure that was announced.
         let is_counted = |shown: &Failure| {
-            summary.undecided.iter().any(|run| is_run(run, shown))
+            // A process that seemed to hang becomes undecided if its repetition shows that it is only slow.
+            summary.undecided.iter().any(|run| is_same_run(run, shown))
                 || summary.failures.iter().any(|it| it.argument == shown.argument && it.seed == shown.seed)
         };
         if summary.early_stop().is_some() || summary.new_suspects().next().is_some() {
@@ -164,8 +162,7 @@ impl LiveOutput {
     }
 }
 
-/// The repetition of a process that seemed to hang may have shown that it is only slow.
-fn is_run(run: &UndecidedRun, failure: &Failure) -> bool {
+fn is_same_run(run: &UndecidedRun, failure: &Failure) -> bool {
     (&run.argument, run.seed) == (&failure.argument, failure.seed)
 }
 

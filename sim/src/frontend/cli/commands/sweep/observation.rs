@@ -1,4 +1,4 @@
-//! What a sweep of a system file observes besides its verdicts: the lines of the logs, and on request the blocks of the programs.
+//! Collects the coverage of a system file's sweep: the log lines that appeared and, on request, the code blocks that ran.
 
 use crate::engine::trace::Recording;
 use crate::frontend::cli::Error;
@@ -19,10 +19,12 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+/// The coverage that a sweep has collected so far.
 pub(super) struct Observation<'a> {
     calm_runs: CalmRuns<'a>,
+    /// The copies of the programs with breakpoints in them, if code coverage is being collected.
     marked: Option<MarkedPrograms<'a>>,
-    /// `None` for any other system.
+    /// `None` unless the system is a system file.
     features: Option<SweepFeatures>,
 }
 
@@ -37,14 +39,14 @@ pub(super) struct StoredObservation {
 }
 
 impl<'a> Observation<'a> {
-    /// `batches` are those of all shards.
+    /// Starts observing a new sweep. `batches` must include the batches of all shards.
     pub(super) fn begin(simulator: &'a Simulator, arguments: &SweepArguments, batches: &'a [Batch]) -> Self {
         let is_requested = arguments.covers_code() || arguments.lcov.is_some();
-        let is_wanted = is_requested || arguments.html.is_some() && can_observe_code(simulator);
+        let is_wanted = is_requested || (arguments.html.is_some() && can_observe_code(simulator));
         Self::new(simulator, batches, is_wanted)
     }
 
-    /// Continues to observe what the earlier runs did, whichever output the user asks for now.
+    /// Continues to observe the same things as the earlier runs, regardless of which output the user asks for now.
     pub(super) fn resume(
         simulator: &'a Simulator,
         arguments: &SweepArguments,
@@ -68,12 +70,13 @@ impl<'a> Observation<'a> {
             )));
         }
         observation.features.clone_from(&stored.features);
-        observation
-            .features
-            .iter_mut()
-            .for_each(|features| features.set_real_paths(stored.real_paths.clone()));
-        if stored.has_lost_breakpoints {
-            observation.marked.iter().for_each(MarkedPrograms::give_up);
+        if let Some(features) = &mut observation.features {
+            features.set_real_paths(stored.real_paths.clone());
+        }
+        if stored.has_lost_breakpoints
+            && let Some(marked) = &observation.marked
+        {
+            marked.give_up();
         }
         Ok(observation)
     }
@@ -87,7 +90,7 @@ impl<'a> Observation<'a> {
     }
 
     fn new(simulator: &'a Simulator, batches: &'a [Batch], observes_code: bool) -> Self {
-        // A signal without a handler would leave the folder of the marked copies behind.
+        // Install the signal handler first, because an unhandled signal would leave the marked copies behind.
         interrupt::watch_and_end_long_runs();
         let mut observation =
             Self { calm_runs: CalmRuns { simulator, batches }, marked: None, features: None };
@@ -120,10 +123,12 @@ impl<'a> Observation<'a> {
 
     /// See [`CalmRuns::make_at_end`].
     pub(super) fn make_calm_runs(&mut self, made: Option<u64>) {
-        self.features.iter_mut().for_each(|features| self.calm_runs.make_at_end(features, made));
+        if let Some(features) = &mut self.features {
+            self.calm_runs.make_at_end(features, made);
+        }
     }
 
-    /// Later runs have no breakpoints, and cannot use the checkpoints of those that had.
+    /// Returns the collected coverage. Any later runs have no breakpoints, so they can't reuse the sweep's checkpoints.
     pub(super) fn finish(mut self) -> Option<Arc<dyn Observed>> {
         if let Some(Err(why)) = self.marked.as_ref().map(MarkedPrograms::check) {
             self.give_up_code(why);

@@ -1,4 +1,4 @@
-//! Keeps one endless run from holding a sweep long after its time limit.
+//! Prevents an endless run from keeping a sweep alive long after its time limit.
 
 use crate::base::interruption::end_started_runs;
 use crate::base::time::Span;
@@ -12,8 +12,8 @@ use std::time::Duration;
 /// How long the runs in progress may go on. An ordinary run takes milliseconds.
 const OVERTIME: Duration = Duration::from_secs(3);
 
-/// Ends the runs that are still in progress well after `limit`, unless the result is dropped before. For a server or a system in
-/// another process, even an ordinary run may take longer, so the sweep waits for it.
+/// Starts a thread that stops the runs that are still in progress well after `limit`. Dropping the result cancels it.
+/// Servers and external systems are exempt, because even their ordinary runs may take longer.
 pub(super) fn watch(simulator: &Simulator, limit: Option<Span>) -> Option<Sender<()>> {
     let limit = limit.filter(|_| is_linked_state_machine(simulator))?;
     let (guard, dropped) = mpsc::channel();

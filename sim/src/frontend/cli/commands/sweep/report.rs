@@ -1,4 +1,4 @@
-//! The end of a sweep: the control runs of its causes, the files that the user has asked for, and the result.
+//! Finishes a sweep: makes the control runs for its causes, writes the requested files, and prints the result.
 
 use super::FurtherProcesses;
 use super::counted_runs::CountedRuns;
@@ -29,7 +29,7 @@ pub(super) fn report(
     let reporter = arguments.outcome.format.reporter();
     let exit = Exit::from(&summary);
     explain(arguments, &mut summary, &mut failures, output)?;
-    // A run that measures coverage cannot be told from a rerun.
+    // With coverage, the breakdown would be wrong, because a run that measures coverage looks like a rerun.
     if let Some(cpu_seconds) = further.cpu_seconds.filter(|_| arguments.coverage.is_none()) {
         summary.cpu_seconds = cpu_seconds();
     }
@@ -87,15 +87,17 @@ fn explain(
 ) -> io::Result<()> {
     let reporter = arguments.outcome.format.reporter();
     let is_full_report = reporter.explains_causes() && !arguments.fits_screen();
-    for mut cause in if is_full_report { summary.causes() } else { Vec::new() } {
-        match failures.explaining_run(&mut cause) {
-            Some(run) => reporter.cause_of_sweep(output, run, &cause, summary)?,
-            None => reporter.cause_without_run(output, &cause, summary)?,
+    if is_full_report {
+        for mut cause in summary.causes() {
+            match failures.explaining_run(&mut cause) {
+                Some(run) => reporter.cause_of_sweep(output, run, &cause, summary)?,
+                None => reporter.cause_without_run(output, &cause, summary)?,
+            }
         }
     }
     output.flush()?;
     let mut added = Vec::new();
-    // Further runs would test the changed files.
+    // If the system's files have changed, control runs would test a different system.
     let is_unchanged = summary.changed_files.is_empty();
     failures.explain(summary, |run| {
         if is_unchanged {

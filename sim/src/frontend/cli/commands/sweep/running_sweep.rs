@@ -31,10 +31,10 @@ use std::path::Path;
 use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
 
-/// A sweep that takes so much longer than its time limit says why.
+/// A sweep that exceeds its time limit by this much prints a note that explains why.
 const OVERRUN: Duration = Duration::from_secs(20);
 
-/// What the threads of a sweep share.
+/// The state that a sweep's threads share.
 pub(super) struct RunningSweep<'a> {
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
@@ -54,13 +54,13 @@ pub(super) struct RunningSweep<'a> {
 
 /// A run that has a verdict, and is not counted yet.
 pub(super) struct EndedRun {
-    /// Its number in the whole sweep.
+    /// The run's number in the whole sweep.
     number: u64,
-    /// The position of its batch.
+    /// The index of the run's batch.
     position: usize,
     seed: u64,
     outcome: Outcome,
-    /// `None` also if its cause is known.
+    /// `None` if the run passed, or if its cause is known.
     failure: Option<Failure>,
     coverage: Option<Coverage>,
     features: RunFeatures,
@@ -128,16 +128,16 @@ impl<'a> RunningSweep<'a> {
         let _overtime = super::overtime::watch(self.simulator, arguments.time_limit);
         limits.sweep(self, self.planned_runs - self.earlier_runs, threads(arguments.jobs), &mut |run| {
             self.blame_files_for(&run.outcome);
-            // The run has ended, so it has read the same files as all earlier ones unless they differ now.
+            // Check after the run, because only then do we know that it read the same files as all earlier runs.
             if self.note_changed_files(&mut counted.summary) {
                 return ControlFlow::Break(());
             }
-            // The report counts a run that follows a gap, but a resumed sweep must make the runs in their order.
+            // A run after a gap still counts for the report, but the saved progress must have no gaps, so save it first.
             if run.number != counted.summary.tally.runs || run.may_be_cut_short {
                 keeper.save_last(Ending::Stopped, &|| stored(counted));
             }
             written = self.add(run, counted, further, output);
-            // The limits count only failures, because it takes the earlier runs to know whether a suspect is new.
+            // `Limits` only counts failures. Suspects are counted here, because only earlier runs tell whether one is new.
             let has_enough = arguments.max_failures.get() <= counted.failed && !arguments.count_failures;
             if written.is_err() || has_enough || counted.summary.stop_if_undecided() {
                 return ControlFlow::Break(());
@@ -207,7 +207,7 @@ impl<'a> RunningSweep<'a> {
         self.check_further_process(further, counted, false)
     }
 
-    /// Prints and saves new suspects at once, unless the report follows now.
+    /// Prints and saves new suspects immediately, unless the final report is about to follow.
     fn announce_suspects(
         &self,
         suspects: &[&Suspect],
@@ -247,7 +247,7 @@ impl<'a> RunningSweep<'a> {
         if is_interrupted() || !counted.summary.changed_files.is_empty() { Ok(()) } else { checked }
     }
 
-    /// Before the system is called nondeterministic, the real files get the blame if they can.
+    /// If two runs differed, checks whether changed files explain that, before we call the system nondeterministic.
     fn blame_files_for(&self, outcome: &Outcome) {
         if matches!(outcome, Outcome::Differed { .. }) {
             self.simulator.system().blame_files();
@@ -260,7 +260,7 @@ impl<'a> RunningSweep<'a> {
         !summary.changed_files.is_empty()
     }
 
-    /// Whether a run that is made now says anything about an earlier one.
+    /// Whether it is worth repeating an earlier run now. It isn't after an interruption, or if the system's files changed.
     fn can_repeat(&self) -> bool {
         !is_interrupted() && self.simulator.system().changed_files().is_empty()
     }
@@ -268,7 +268,7 @@ impl<'a> RunningSweep<'a> {
     fn save_known_examples(&self, summary: &mut Summary) {
         let mut examples = std::mem::take(&mut *self.known_examples.lock().expect(NEVER_POISONED));
         for (argument, seed) in examples.missing(summary) {
-            // The seed of an earlier version may now give a run that is no example.
+            // A seed that an earlier version saved may now produce a run that doesn't show the cause.
             if let Some(run) = source_in(self.batches, &argument).and_then(|source| self.repeat(source, seed))
                 && matches!(&run.outcome, Outcome::Finished(report) if self.known.covers(report))
             {
@@ -288,7 +288,8 @@ impl<'a> Repetitions<'a> for RunningSweep<'a> {
         self.can_repeat().then(|| ExaminedRun::unrecorded(self.simulator, (source, seed), outcome))
     }
 
-    /// The saved run includes its stderr. A signal may have ended the process too, so we don't trust a repetition after one.
+    /// Records and saves a failure again, together with its stderr. We don't trust a repetition after a signal, because the
+    /// signal may have killed the system's process too.
     fn record(&self, run: &ExaminedRun<'a>) -> Option<ExaminedRun<'a>> {
         if !self.can_repeat() {
             return None;
@@ -319,8 +320,8 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
         };
         let outcome = self.outcome(source, seed, &run);
         let failure = Failure::of(source.name(), source.argument(), seed, &outcome);
-        // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
-        if outcome.is_interrupted() || failure.is_some() && interrupt::is_terminated() {
+        // A scheduler may send SIGTERM to the `--system` process too, and that exit is not a failure of the system.
+        if outcome.is_interrupted() || (failure.is_some() && interrupt::is_terminated()) {
             return None;
         }
         let mut failure =
@@ -382,7 +383,8 @@ impl<'a> RunningSweep<'a> {
         (report, coverage, take_features(&mut recording))
     }
 
-    /// Counts a run. A failure that is not known is recorded and saved, and `recording` says how if its cause is new.
+    /// Counts a run. A failure that is not known is also recorded and saved. If its cause is new, `recording` says which
+    /// process may record it.
     fn count(
         &self,
         EndedRun { position, seed, outcome, coverage, behind, .. }: EndedRun,
@@ -421,22 +423,22 @@ impl<'a> RunningSweep<'a> {
             };
             let repeated = repeated(&run, process_use);
             self.blame_files_for(&repeated.outcome);
-            // The failure was found before SIGTERM, which may have ended the process of its repetition.
+            // SIGTERM may have killed the repetition's process. In that case, keep the original run, which failed before it.
             let is_whole = repeated.recording.is_some() || !interrupt::is_terminated();
             if is_whole && self.simulator.system().changed_files().is_empty() {
                 run = repeated;
             }
         }
-        // The repetition may have given it another cause.
+        // The repetition may have changed the failure's cause.
         if let Some(failure) = run.failure() {
             self.live().announce(failure, &run.outcome);
         }
         save(&mut run, &self.arguments.outcome.out);
         self.arguments.outcome.format.reporter().swept_run(output, &run)?;
         summary.count_run(position, (run.source.argument(), seed), &run.outcome);
-        let goes_on = summary.tally.failed() < self.arguments.max_failures.get()
+        let sweep_continues = summary.tally.failed() < self.arguments.max_failures.get()
             && summary.tally.runs < summary.planned;
-        if goes_on && failures.has_new_cause(&run) && has_slow_runs(self.simulator) {
+        if sweep_continues && failures.has_new_cause(&run) && has_slow_runs(self.simulator) {
             self.live().announce_saved(&run);
         }
         failures.add(position, run);
@@ -448,6 +450,7 @@ impl<'a> RunningSweep<'a> {
     }
 }
 
+/// Repeats a run in order to record it, and adds its control runs unless they are slow.
 fn repeated<'a>(run: &ExaminedRun<'a>, process_use: ProcessUse) -> ExaminedRun<'a> {
     let mut again = ExaminedRun::unrecorded(run.simulator, (run.source, run.seed), run.outcome.clone());
     again.record(process_use, WHOLE_HISTORY);

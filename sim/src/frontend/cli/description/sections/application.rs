@@ -1,4 +1,4 @@
-//! The sections that only an application has: its test commands, the faults of each service, and excused exits.
+//! The report sections that only apply to an application: its test commands, the faults of each service, and excused exits.
 
 use crate::base::service::Tries;
 use crate::base::shared_sort::SharedSort;
@@ -9,7 +9,7 @@ use crate::search::sweep::{CheckResult, Summary};
 use seaworthy_terms::SUITE;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most characters of the name of a test command in a sentence.
+/// The maximum length of a test command's name in a sentence, in characters.
 const NAME_MAX: usize = 100;
 
 pub(crate) fn test_counts(reached: &Reached) -> Option<&TestCounts> {
@@ -85,7 +85,7 @@ fn results(tests: &TestCounts, checks: &[CheckResult<'_>]) -> Block {
     Block::table(Table::new(columns, tests.commands.iter().map(row)))
 }
 
-/// The ends of processes that were no violations, the most frequent first.
+/// The process exits that did not count as violations, starting with the most frequent.
 pub(crate) fn excused_exits(reached: &Reached) -> Section {
     let mut exits = Vec::from_iter(reached.excused_ends.iter());
     exits.sort_shared_by_key(|(.., count)| u64::MAX - count);

@@ -1,4 +1,5 @@
-//! The properties, assertions and rules, with the runs in which each has held, was violated or was not judged.
+//! The report section that lists each property, assertion and rule, with the number of runs in which it held, was
+//! violated or was not judged.
 
 use super::application::test_counts;
 use crate::base::property::TABLE;
@@ -9,7 +10,7 @@ use crate::frontend::cli::description::{Block, Cell, Column, Description, Sectio
 use crate::output::explanation::statement_for;
 use crate::search::sweep::{CauseGroup, CheckResult, Summary, Tally};
 
-/// The most causes to which a row links.
+/// The maximum number of causes that a row links to.
 const LINKS_MAX: usize = 10;
 
 const COLUMNS: [(&str, Column); 6] = [
@@ -24,7 +25,7 @@ const COLUMNS: [(&str, Column); 6] = [
 const LEGEND_OF_RULES: &str = "A rule counts as held in every run that judged its property without breaking the rule, even if \
                                the situation it covers never came up.";
 
-/// The result over all runs, in the order of the rows.
+/// A check's result over all runs. The table's rows are sorted in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Verdict {
     Violated,
@@ -43,7 +44,7 @@ impl Verdict {
     }
 }
 
-/// A row links to those of `causes` that violate its check.
+/// Builds the section. Each row links to the `causes` that violate its check.
 pub(crate) fn of_sweep(description: &Description<'_>, causes: &[CauseGroup]) -> Section {
     let summary = description.summary;
     let mut results = summary.check_results();
@@ -86,11 +87,13 @@ fn legend(tally: &Tally) -> String {
 fn totals(results: &[&CheckResult<'_>]) -> String {
     let count =
         |verdict| grouped(results.iter().filter(|result| Verdict::of(result) == verdict).count() as u64);
-    let [violated, not_judged, held] = [Verdict::Violated, Verdict::NotJudged, Verdict::Held].map(count);
+    let violated = count(Verdict::Violated);
+    let not_judged = count(Verdict::NotJudged);
+    let held = count(Verdict::Held);
     format!("{violated} violated, {not_judged} not judged, {held} held")
 }
 
-/// `None` for a custom property or an assertion.
+/// What a built-in property or rule demands. Returns `None` for a custom property or an assertion.
 fn statement(description: &Description<'_>, result: &CheckResult<'_>) -> Option<String> {
     let property = || {
         let row = TABLE.iter().find(|row| row.name == result.name)?;
@@ -121,7 +124,7 @@ fn row(description: &Description<'_>, result: &CheckResult<'_>, causes: &[CauseG
     ]
 }
 
-/// One of our own sentences for a note or a hint, which cannot set a name as code.
+/// Removes the backticks from one of our sentences, because notes and hints can't format code.
 fn plain(sentence: &str) -> String {
     sentence.replace('`', "")
 }

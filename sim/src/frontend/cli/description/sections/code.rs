@@ -1,4 +1,4 @@
-//! The code that the programs of a system file have reached.
+//! The report section on code coverage, which shows how much of a system file's programs the runs reached.
 
 use crate::base::short_text::{first_items, grouped, listed, printable};
 use crate::frontend::cli::description::{Block, Cell, Column, Section, Table, counted};
@@ -9,13 +9,13 @@ use seaworthy_systems::process::features::{
 use seaworthy_wire::blocks::{LeftOut, Omission};
 use std::collections::BTreeSet;
 
-/// Of a part of a function.
+/// The maximum number of line numbers to list for a function.
 const LINES_MAX: usize = 6;
 
-/// The most characters of a name.
+/// The maximum length of a name, in characters.
 const NAME_MAX: usize = 160;
 
-/// Roughly the most characters of a list of names.
+/// The approximate maximum length of a list of names, in characters.
 const NAMES_WIDTH: usize = 400;
 
 pub(crate) fn of_sweep(summary: &Summary) -> Section {
@@ -24,7 +24,8 @@ pub(crate) fn of_sweep(summary: &Summary) -> Section {
     };
     let report = code.report();
     let programs = report.programs.iter().map(|program| of_program(program, report.runs));
-    let others = of_other_programs(&report).into_iter().map(|text| Block::text(text).label("code:").unsure());
+    let others =
+        unobserved_program_remarks(&report).into_iter().map(|text| Block::text(text).label("code:").unsure());
     Section::new("code", "Code", programs.chain(others))
 }
 
@@ -51,7 +52,7 @@ fn name_of(program: &ProgramReport<'_>) -> String {
     printable(&listed(program.names), NAME_MAX)
 }
 
-/// Such as `reached 12 of 20 functions and 80 of 150 blocks`.
+/// Says how much of a program was reached, as in `reached 12 of 20 functions and 80 of 150 blocks`.
 fn shares(program: &ProgramReport<'_>) -> String {
     let all = [(program.functions, "function"), (program.lines, "line"), (program.blocks, "block")];
     let known = all.iter().filter(|(share, noun)| 0 < share.all || *noun == "block");
@@ -60,7 +61,7 @@ fn shares(program: &ProgramReport<'_>) -> String {
     format!("reached {}", listed(Vec::from_iter(known)))
 }
 
-/// Sentences about further runs, and about what the file of the program lacks.
+/// Says whether more runs would reach more code, and what information the program's binary lacks.
 fn remarks(program: &ProgramReport<'_>, runs: u64) -> Vec<String> {
     if program.blocks.all == 0 {
         return vec![
@@ -80,7 +81,7 @@ fn remarks(program: &ProgramReport<'_>, runs: u64) -> Vec<String> {
             Some(format!("More runs would still reach new code: {rate}."))
         }
     };
-    let lack = (program.lines.all == 0).then(|| {
+    let missing_information = (program.lines.all == 0).then(|| {
         let names = match program.unnamed_blocks {
             0 => String::new(),
             count => format!(" It is stripped, so function names are missing for {}.", counted(count, "block")),
@@ -90,10 +91,14 @@ fn remarks(program: &ProgramReport<'_>, runs: u64) -> Vec<String> {
              inlined copy of it ran.{names} Build it with -g, or install its debug file."
         )
     });
-    growth.into_iter().chain(lack).chain(program.left_out.iter().map(of_left_out)).collect()
+    growth
+        .into_iter()
+        .chain(missing_information)
+        .chain(program.left_out.iter().map(left_out_remark))
+        .collect()
 }
 
-fn of_left_out(LeftOut { reason, functions, examples }: &LeftOut) -> String {
+fn left_out_remark(LeftOut { reason, functions, examples }: &LeftOut) -> String {
     let (start, kind) = match reason {
         Omission::NotOwn => ("Not counted", "from dependencies or generated files"),
         Omission::NoDebugInformation => ("Not counted", "without debug information"),
@@ -114,11 +119,11 @@ pub(crate) fn missing_from_lcov(report: &CodeReport<'_>) -> Vec<String> {
     let without_lines = report.programs.iter().filter(|program| program.lines.all == 0);
     let without_lines = without_lines
         .map(|program| format!("{} has no debug information. Build it with -g.", name_of(program)));
-    without_lines.chain(of_other_programs(report)).collect()
+    without_lines.chain(unobserved_program_remarks(report)).collect()
 }
 
-/// Sentences about the programs whose code is not seen.
-fn of_other_programs(report: &CodeReport<'_>) -> Vec<String> {
+/// Sentences about the programs whose code was not observed.
+fn unobserved_program_remarks(report: &CodeReport<'_>) -> Vec<String> {
     let only_logs = |names: &str, why: &str| {
         format!("Only logs are used for {}: {}.", printable(names, NAME_MAX), printable(why, 1_000))
     };
@@ -150,7 +155,7 @@ fn of_other_programs(report: &CodeReport<'_>) -> Vec<String> {
     remarks
 }
 
-/// Such as `log.c:12` or `log.c:14,15`. Empty without debug information.
+/// A function's source location, such as `log.c:12` or `log.c:14,15`. It is empty without debug information.
 fn place_of(function: &FunctionReport<'_>) -> String {
     if function.file.is_empty() {
         return String::new();

@@ -1,4 +1,4 @@
-//! How fast a sweep was, where its CPU time went, and what to change if one part has taken most of it.
+//! The report section on a sweep's cost: its speed, where its CPU time went, and what to change if one part took most of it.
 #![allow(clippy::float_arithmetic, reason = "no run sees these times")]
 
 use crate::base::short_text::grouped;
@@ -6,7 +6,7 @@ use crate::frontend::cli::description::{Block, Section, rate, short_duration, sh
 use crate::search::sweep::Summary;
 use crate::simulator::cpu_part::{CpuPart, CpuSeconds};
 
-/// The only section that depends on the machine.
+/// Builds the section. It is the only one whose content depends on the machine.
 pub(crate) fn of_sweep(Summary { speed, tally, cpu_seconds, .. }: &Summary) -> Section {
     let speed = format!(
         "{} in {:.1}s: {} times real time, {} steps/s",
@@ -22,18 +22,20 @@ pub(crate) fn of_sweep(Summary { speed, tally, cpu_seconds, .. }: &Summary) -> S
 
 pub(crate) fn cpu_time(seconds: &CpuSeconds) -> Section {
     let total: f64 = seconds.values().sum();
-    let share = |(part, own): (&CpuPart, &f64)| format!("{} {:.0}%", words(*part).0, 100.0 * own / total);
-    let shares = Vec::from_iter(seconds.iter().filter(|(_, own)| 0.0 < **own).map(share));
-    let advice = seconds.iter().find(|(_, own)| total < 2.0 * **own).map(|(largest, _)| {
-        let (name, advice) = words(*largest);
+    let share = |(part, part_seconds): (&CpuPart, &f64)| {
+        format!("{} {:.0}%", name_and_advice(*part).0, 100.0 * part_seconds / total)
+    };
+    let shares = Vec::from_iter(seconds.iter().filter(|(_, part_seconds)| 0.0 < **part_seconds).map(share));
+    let advice = seconds.iter().find(|(_, part_seconds)| total < 2.0 * **part_seconds).map(|(largest, _)| {
+        let (name, advice) = name_and_advice(*largest);
         Block::prose(advice).label(format!("{name} take the most:"))
     });
     let shares = Block::group(shares.join(", "), advice).label(format!("CPU time {total:.1}s:"));
     Section::new("cost", "Cost", [shares])
 }
 
-/// The name of a part, and how to make it smaller, if the user can.
-fn words(part: CpuPart) -> (&'static str, &'static str) {
+/// The name of a part, and advice on how to reduce it. The advice is empty if the user can't.
+fn name_and_advice(part: CpuPart) -> (&'static str, &'static str) {
     match part {
         CpuPart::Nodes => (
             "nodes",

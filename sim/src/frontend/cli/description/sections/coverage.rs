@@ -1,4 +1,4 @@
-//! Which messages arrived, and for a Raft, in which situations.
+//! The report section on protocol coverage: which messages were received and, for a Raft, in which roles and terms.
 
 use super::faults;
 use crate::base::short_text::grouped;

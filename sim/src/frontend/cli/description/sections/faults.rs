@@ -1,4 +1,4 @@
-//! The faults that were injected, and those that never happened.
+//! The report section that lists the faults that were injected, and those that never happened.
 
 use crate::base::fault::FaultKind;
 use crate::frontend::cli::description::{Block, Description, Notation, Section};
@@ -19,7 +19,7 @@ pub(crate) fn of_sweep(&Description { summary, is_raft, .. }: &Description<'_>) 
     Section::new("faults", "Faults", blocks)
 }
 
-/// The injected faults, and apart from them their effects and repairs.
+/// Separate blocks for the injected faults, their effects, and their repairs.
 pub(super) fn injected(all: &BTreeMap<&'static str, u64>, is_raft: bool) -> [Block; 3] {
     [
         (CountedAs::Fault, "faults", "Injected, and how often"),
@@ -30,7 +30,7 @@ pub(super) fn injected(all: &BTreeMap<&'static str, u64>, is_raft: bool) -> [Blo
 }
 
 fn counts(faults: impl IntoIterator<Item = (&'static str, u64)>, is_raft: bool) -> Block {
-    // No key or option has this name, so a reader has never met it.
+    // `LostName` appears in no key or option, so its name would mean nothing to the user.
     let shown = |name| {
         if name == FaultKind::LostName.name() {
             "undone changes of file names"

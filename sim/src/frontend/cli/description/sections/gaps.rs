@@ -1,4 +1,4 @@
-//! What an "ok" does not cover, and how to cover it.
+//! The report sections that say what an "ok" verdict does not cover, and how to cover it.
 
 use crate::base::missing_checks::MissingChecks;
 use crate::engine::report::{Findings, Gap, RunReport, Verdict};
@@ -7,7 +7,7 @@ use crate::search::sweep::{Lists, Summary};
 
 pub(crate) const TITLE: &str = "Not tested";
 
-/// The most characters of the checks that a run has not judged, so that they fit into one row of its figures.
+/// The maximum length of the list of checks that a run did not judge, so that it fits on one row.
 const NOT_JUDGED_WIDTH: usize = 67;
 
 pub(crate) fn of_sweep(summary: &Summary) -> Section {
@@ -35,14 +35,14 @@ pub(crate) fn not_judged(report: &RunReport) -> Section {
     Section::new("not-judged", "Not judged", [Block::names(names).label("not judged")])
 }
 
-/// The checks that a system does not get, and what it must show for each.
+/// The checks that can't be applied to a system, and what it would have to expose for each.
 pub(crate) fn missing_checks(all: &[MissingChecks]) -> Section {
     let items = all.iter().map(|group| Item { advice: group.text(), ..Item::default() });
     let list = Block::list(items).label(format!("{}:", MissingChecks::TITLE));
     Section::new("missing", "Checks that this system does not get", [list])
 }
 
-/// The verdict itself states its first reason.
+/// Removes the gap that the verdict line already states as its reason.
 pub(crate) fn without_verdict(mut gaps: Vec<Gap>, findings: &Findings) -> Vec<Gap> {
     gaps.retain(|gap| Some(gap) != findings.reasons().first());
     gaps

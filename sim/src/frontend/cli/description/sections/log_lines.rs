@@ -1,4 +1,4 @@
-//! The lines of logs that a sweep has seen only under faults.
+//! The report section that lists the log lines which a sweep saw only under faults.
 
 use crate::base::short_text::printable;
 use crate::base::time::Span;
@@ -7,7 +7,7 @@ use crate::search::sweep::Summary;
 use seaworthy_servers::features::Severity;
 use seaworthy_systems::process::features::{LineUnderFaults, SweepFeatures};
 
-/// The most characters of the path of a log.
+/// The maximum length of a log's path, in characters.
 const PATH_MAX: usize = 200;
 
 pub(crate) fn of_sweep(&Description { summary, program, .. }: &Description<'_>) -> Section {
@@ -39,7 +39,7 @@ fn name_of(severity: Severity) -> &'static str {
     }
 }
 
-/// Where the run of its command has the line, as in `n2 at 3.5s, in /data/server.log`.
+/// Where the line first appeared, as in `n2 at 3.5s, in /data/server.log`.
 fn place_of(line: &LineUnderFaults<'_>, summary: &Summary) -> String {
     let first = &line.seen.first;
     let file =

@@ -1,4 +1,4 @@
-//! The marks, fault points and assertions that runs have reached.
+//! The report section that lists the marks, fault points and assertions that runs reached.
 
 use crate::engine::report::Reached;
 use crate::frontend::cli::description::{Block, Medium, Notation, Section};
@@ -29,7 +29,7 @@ pub(crate) fn of_sweep(Reached { marks, fault_points_fired: points, sdk, .. }: &
 
 pub(crate) fn of_run(Reached { marks, fault_points_fired: points, .. }: &Reached) -> Section {
     let mut blocks = vec![reached(points).label("fired"), reached(marks).label("marks")];
-    // The user has not written these marks, so they need an explanation.
+    // These marks come from the simulated host rather than from the user's code, so they need an explanation.
     if marks.keys().any(|name| name.starts_with(MARK_OF_HOST)) {
         blocks.push(Block::prose("\"did without\": a part of Linux is not simulated; the run continued"));
     }
@@ -41,7 +41,7 @@ fn reached(counts: &BTreeMap<String, u64>) -> Block {
     Block::counts(Notation::Parenthesized, reached.map(|(name, count)| (name, *count)))
 }
 
-/// A terminal has these under "Not tested".
+/// The names that were never reached. Only a page shows them here, because a terminal lists them under "Not tested".
 fn missed(counts: &BTreeMap<String, u64>) -> Block {
     let missed = counts.iter().filter(|(_, count)| **count == 0);
     Block::names(missed.map(|(name, _)| name)).unsure().only_in(Medium::Page)

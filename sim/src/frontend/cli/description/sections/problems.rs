@@ -1,4 +1,5 @@
-//! What a sweep has found besides its causes.
+//! The report sections for a sweep's findings other than new causes: hidden failures, suspects, known causes and
+//! undecided runs.
 
 use crate::frontend::cli::description::{Block, Content, Description, Problem, Section, counted};
 

@@ -1,4 +1,4 @@
-//! The programs and images that a sweep has tested.
+//! The report section that lists the programs and images that a sweep tested.
 
 use crate::frontend::cli::description::{Block, Cell, Column, Section, Table};
 use crate::scenarios::UsedImage;

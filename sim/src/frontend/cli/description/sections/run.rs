@@ -1,4 +1,4 @@
-//! The figures of a single run.
+//! The report sections for a single run: its statistics, and the features of its generated scenario.
 
 use super::faults;
 use crate::engine::report::RunReport;
@@ -30,7 +30,7 @@ pub(crate) fn figures(report: &RunReport, is_raft: bool) -> Section {
     Section::new("figures", "Figures", blocks)
 }
 
-/// What a generator has put into a scenario.
+/// The features that a generator put into a scenario.
 pub(crate) fn features(system: &SystemDescription, scenario: &Scenario, is_raft: bool) -> Section {
     let features = describe_for(system, scenario);
     let names = features.split(", ").map(|name| fault_name_for(name, is_raft));

@@ -1,4 +1,4 @@
-//! The figures of each scenario and generator.
+//! The report section with a table of statistics for each scenario and generator.
 
 use crate::base::short_text::grouped;
 use crate::frontend::cli::description::{
@@ -6,7 +6,7 @@ use crate::frontend::cli::description::{
 };
 use crate::search::sweep::{ScenarioFigures, Summary, Tally, injected_faults};
 
-/// A heading, the kind of its column, and the cell below it.
+/// A column of the table: its heading, its kind, and the function that computes its cells.
 type Figure = (&'static str, Column, fn(&Tally) -> Cell);
 
 const FIGURES: [Figure; 9] = [

@@ -1,4 +1,5 @@
-//! How often each move was made in each situation.
+//! The report section that shows how often a sweep made each move, such as a crash, while a node was in each situation,
+//! such as lagging behind.
 
 use crate::base::serialized_name::serialized_name;
 use crate::base::service::Tries;

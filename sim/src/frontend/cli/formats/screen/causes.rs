@@ -1,4 +1,5 @@
-//! The causes of a sweep: for each a headline, a few steps, its id, and one command that repeats it.
+//! Lays out a sweep's causes for the one-screen report. Each gets a headline, a few steps, its id, and a command that
+//! reproduces it.
 
 use super::Screen;
 use super::room::{Room, paragraph, rows_of_all};
@@ -11,20 +12,20 @@ use crate::frontend::cli::terminal::output::{BAD, FAINT, is_quiet};
 use crate::output::explanation::{Brief, ShownStep};
 use crate::search::sweep::{CauseGroup, Summary};
 
-/// Further causes are only counted.
+/// The maximum number of causes to show. The rest are only counted.
 const CAUSES_MAX: usize = 10;
 
 /// The rows that a cause gets for its headline, even if that makes the screen longer.
 const HEADLINE_ROWS_MIN: usize = 2;
 
-/// The most rows of each part of a cause.
+/// The maximum number of rows for each part of a cause.
 const HEADLINE_ROWS: usize = 5;
 const DETAIL_ROWS: usize = 5;
 const NOTE_ROWS: usize = 6;
 const STEP_ROWS: usize = 3;
 const FURTHER_ID_ROWS: usize = 4;
 
-/// The rows that the details keep, however long the account of what happened is.
+/// The rows that are reserved for the details, however long the summary of what happened is.
 const DETAIL_ROWS_BESIDE_LEAD: usize = 3;
 
 const STEPS_MAX: usize = 8;
@@ -32,10 +33,11 @@ const STEPS_MAX: usize = 8;
 const FULL_REPORT: &str =
     "`replay` shows the full report, `shrink` makes this run small, and `keep` makes it a test.";
 
+/// The parts of one cause, before they are fitted into the available rows.
 pub(super) struct Cause {
     /// The first line, and then details such as a stack.
     headline: Vec<String>,
-    /// Which run this is, and how many are like it.
+    /// A line that identifies the run, and says how many others are like it.
     run: Option<String>,
     brief: Option<Brief>,
     /// The line with its id, and then those with further ids and remarks on them.
@@ -45,7 +47,7 @@ pub(super) struct Cause {
     is_saved: bool,
 }
 
-/// The failures, or else the suspects.
+/// The causes to show: the failures if there are any, or else the suspects.
 pub(super) fn all(screen: &Screen<'_>, description: &Description<'_>) -> Vec<Cause> {
     let summary = screen.summary;
     if !description.has_failures() {
@@ -61,7 +63,7 @@ pub(super) fn all(screen: &Screen<'_>, description: &Description<'_>) -> Vec<Cau
     failures.chain(hidden).collect()
 }
 
-/// The causes share the room. If there are many, each still gets its headline, its id and its command.
+/// Divides the remaining rows among the causes. Even if there are many, each gets its headline, its id and its command.
 pub(super) fn lines(causes: &[Cause], room: &mut Room) -> Vec<String> {
     let shown = &causes[..causes.len().min(CAUSES_MAX)];
     let mut lines = Vec::new();
@@ -107,14 +109,16 @@ impl Cause {
 
     fn of_suspect(problem: &Problem, brief: Option<&Brief>) -> Self {
         let mut brief = brief.cloned();
-        // The run goes on after a suspect, so its last steps say nothing about it.
-        brief.iter_mut().for_each(|brief| brief.steps.retain(|(_, step)| step.is_fact));
+        // A run continues after a suspect, so its last steps say nothing about the suspect.
+        if let Some(brief) = &mut brief {
+            brief.steps.retain(|(_, step)| step.is_fact);
+        }
         let run =
             format!("{} · probably a bug; if it is harmless, list its id in --known", problem.frequency);
         Self { run: Some(run), brief, ..Self::new(problem, "") }
     }
 
-    /// The rows of the empty line, the headline, the id and the command.
+    /// The minimum rows for a cause: an empty line, the headline, the id and the command.
     pub(super) fn least_rows(&self) -> usize {
         1 + HEADLINE_ROWS_MIN + rows_of_all(&self.first_id()) + rows_of_all(self.command.as_slice())
     }
@@ -123,6 +127,7 @@ impl Cause {
         self.ids.first().map_or_else(Vec::new, |line| Room::new(2).line(line, 2))
     }
 
+    /// Allocates rows to the parts in order of importance, and then returns them in reading order.
     fn lines(&self, room: &mut Room, is_alone: bool) -> Vec<String> {
         let gap = room.force(vec![String::new()]);
         let command = room.force(Vec::from_iter(self.command.clone()));
@@ -130,13 +135,13 @@ impl Cause {
         let headline = room.line(&self.headline[0], HEADLINE_ROWS);
         let faint = |text: &str| format!("{FAINT}{}{FAINT:#}", printable(text, usize::MAX));
         let run = self.run.as_ref().map_or_else(Vec::new, |text| room.line(&faint(text), 1));
-        let further_ids = each_line(self.ids.get(1..).unwrap_or_default(), FURTHER_ID_ROWS, room);
+        let further_ids = fitting_lines(self.ids.get(1..).unwrap_or_default(), FURTHER_ID_ROWS, room);
         let brief = self.brief.as_ref().filter(|_| !is_quiet());
         let details = &self.headline[1..];
         let lead = room.part(usize::MAX, rows_of_all(details).min(DETAIL_ROWS_BESIDE_LEAD), |room| {
             brief.map_or_else(Vec::new, |brief| sentences(&brief.lead, room))
         });
-        let details = each_line(details, DETAIL_ROWS, room);
+        let details = fitting_lines(details, DETAIL_ROWS, room);
         let has_hint = is_alone && self.is_saved && !is_quiet();
         let hint = if has_hint { room.take(vec![faint(FULL_REPORT)]) } else { Vec::new() };
         let steps = brief.map_or_else(Vec::new, |brief| notes_and_steps(brief, room));
@@ -149,10 +154,10 @@ fn headline(start: &str, text: &str) -> Vec<String> {
     [vec![format!("{start} {first}")], further_lines(text)].concat()
 }
 
-/// As many lines as fit into `most` rows. The last one is always among them, because it says how a stack or a test ended.
-fn each_line(lines: &[String], most: usize, room: &mut Room) -> Vec<String> {
+/// Takes as many lines as fit into `max_rows`. The last is always included, because it says how a stack or a test ended.
+fn fitting_lines(lines: &[String], max_rows: usize, room: &mut Room) -> Vec<String> {
     let Some((last, others)) = lines.split_last() else { return Vec::new() };
-    room.part(most, 0, |room| {
+    room.part(max_rows, 0, |room| {
         if rows_of_all(lines) <= room.rows() {
             return room.force(lines.to_vec());
         }
@@ -164,7 +169,7 @@ fn each_line(lines: &[String], most: usize, room: &mut Room) -> Vec<String> {
     })
 }
 
-/// The steps that prove the failure get their rows first, then the circumstances, and then the steps that led to it.
+/// Allocates rows first to the steps that prove the failure, then to the notes, and then to the steps that led to it.
 fn notes_and_steps(brief: &Brief, room: &mut Room) -> Vec<String> {
     let steps = &brief.steps[..brief.steps.len().min(STEPS_MAX)];
     let (facts, causes) = steps.split_at(steps.iter().take_while(|(_, step)| step.is_fact).count());
@@ -175,7 +180,7 @@ fn notes_and_steps(brief: &Brief, room: &mut Room) -> Vec<String> {
     notes.into_iter().chain(shown.into_iter().flat_map(|(_, lines)| lines)).collect()
 }
 
-/// The first text is shortened if it has to be. Its further lines are a table of steps.
+/// Lays out the summary of what happened. The first text is shortened if necessary, and its later lines are a table of steps.
 fn sentences(texts: &[String], room: &mut Room) -> Vec<String> {
     let Some((first, others)) = texts.split_first() else { return Vec::new() };
     let table = further_lines(first);
@@ -186,10 +191,10 @@ fn sentences(texts: &[String], room: &mut Room) -> Vec<String> {
     if opening.is_empty() {
         return opening;
     }
-    [opening, each_line(&table, usize::MAX, room), whole_sentences(others, room)].concat()
+    [opening, fitting_lines(&table, usize::MAX, room), whole_sentences(others, room)].concat()
 }
 
-/// The texts that fit whole.
+/// The texts that fit without being shortened.
 fn whole_sentences(texts: &[String], room: &mut Room) -> Vec<String> {
     let lines = |text: &String| {
         let opening = printable(text.lines().next().unwrap_or_default(), usize::MAX);

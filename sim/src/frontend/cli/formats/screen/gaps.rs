@@ -1,4 +1,4 @@
-//! The few gaps of a sweep that its user should close first.
+//! Lays out the "Not tested" part of the one-screen report, which shows the few gaps that the user should close first.
 
 use super::room::{Room, SHORTENING, paragraph, rows_of_all};
 use crate::base::short_text::printable;
@@ -11,28 +11,29 @@ use crate::search::sweep::{Lists, Summary};
 
 const GAPS_MAX: usize = 3;
 
-/// The rows of a gap with its remedy, unless there is room to spare.
+/// The rows that a gap and its remedy get, unless there is room to spare.
 const GAP_ROWS: usize = 3;
 
-/// With fewer characters, a gap would no longer say what was not tested.
+/// The minimum width of a gap's description. Any shorter, it would no longer say what was not tested.
 const WHAT_WIDTH_MIN: usize = 100;
 
 pub(super) fn of_sweep(summary: &Summary, room: &mut Room) -> Vec<String> {
-    let [actionable, all] = [summary.actionable_gaps(Lists::Short), summary.not_tested(Lists::Whole)]
-        .map(|gaps| without_verdict(gaps, &summary.findings()));
-    if all.is_empty() || is_quiet() && actionable.is_empty() {
+    let findings = summary.findings();
+    let actionable = without_verdict(summary.actionable_gaps(Lists::Short), &findings);
+    let all = without_verdict(summary.not_tested(Lists::Whole), &findings);
+    if all.is_empty() || (is_quiet() && actionable.is_empty()) {
         return Vec::new();
     }
     lines(&actionable, all.len(), room)
 }
 
-/// Empty for a test without a gap to act on, so that it passes in silence.
+/// The gaps for a sweep that runs as a test. If there is none to act on, the test passes without any output.
 pub(super) fn of_test(summary: &Summary, room: &mut Room) -> Vec<String> {
     let gaps = summary.gaps_of_test();
     if gaps.is_empty() { Vec::new() } else { lines(&gaps, summary.not_tested(Lists::Whole).len(), room) }
 }
 
-/// The first `gaps` below a title that counts the rest of `total`.
+/// The first few `gaps`, below a title that says how many of the `total` are not shown.
 fn lines(gaps: &[Gap], total: usize, room: &mut Room) -> Vec<String> {
     let gaps = &gaps[..gaps.len().min(if is_quiet() { 1 } else { GAPS_MAX })];
     let items = room.part(usize::MAX, 1, |room| items(gaps, room));
@@ -50,9 +51,9 @@ fn lines(gaps: &[Gap], total: usize, room: &mut Room) -> Vec<String> {
 fn items(gaps: &[Gap], room: &mut Room) -> Vec<Vec<String>> {
     let mut items = Vec::new();
     for (position, gap) in gaps.iter().enumerate() {
-        let of_later = (gaps.len() - position - 1) * GAP_ROWS;
-        let most = room.rows().saturating_sub(of_later).max(GAP_ROWS);
-        let item = room.part(most, 0, |room| item(gap, room));
+        let reserved_for_later = (gaps.len() - position - 1) * GAP_ROWS;
+        let max_rows = room.rows().saturating_sub(reserved_for_later).max(GAP_ROWS);
+        let item = room.part(max_rows, 0, |room| item(gap, room));
         if item.is_empty() {
             break;
         }
@@ -61,7 +62,8 @@ fn items(gaps: &[Gap], room: &mut Room) -> Vec<Vec<String>> {
     items
 }
 
-/// If the gap is too long, it loses the later sentences of its remedy, and then the end of what it lists.
+/// Lays out one gap. If it is too long, we first drop all but the first sentence of its remedy, and then shorten its
+/// description.
 fn item(Gap { what, remedy }: &Gap, room: &mut Room) -> Vec<String> {
     let first_sentence = remedy.split_inclusive(". ").next().unwrap_or_default();
     let text = |width, remedy| format!("{}. {}", printable(what, width), printable(remedy, usize::MAX));

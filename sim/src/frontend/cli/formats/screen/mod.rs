@@ -23,35 +23,36 @@ use crate::search::sweep::{CauseGroup, CountedAs, Lists, Summary, fault_name_for
 use room::Room;
 use std::io;
 
-/// A number of rows, and how stderr and the result share them.
+/// The height of the screen, and how it is divided between stderr and the result.
 struct Size {
     rows: usize,
-    /// These are always left to stderr. What a sweep prints there depends on its speed, and must not change its result.
-    of_stderr: usize,
-    /// These are always left to the result, so that many warnings about a user's files cannot push it out.
-    of_result: usize,
+    /// The rows that are always reserved for stderr. Its output depends on the sweep's speed, which must not affect the result.
+    stderr_rows: usize,
+    /// The rows that are always reserved for the result, so that many warnings about the user's files can't push it out.
+    result_rows: usize,
 }
 
-const PASSED: Size = Size { rows: 15, of_stderr: 4, of_result: 6 };
-const NOT_PASSED: Size = Size { rows: 30, of_stderr: 7, of_result: 14 };
+const PASSED: Size = Size { rows: 15, stderr_rows: 4, result_rows: 6 };
+const NOT_PASSED: Size = Size { rows: 30, stderr_rows: 7, result_rows: 14 };
 
 impl Size {
     fn room(&self, rows_on_stderr: usize) -> Room {
-        Room::new(self.rows.saturating_sub(self.of_stderr.max(rows_on_stderr)).max(self.of_result))
+        Room::new(self.rows.saturating_sub(self.stderr_rows.max(rows_on_stderr)).max(self.result_rows))
     }
 }
 
-/// The most rows of the remarks above a cause.
+/// The maximum number of rows for the remarks above a cause.
 const REMARKS_ABOVE_CAUSE: usize = 5;
 
+/// The maximum number of rows for the sentence that says what the sweep tried.
 const TRIED_ROWS: usize = 2;
 
-/// Roughly the most characters of the names of the faults.
+/// The approximate maximum length of the list of faults, in characters.
 const FAULTS_WIDTH: usize = 100;
 
 pub(crate) struct Screen<'a> {
     pub(crate) summary: &'a Summary,
-    /// The first failure of each is the one that is shown.
+    /// The causes. The first failure of each is the one that is shown.
     pub(crate) causes: &'a [CauseGroup],
     /// What happened in those failures, in the same order. It is empty if their runs were made elsewhere.
     pub(crate) briefs: &'a [Brief],
@@ -84,16 +85,14 @@ impl Screen<'_> {
     }
 }
 
-/// Prints the gaps of a sweep that passed on stderr, which is all that the tests of the SDKs show.
+/// Prints a passing sweep's gaps to stderr, because that is the only output that the SDKs' tests show.
 pub(crate) fn note_gaps_for_test(summary: &Summary) {
-    PASSED
-        .room(rows_on_stderr())
-        .part(usize::MAX, TRIED_ROWS + 1, |room| gaps::of_test(summary, room))
-        .into_iter()
-        .for_each(note);
+    let mut room = PASSED.room(rows_on_stderr());
+    let lines = room.part(usize::MAX, TRIED_ROWS + 1, |room| gaps::of_test(summary, room));
+    lines.into_iter().for_each(note);
 }
 
-/// Such as `Tried 2m 5s of virtual time with 700 answers and 31 faults: crash, pause, kill`.
+/// Says what the sweep tried, as in `Tried 2m 5s of virtual time with 700 answers and 31 faults: crash, pause, kill`.
 fn tried(description: &Description<'_>, room: &mut Room) -> Vec<String> {
     let tally = &description.summary.tally;
     if is_quiet() || tally.runs == 0 {

@@ -1,11 +1,11 @@
-//! What a sweep has found besides its causes: undecided runs, known causes, and the suspects of a sweep that has failed.
+//! Lays out the remarks in the one-screen report: undecided runs, known causes, and the suspects of a sweep that failed.
 
 use super::room::{Room, rows_of_all};
 use crate::frontend::cli::description::Description;
 use crate::frontend::cli::formats::human_output;
 use crate::frontend::cli::terminal::output::{FAINT, UNSURE};
 
-/// If not all remarks fit, so many are shown, with as many of their details as fit.
+/// If the remarks don't all fit, at most this many are shown, with as many of their details as fit.
 const REMARKS_MAX: usize = 4;
 
 const LINE_ROWS_MAX: usize = 4;
@@ -35,12 +35,13 @@ fn all(description: &Description<'_>) -> Vec<Vec<String>> {
         let command = suspect.commands.iter().take(1).map(|(_, command)| format!("  {command}"));
         remarks.push([headline].into_iter().chain(command).collect());
     }
-    // Without a cause, the screen lists it among the gaps.
+    // Without a cause, the handicap is listed among the gaps instead.
     let has_cause = description.has_failures() || !description.suspects.is_empty();
     let handicap = description.summary.handicap().filter(|_| has_cause);
     remarks
         .extend(handicap.map(|gap| vec![format!("{UNSURE}warning:{UNSURE:#} {}. {}", gap.what, gap.remedy)]));
-    // The longest have a warning about their id, and the shortest did not appear.
+    // Known causes with a warning about their id have the most lines, and come first. Those that never appeared have
+    // the fewest, and come last.
     let mut known = human_output::known_causes(description);
     known.sort_by_key(|lines| std::cmp::Reverse(lines.len().min(3)));
     remarks.extend(known);
@@ -48,6 +49,7 @@ fn all(description: &Description<'_>) -> Vec<Vec<String>> {
     remarks
 }
 
+/// The first few remarks. All their headlines get rows before any of their details do.
 fn first(remarks: &[Vec<String>], room: &mut Room) -> Vec<Vec<String>> {
     let most = LINE_ROWS_MAX.min(room.rows().div_ceil(2));
     let headlines = remarks.iter().take(REMARKS_MAX).map(|lines| room.line(&lines[0], most));

@@ -1,10 +1,10 @@
-//! The rows that are left on a screen, and text that is wrapped and shortened to fit into them.
+//! Keeps track of how many rows are left on the screen, and wraps or shortens text to fit into them.
 
 use crate::base::short_text::printable;
 use crate::frontend::cli::terminal::screen_size::{SCREEN_COLUMNS, clipped, rows_of};
 use crate::output::wrapping::wrapped;
 
-/// By how many columns a text is shortened when it turns out not to fit.
+/// The number of columns by which a text is shortened at each attempt to make it fit.
 pub(super) const SHORTENING: usize = 10;
 
 pub(super) struct Room {
@@ -31,26 +31,37 @@ impl Room {
         if rows_of_all(&lines) <= self.rows { self.force(lines) } else { Vec::new() }
     }
 
-    /// Lets `fill` use up to `most` rows, but not the last `kept` ones.
-    pub(super) fn part<T>(&mut self, most: usize, kept: usize, fill: impl FnOnce(&mut Self) -> T) -> T {
-        let given = most.min(self.rows.saturating_sub(kept));
+    /// Lets `fill` use up to `max_rows` rows, while leaving at least `reserved` rows for later.
+    pub(super) fn part<T>(
+        &mut self,
+        max_rows: usize,
+        reserved: usize,
+        fill: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let given = max_rows.min(self.rows.saturating_sub(reserved));
         let mut part = Self::new(given);
         let filled = fill(&mut part);
         self.rows -= given - part.rows;
         filled
     }
 
-    /// Takes a line that scripts may search, so only the terminal wraps it. It loses its middle if it needs more than `most` rows.
-    pub(super) fn line(&mut self, line: &str, most: usize) -> Vec<String> {
-        match most.min(self.rows) {
+    /// Takes a line that scripts may search, so we never wrap it. Its middle is cut if it needs more than `max_rows`.
+    pub(super) fn line(&mut self, line: &str, max_rows: usize) -> Vec<String> {
+        match max_rows.min(self.rows) {
             0 => Vec::new(),
             rows => self.take(vec![clipped(line, rows * SCREEN_COLUMNS)]),
         }
     }
 
-    /// Takes a text that follows `start`, and is indented in further rows. It loses its middle if it needs more than `most` rows.
-    pub(super) fn paragraph(&mut self, start: &str, indent: usize, text: &str, most: usize) -> Vec<String> {
-        let rows = most.min(self.rows);
+    /// Wraps a text that follows `start`, and indents its later rows. Its middle is cut if it needs more than `max_rows`.
+    pub(super) fn paragraph(
+        &mut self,
+        start: &str,
+        indent: usize,
+        text: &str,
+        max_rows: usize,
+    ) -> Vec<String> {
+        let rows = max_rows.min(self.rows);
         let widths = (1..=rows * SCREEN_COLUMNS).rev().step_by(SHORTENING);
         let text = printable(text, usize::MAX);
         let mut attempts = widths.map(|width| paragraph(start, indent, &clipped(&text, width)));

@@ -1,4 +1,4 @@
-//! The causes of the failures, each with its runs, its commands and a link to its page.
+//! Renders the "Causes" section of a sweep's HTML page. Each cause has its runs, its commands and a link to its own page.
 
 use super::SweepPage;
 use super::markup::{
@@ -10,11 +10,12 @@ use crate::frontend::cli::formats::human_output::counted;
 use crate::search::sweep::Failure;
 use std::ffi::OsStr;
 
-/// The most causes that are shown, and that get a page.
+/// The maximum number of causes that are shown, and that get a page.
 pub(crate) const CAUSES_MAX: usize = 200;
 const IDS_MAX: usize = 20;
+/// The maximum size of the whole section.
 const BYTES_MAX: usize = 2_500_000;
-/// The part of that for the lists of runs.
+/// How much of that size the lists of runs may take.
 const RUNS_BYTES_MAX: usize = 500_000;
 
 /// The link to the page of a cause.
@@ -30,7 +31,7 @@ impl Link {
     }
 }
 
-/// The address that leads from the page of the cause at `position` back to its place in the sweep's `file`.
+/// The URL that leads from the page of the cause at `position` back to its entry in the sweep's `file`.
 pub(crate) fn address_of_cause(file: &OsStr, position: usize) -> String {
     format!("../{}#cause-{}", percent_encoded(file), position + 1)
 }
@@ -43,7 +44,7 @@ fn percent_encoded(name: &OsStr) -> String {
     name.as_encoded_bytes().iter().map(encoded).collect()
 }
 
-/// The section, and the number of causes in it. `numbers` has the number of runs before each failure.
+/// Returns the section's HTML, and the number of causes in it. `numbers` gives the number of runs before each failure.
 pub(super) fn section(page: &SweepPage<'_>, links: &[Link], numbers: Option<&[u64]>) -> (String, usize) {
     if page.causes.is_empty() {
         return (String::new(), 0);
@@ -87,7 +88,8 @@ fn title(page: &SweepPage<'_>, position: usize) -> String {
 }
 
 fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: Option<&[u64]>) -> String {
-    let (summary, failures) = (page.summary, &page.causes[position].failures);
+    let summary = page.summary;
+    let failures = &page.causes[position].failures;
     let smallest = &summary.failures[failures[0]];
     let first = failures.iter().min_by_key(|failure| (numbers.map(|numbers| numbers[**failure]), **failure));
     let first = *first.expect("a cause has a failure");
@@ -135,14 +137,14 @@ fn run_name(failure: &Failure) -> String {
     format!("{} seed {}", Text(&failure.argument, NAME_MAX), failure.seed)
 }
 
-/// The headline as the terminal prints it, cut after `most` characters, and the commands.
-fn headline_and_commands(page: &SweepPage<'_>, position: usize, most: usize) -> [String; 2] {
+/// The HTML for a cause's headline, cut after `max_length` characters, and for its commands.
+fn headline_and_commands(page: &SweepPage<'_>, position: usize, max_length: usize) -> [String; 2] {
     let Problem { word, headline, commands, .. } =
         Problem::of_cause(&page.causes[position], page.summary, page.program);
-    [format!("<p class=\"violation\">{word} {}</p>", Text(&headline, most)), labelled(&commands, None)]
+    [format!("<p class=\"violation\">{word} {}</p>", Text(&headline, max_length)), labelled(&commands, None)]
 }
 
-/// The command for each run of a cause, as far as its share of the page goes.
+/// Lists the command for each run of a cause, up to the cause's share of the page.
 fn all_runs(page: &SweepPage<'_>, failures: &[usize]) -> String {
     if failures.len() < 2 {
         return String::new();

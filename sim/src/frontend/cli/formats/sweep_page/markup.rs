@@ -1,20 +1,20 @@
-//! The frame of a page, the escaping of texts, and lists of a limited size.
+//! The HTML building blocks of a sweep's page: the document frame, escaped text, and lists of a limited size.
 
 use crate::base::short_text::{grouped, printable_character};
 use crate::frontend::cli::description::Tone;
 use std::fmt::{self, Write};
 
-/// The most characters of a name, and those of a line.
+/// The maximum lengths of a name and of a line, in characters.
 pub(super) const NAME_MAX: usize = 200;
 pub(super) const LINE_MAX: usize = 2_000;
-/// The most characters of a report, or of a sentence that lists names.
+/// The maximum length of a report, or of a sentence that lists names, in characters.
 pub(super) const REPORT_MAX: usize = 10_000;
 
 /// How each page begins.
 const START: &str =
     "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<title>seaworthy sweep: ";
 
-/// A text and the most characters of it that are shown. It stays text in an element, and in an attribute with double quotes.
+/// A text, and the maximum number of its characters to show. It is escaped for an element or a double-quoted attribute.
 pub(super) struct Text<'a>(pub(super) &'a str, pub(super) usize);
 
 impl fmt::Display for Text<'_> {
@@ -91,7 +91,8 @@ pub(super) fn document(title: &str, body: &str) -> String {
 
 /// The first items that fit into `bytes`, and their number.
 pub(super) fn first_within(bytes: usize, items: impl Iterator<Item = String>) -> (String, usize) {
-    let (mut text, mut count) = (String::new(), 0);
+    let mut text = String::new();
+    let mut count = 0;
     for item in items {
         if bytes < text.len() + item.len() {
             break;
@@ -115,7 +116,7 @@ pub(super) fn list_within(
     if all == 0 { String::new() } else { format!("{start}\n{text}{end}\n{}", left_out(all - shown)) }
 }
 
-/// The line about so many items that the page has no room for.
+/// A line that says that `count` items were left out. It is empty if `count` is 0.
 pub(super) fn left_out(count: usize) -> String {
     match count {
         0 => String::new(),

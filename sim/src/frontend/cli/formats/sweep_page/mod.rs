@@ -1,7 +1,7 @@
 //! The result of a sweep as one HTML page, without a script and without a request to a network.
 //!
-//! It contains everything that `--all-rows` prints. Apart from the section on its cost, it is a function of the runs. Each text of
-//! a user goes through [`Text`], and each list has a limit in bytes, so that the page stays under 5 MB.
+//! It contains everything that `--all-rows` prints. Apart from the section on cost, it depends only on the runs. All text
+//! from the user is escaped with [`Text`], and each list has a size limit, so that the page stays under 5 MB.
 
 mod markup;
 mod sections;
@@ -22,21 +22,21 @@ pub(crate) use causes::{CAUSES_MAX, Link, address_of_cause};
 use markup::{LINE_MAX, NAME_MAX, Text, class_of, document};
 use sections::Sections;
 
-/// A sweep, with what its summary does not know.
+/// Everything that the page needs to know about a sweep.
 pub(crate) struct SweepPage<'a> {
     /// The name of the system under test.
     pub(crate) system: &'a str,
     /// The version of the simulator that executed the runs.
     pub(crate) version: &'a str,
-    /// What the commands begin with.
+    /// The program name that suggested commands begin with.
     pub(crate) program: &'a str,
     pub(crate) summary: &'a Summary,
-    /// The first failure of each is the one that explains it.
+    /// The causes. The first failure of each is the one that explains it.
     pub(crate) causes: &'a [CauseGroup],
 }
 
 impl SweepPage<'_> {
-    /// The page. `links` lead to the pages of the first causes.
+    /// Renders the page. `links` point to the pages of the first causes.
     pub(crate) fn text(&self, links: &[Link]) -> String {
         let summary = self.summary;
         let description = &Description::with_program(summary, self.program);
@@ -71,7 +71,10 @@ impl SweepPage<'_> {
             cost::of_sweep(summary),
         ]);
         let title = format!("{}, {}", description.verdict.word, Text(self.system, NAME_MAX));
-        document(&title, &[self.header(description), self.lacks(), causes, findings, plot, details].concat())
+        document(
+            &title,
+            &[self.header(description), self.old_shards_notice(), causes, findings, plot, details].concat(),
+        )
     }
 
     /// The page of the cause at this position, for a run that has no timeline. It links to the address `sweep`.
@@ -79,7 +82,7 @@ impl SweepPage<'_> {
         document(&format!("cause {}", position + 1), &causes::report(self, position, sweep))
     }
 
-    /// For each failure, the number of runs before it; `None` for the shards of a release that has not noted that.
+    /// For each failure, the number of runs before it. Returns `None` for shards from a release that didn't record this.
     fn numbers_of_failures(&self) -> Option<Vec<u64>> {
         let numbers =
             Vec::from_iter(self.summary.scenarios.iter().flat_map(|figures| &figures.failed_runs).copied());
@@ -93,13 +96,8 @@ impl SweepPage<'_> {
         let causes = if causes.is_empty() {
             String::new()
         } else {
-            format!(
-                "; {}",
-                counted(
-                    causes.len() as u64,
-                    if summary.known_causes.is_empty() { "cause" } else { "new cause" }
-                )
-            )
+            let noun = if summary.known_causes.is_empty() { "cause" } else { "new cause" };
+            format!("; {}", counted(causes.len() as u64, noun))
         };
         let answers = match (summary.tally.operations.ok, application::test_counts(&summary.reached)) {
             (0, Some(_)) => String::new(),
@@ -119,13 +117,15 @@ impl SweepPage<'_> {
         )
     }
 
-    fn lacks(&self) -> String {
+    /// Explains what the page is missing if the shards come from an older release. It is empty otherwise.
+    fn old_shards_notice(&self) -> String {
         if self.summary.checks.is_some() {
             return String::new();
         }
-        let excuses = match self.summary.reached.not_judged.is_counted() {
-            true => "A violation that a scenario expects counts as held.",
-            false => "They also do not say what was judged, so no check is shown as held.",
+        let excuses = if self.summary.reached.not_judged.is_counted() {
+            "A violation that a scenario expects counts as held."
+        } else {
+            "They also do not say what was judged, so no check is shown as held."
         };
         format!(
             "<p id=\"lacks\">These shards were written by seaworthy {}. They do not record the \

@@ -1,4 +1,4 @@
-//! The plot of new causes and of failures over the runs, and what it says about further runs.
+//! Renders the "Would more runs help?" section of a sweep's page, with an SVG plot of new causes and failures over the runs.
 
 use super::SweepPage;
 use super::markup::{NAME_MAX, Text};
@@ -6,15 +6,16 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
 use crate::frontend::cli::description::{Description, counted};
 
-/// Heights are pixels, but horizontal positions are parts of this width, so that the plot fits any window without scaling its text.
+/// Horizontal positions are fractions of this width, so that the plot fits any window without scaling its text. Heights
+/// are in pixels.
 const WIDTH: u64 = 1_000;
 const CAUSES: Panel = Panel { bottom: 144, height: 112 };
 const FAILURES: Panel = Panel { bottom: 260, height: 80 };
 
 const BARS_MAX: u64 = 100;
-/// With more causes, their numbers would overlap.
+/// The maximum number of causes that get numbered dots. With more, the numbers would overlap.
 const NUMBERED_MAX: usize = 8;
-/// Fewer runs say too little for an estimate.
+/// The minimum number of runs for an estimate of what more runs would find.
 const ESTIMATE_RUNS_MIN: u64 = 30;
 
 struct Panel {
@@ -42,17 +43,17 @@ impl Panel {
     }
 }
 
-/// `value` on a scale on which `top` has this `length`.
+/// Scales `value` so that `top` becomes `length`.
 fn scaled(value: u64, top: u64, length: u64) -> u64 {
     (u128::from(value) * u128::from(length) / u128::from(top.max(1))) as u64
 }
 
-/// A part of `WIDTH` as a length of SVG.
+/// Converts a fraction of `WIDTH` to an SVG percentage.
 fn percent(x: u64) -> String {
     format!("{}.{}%", x / 10, x % 10)
 }
 
-/// `numbers` has the number of runs before each failure. The first `shown` causes are on the page.
+/// Renders the section. `numbers` gives the number of runs before each failure, and the page shows the first `shown` causes.
 pub(super) fn section(
     page: &SweepPage<'_>,
     description: &Description<'_>,
@@ -80,7 +81,7 @@ pub(super) fn section(
     format!("<section id=\"plot\"><h2>Would more runs help?</h2>\n<p>{outlook}</p>\n{chart}</section>\n")
 }
 
-/// `last` is the run, counted from 1, in which the last new cause came.
+/// Says what more runs would probably find. `last` is the run in which the last new cause appeared, counting from 1.
 fn outlook(page: &SweepPage<'_>, is_raft: bool, last: Option<u64>) -> String {
     let tally = &page.summary.tally;
     let Some(last) = last else {
@@ -114,12 +115,13 @@ fn outlook(page: &SweepPage<'_>, is_raft: bool, last: Option<u64>) -> String {
             counted(rare, "cause")
         ),
     };
-    let hidden = match 10 * tally.failed() < tally.runs && page.summary.planned <= tally.runs {
-        true => "",
-        false => {
-            " A run stops at its first failure, and the sweep stops at <code>--max-failures</code>, so these causes may hide others until \
-                  they are fixed."
-        }
+    let has_few_failures = 10 * tally.failed() < tally.runs;
+    let is_complete = page.summary.planned <= tally.runs;
+    let hidden = if has_few_failures && is_complete {
+        ""
+    } else {
+        " A run stops at its first failure, and the sweep stops at <code>--max-failures</code>, so these causes may hide others until \
+         they are fixed."
     };
     format!(
         "The last new cause appeared in run {} of {}. {judgement}{hidden}",
@@ -151,8 +153,10 @@ fn bars(numbers: &[u64], runs: u64) -> String {
     numbers.iter().for_each(|number| counts[(number / size) as usize] += 1);
     let top = counts.iter().copied().max().unwrap_or(0);
     let bar = |(position, count): (u64, &u64)| {
-        let (start, end) = (position * size, runs.min((position + 1) * size));
-        let [left, right] = [start, end].map(|run| scaled(run, runs, WIDTH));
+        let start = position * size;
+        let end = runs.min(start + size);
+        let left = scaled(start, runs, WIDTH);
+        let right = scaled(end, runs, WIDTH);
         // A single failure must be visible beside thousands.
         let height = scaled(*count, top, FAILURES.height).max(2);
         format!(
@@ -171,10 +175,11 @@ fn bars(numbers: &[u64], runs: u64) -> String {
         + &String::from_iter((0..).zip(&counts).filter(|(_, count)| 0 < **count).map(bar))
 }
 
-/// `firsts` has the first run of each cause and its position, in the order of the runs.
+/// Draws the step chart of causes. `firsts` holds each cause's first run and its index, sorted by run.
 fn steps(page: &SweepPage<'_>, firsts: &[(u64, usize)], shown: usize) -> String {
-    let (runs, top) = (page.summary.tally.runs, firsts.len() as u64);
-    // A run takes a part of the axis, and this is its middle.
+    let runs = page.summary.tally.runs;
+    let top = firsts.len() as u64;
+    // Each run covers a segment of the axis, and its point is in the middle of that segment.
     let point = |(count, (run, _)): (u64, &(u64, usize))| {
         (scaled(2 * run - 1, 2 * runs, WIDTH), CAUSES.y(count, top))
     };
@@ -184,10 +189,13 @@ fn steps(page: &SweepPage<'_>, firsts: &[(u64, usize)], shown: usize) -> String 
     let dot = |((x, y), (run, position)): (&(u64, u64), &(u64, usize))| {
         let x = percent(*x);
         let title = page.causes[*position].title();
-        let (name, run, number) = (Text(&title, NAME_MAX), grouped(*run), position + 1);
-        let (radius, label) = match firsts.len() <= NUMBERED_MAX {
-            true => (8, format!("<text x=\"{x}\" y=\"{}\">{number}</text>", y + 4)),
-            false => (3, String::new()),
+        let name = Text(&title, NAME_MAX);
+        let run = grouped(*run);
+        let number = position + 1;
+        let (radius, label) = if firsts.len() <= NUMBERED_MAX {
+            (8, format!("<text x=\"{x}\" y=\"{}\">{number}</text>", y + 4))
+        } else {
+            (3, String::new())
         };
         format!(
             "<a href=\"#cause-{number}\"><title>{number}. {name}, first in run {run}</title>\

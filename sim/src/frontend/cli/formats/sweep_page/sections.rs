@@ -1,4 +1,4 @@
-//! Lays out any section for a page.
+//! Renders a report [`Section`] as HTML, within a limit on the size of the page.
 
 use super::markup::{LINE_MAX, NAME_MAX, Prose, REPORT_MAX, Text, class_of, command, labelled, list_within};
 use crate::base::short_text::grouped;
@@ -6,13 +6,13 @@ use crate::frontend::cli::description::{
     Block, Cell, Column, Content, Item, Medium, Notation, Problem, Section, Table,
 };
 
-/// What all lists and tables of a page may take together.
+/// The total size that the lists and tables of a page may have.
 const BYTES_MAX: usize = 2_000_000;
 
-/// What a list may take even when that is used up.
+/// The size that a list may have even after that total is used up.
 const LIST_BYTES_MIN: usize = 10_000;
 
-/// The sections of one page, which share its room.
+/// Renders the sections of one page, and tracks how much of its size limit is left.
 pub(super) struct Sections {
     bytes_left: usize,
 }

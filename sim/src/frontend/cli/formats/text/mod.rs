@@ -1,5 +1,5 @@
-//! Lays out any section for a terminal. Sentences and counts are wrapped at 80 columns. Commands, and lines that a user may search
-//! for, are not.
+//! Lays out a report [`Section`] as text for a terminal. Sentences and counts are wrapped at 80 columns. Commands are
+//! not, and neither are lines that a user may search for.
 
 mod table;
 
@@ -16,30 +16,30 @@ use std::io;
 
 const COLUMNS: usize = 80;
 
-/// How much deeper than its label the content of a block stands.
+/// How much further than its label a block's content is indented.
 const STEP: usize = 2;
 
 /// Indented rows of counts have labels of this width, so that their counts line up.
 const LABEL_WIDTH: usize = 10;
 
-/// The most characters of a name, or of another text that a user has chosen.
+/// The maximum length of a name, or of any other text that a user chose, in characters.
 const NAME_MAX: usize = 300;
 
 #[derive(Clone, Copy)]
 pub(crate) struct Layout {
     indent: usize,
-    /// The most entries of a list or table.
-    most: usize,
-    /// The option that shows the others.
+    /// The maximum number of entries to show in a list or table.
+    max_entries: usize,
+    /// The command-line option that shows all entries.
     option_for_all: &'static str,
 }
 
 impl Layout {
-    pub(crate) const WHOLE: Self = Self { indent: 0, most: usize::MAX, option_for_all: "" };
+    pub(crate) const WHOLE: Self = Self { indent: 0, max_entries: usize::MAX, option_for_all: "" };
     pub(crate) const INDENTED: Self = Self { indent: STEP, ..Self::WHOLE };
 
-    pub(crate) fn at_most(self, most: usize, option_for_all: &'static str) -> Self {
-        Self { most, option_for_all, ..self }
+    pub(crate) fn at_most(self, max_entries: usize, option_for_all: &'static str) -> Self {
+        Self { max_entries, option_for_all, ..self }
     }
 
     pub(crate) fn print(self, output: &mut Output, section: &Section) -> io::Result<()> {
@@ -93,9 +93,9 @@ impl Layout {
         " ".repeat(self.indent)
     }
 
-    /// The entries that are shown, and the words about the others.
+    /// The entries to show and, if there are more, a note that says how many.
     fn first<T>(self, entries: &[T]) -> (&[T], Option<String>) {
-        let (shown, others) = entries.split_at(entries.len().min(self.most));
+        let (shown, others) = entries.split_at(entries.len().min(self.max_entries));
         let more = format!("and {} more (see {})", grouped(others.len() as u64), self.option_for_all);
         (shown, (!others.is_empty()).then_some(more))
     }
@@ -125,7 +125,7 @@ impl Layout {
         self.labelled(style, &label, entries.iter().map(String::as_str), self.indent + label.len() + 1)
     }
 
-    /// A label, and the pieces between which a line may break. Further lines begin with `indent` spaces.
+    /// Wraps a label followed by `pieces`, breaking lines only between pieces. Later lines begin with `indent` spaces.
     fn labelled<'a>(
         self,
         style: Style,
@@ -163,7 +163,7 @@ impl Layout {
         lines
     }
 
-    /// The rows of a table whose label stands for its headings.
+    /// The rows of a table without its headings, for a table that has a label instead.
     fn rows(self, table: &Table) -> Vec<String> {
         let (shown, more) = self.first(&table.rows);
         let lines = table::without_headings(table, shown).into_iter().chain(more);

@@ -5,7 +5,7 @@ use crate::base::short_text::printable;
 use crate::frontend::cli::description::{Cell, Column, Table};
 use crate::output::wrapping::columns_of;
 
-/// Names get so many columns even in a narrow terminal.
+/// The minimum width of the name column, even in a narrow terminal.
 const NAME_WIDTH_MIN: usize = 20;
 
 /// A table whose first column has names. A name that does not fit gets a line of its own.
@@ -19,14 +19,17 @@ pub(super) fn with_headings(table: &Table) -> Vec<String> {
     let room = columns.saturating_sub(figures[0].len() + 1).max(NAME_WIDTH_MIN);
     let names = rows.iter().map(|row| &row[0]);
     let width = names.clone().map(String::len).filter(|length| *length <= room).max().unwrap_or(0);
-    let line = |(name, figures): (&String, String)| match name.len() <= width {
-        true => format!("{name:width$} {figures}"),
-        false => format!("{name}\n{:width$} {figures}", ""),
+    let line = |(name, figures): (&String, String)| {
+        if name.len() <= width {
+            format!("{name:width$} {figures}")
+        } else {
+            format!("{name}\n{:width$} {figures}", "")
+        }
     };
     names.zip(figures).map(line).collect()
 }
 
-/// Some rows of a table without names.
+/// Lays out the given rows of a table that has no name column, without its headings.
 pub(super) fn without_headings(table: &Table, rows: &[Vec<Cell>]) -> Vec<String> {
     let rows = Vec::from_iter(rows.iter().map(|row| texts(row)));
     aligned(table, &rows).iter().map(|line| line[1..].trim_end().to_owned()).collect()

@@ -1,5 +1,5 @@
-//! The parts of a command line that decide which runs a sweep makes, and what it counts. They tell apart the sweeps that share one
-//! `--out`. Options that only affect the speed, the output or when to stop are not among them.
+//! The parts of a command line that decide which runs a sweep makes, and what it counts. They distinguish sweeps that
+//! share one `--out` folder. Options that only affect speed, output or when to stop are left out.
 
 use crate::base::short_text::printable;
 use crate::frontend::cli::arguments::{Arguments, CoverageKind, SweepArguments};
@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The most characters of an option in a message.
+/// The maximum length of an option in a message, in characters.
 const OPTION_MAX: usize = 200;
 
 /// How the command line selects the system under test.
@@ -18,20 +18,22 @@ pub(crate) struct TestedSystem {
     options: Vec<(&'static str, String)>,
 }
 
+/// The identity of a sweep, which names its progress file.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct SweepCommand {
-    /// Each option that is set, as the user would type it, by its name.
+    /// Maps the name of each option that is set to the option as the user would type it.
     options: BTreeMap<String, String>,
     shard: Option<Shard>,
 }
 
 impl TestedSystem {
-    /// `linked` is the system of this program.
+    /// `linked` is the system that is compiled into this program.
     pub(crate) fn of(linked: &Simulator, arguments: &Arguments) -> Self {
-        let [new, old] = [&arguments.system.system, &arguments.system.upgrade_from].map(Option::clone);
+        let new = &arguments.system.system;
+        let old = &arguments.system.upgrade_from;
         // A wrapper that builds the system may pass another path each time.
         let wrapper = std::env::var("SEAWORTHY_SYSTEM_COMMAND").ok().filter(|command| !command.is_empty());
-        let system = match (wrapper, &new) {
+        let system = match (wrapper, new) {
             (Some(wrapper), _) => wrapper,
             (None, Some(new)) => format!("--system {new}"),
             (None, None) => linked.system().name().to_owned(),
@@ -106,7 +108,8 @@ impl SweepCommand {
         format!("{:016x}", xxh3_64(&serde_json::to_vec(self).expect("the keys are text")))
     }
 
-    /// Phrases such as ``had `--runs 5` instead of `--runs 6` ``. Empty for another shard of the same sweep.
+    /// Describes how `other` differs, in phrases such as ``had `--runs 5` instead of `--runs 6` ``. The list is empty for
+    /// another shard of the same sweep.
     pub(super) fn differences_of(&self, other: &Self) -> Vec<String> {
         let names = BTreeSet::from_iter(self.options.keys().chain(other.options.keys()));
         let mut pairs = Vec::from_iter(
@@ -115,9 +118,8 @@ impl SweepCommand {
         if self.shard.map(Shard::count) != other.shard.map(Shard::count) {
             pairs.push([self, other].map(|it| it.shard.map(|shard| format!("--shard {shard}"))));
         }
-        let phrase = |pair: [Option<String>; 2]| match pair
-            .map(|text| text.map(|text| printable(&text, OPTION_MAX)))
-        {
+        let shorten = |text: Option<String>| text.map(|text| printable(&text, OPTION_MAX));
+        let phrase = |pair: [Option<String>; 2]| match pair.map(shorten) {
             [Some(ours), Some(theirs)] => Some(format!("had `{theirs}` instead of `{ours}`")),
             [None, Some(theirs)] => Some(format!("had `{theirs}`")),
             [Some(ours), None] => Some(format!("did not have `{ours}`")),

@@ -1,4 +1,4 @@
-//! The file with the progress of one command, and the lock that keeps two processes from writing it.
+//! Reads and writes a sweep's progress file, and holds the lock that keeps two processes from writing it.
 //!
 //! The file has two lines of JSON: a small [`Header`], which other sweeps read too, and the [`SavedSweep`].
 
@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The folder below `--out`. It is hidden, so that `seaworthy.out/*` matches only what it did without it.
+/// The folder for progress files, below `--out`. It is hidden, so that `seaworthy.out/*` doesn't match it.
 pub(crate) const PROGRESS_FOLDER: &str = ".progress";
 
 const EXTENSION: &str = "sweep";
@@ -33,7 +33,7 @@ const LOCK_PAUSE: Duration = Duration::from_millis(50);
 pub(crate) struct ProgressFile {
     path: PathBuf,
     command: SweepCommand,
-    /// The system releases the lock however the process ends.
+    /// The operating system releases the lock when the process ends, even if it is killed.
     lock: Option<File>,
     /// The folders that didn't exist before we took the lock, the innermost first.
     created_folders: Vec<PathBuf>,
@@ -93,7 +93,7 @@ impl ProgressFile {
         Error::Input(format!("cannot resume from {}: {why}", self.name()))
     }
 
-    /// A refusal that only starting from the beginning gets around.
+    /// Like [`Self::refusal`], for a problem whose only remedy is to start the sweep from the beginning.
     pub(super) fn dead_end(&self, why: &str) -> Error {
         self.refusal(&format!("{why}\nTo start from the beginning, leave out --resume or delete that file."))
     }
@@ -131,7 +131,7 @@ impl ProgressFile {
         header_at(&self.path)
     }
 
-    /// `None` if there is no file. The error calls the file "it".
+    /// Returns `None` if there is no file. The error message refers to the file as "it".
     pub(super) fn read(&self) -> Result<Option<SavedSweep>, String> {
         match fs::read(&self.path) {
             Ok(bytes) => parse(&bytes).map(Some),
@@ -187,7 +187,7 @@ impl ProgressFile {
 }
 
 impl Drop for ProgressFile {
-    /// Leaves nothing behind unless there is progress. Removing a folder fails if it contains anything.
+    /// Removes the lock file and any empty folders, unless progress was saved. `remove_dir` leaves non-empty folders alone.
     fn drop(&mut self) {
         if self.lock.is_some() && !self.path.exists() {
             let _ = fs::remove_file(self.path.with_extension("lock"));
@@ -204,7 +204,7 @@ impl Header {
     }
 }
 
-/// Such as `1,200 runs in 35s`.
+/// Describes an amount of progress, such as `1,200 runs in 35s`.
 pub(super) fn extent(runs: u64, wall_time: Duration) -> String {
     format!("{} in {}", counted(runs, "run"), short_duration(wall_time))
 }

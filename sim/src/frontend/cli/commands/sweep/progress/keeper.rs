@@ -19,10 +19,11 @@ const INTERVAL_MIN: Duration = Duration::from_secs(5);
 /// The file grows with the runs, so after a save we wait at least this many times as long as the save took.
 const PAUSE_IN_SAVES: u32 = 50;
 
-/// For tests: makes a sweep save after every so many runs, instead of by the clock.
+/// An environment variable for tests. It makes a sweep save after every N runs, instead of by the clock.
 const RUNS_PER_SAVE: &str = "SEAWORTHY_RUNS_PER_SAVE";
 
-/// We never delete progress that took this long. Keeping shorter progress too would leave a file for each edit of the system.
+/// We never delete progress that took at least this long. Keeping shorter progress too would leave a file behind for
+/// each edit of the system.
 const WORTH_KEEPING: Duration = Duration::from_secs(10 * 60);
 
 /// Returns the runs that are counted so far, or why they cannot be stored.
@@ -33,7 +34,7 @@ pub(crate) struct ProgressKeeper<'a> {
     setup: Setup,
     simulator: &'a Simulator,
     batches: &'a [Batch],
-    /// Whether the command has `--resume`, which keeps the progress of a complete sweep too.
+    /// Whether `--resume` was given, in which case the progress is kept even after the sweep completes.
     keeps_result: bool,
     next_save: Instant,
     runs_per_save: Option<NonZeroU64>,
@@ -58,9 +59,9 @@ pub(crate) enum Ending {
 enum Content {
     /// Nothing that `--resume` could use, or we have not looked yet.
     Nothing,
-    /// This many runs of an earlier sweep of the same system. We leave them in the file until we overtake them.
+    /// The file holds this many runs of an earlier sweep of the same system. We leave them until we overtake them.
     Ahead(u64),
-    /// This many runs of this sweep.
+    /// The file holds this many runs of this sweep.
     Own(u64),
 }
 
@@ -119,7 +120,8 @@ impl<'a> ProgressKeeper<'a> {
 
     /// Checks that one of the accepted runs still repeats. That may start a survey, so the observation must have begun.
     pub(crate) fn confirm(&self, runs: &StoredRuns) -> Result<(), Error> {
-        self.refuse_changes(runs.first_passed.as_ref().and_then(|run| self.change_in(run)).as_slice())?;
+        let change = runs.first_passed.as_ref().and_then(|run| self.change_in(run));
+        self.refuse_changes(change.as_slice())?;
         note(format_args!(
             "resuming after {}, {} failed",
             extent(runs.summary.runs(), runs.wall_time),
@@ -143,13 +145,15 @@ impl<'a> ProgressKeeper<'a> {
         self.file.dead_end("its runs do not belong to this sweep")
     }
 
-    /// Repeats one earlier run. That notices what no hash does, such as another environment, or a file that a command reads.
+    /// Repeats one earlier run, and describes the change if it differs. This catches what no hash does, such as a different
+    /// environment, or a changed file that a command reads.
     fn change_in(&self, PassedRun { argument, seed, fingerprint }: &PassedRun) -> Option<String> {
-        // The hashes cover all that a system file's programs read, and any new log in a folder that they list would change the run.
+        // A system file needs no repetition, because the hashes cover everything that its programs read. It could also
+        // differ for no good reason, since a new log in a folder that they list would change the run.
         if self.simulator.system().is_file() {
             return None;
         }
-        // The runs of such a system may differ in any case, and its executable has been compared.
+        // A system that shares state between runs may differ anyway, and its executable has already been compared.
         let source = source_in(self.batches, argument).filter(|_| !shares_state(self.simulator))?;
         let outcome = run_seed(source, *seed, None, &|scenario, seed| self.simulator.run(scenario, seed));
         let is_same = matches!(&outcome, Outcome::Finished(report) if report.fingerprint == fingerprint.0 && !report.fails());
@@ -171,7 +175,8 @@ impl<'a> ProgressKeeper<'a> {
         }
     }
 
-    /// Only the first call counts. A complete sweep is saved too if it is a long one, because its report can take minutes.
+    /// Saves the final progress. Later calls do nothing. A long sweep is saved even if it is complete, because its report
+    /// can take minutes.
     pub(crate) fn save_last(&mut self, ending: Ending, snapshot: Snapshot<'_>) {
         if self.ending.is_none() {
             self.ending = Some(ending);
@@ -181,7 +186,7 @@ impl<'a> ProgressKeeper<'a> {
         }
     }
 
-    /// For a sweep that needs no run, because it is empty or was complete when it was saved.
+    /// Marks a sweep as complete without any runs, because it is empty or was already complete when it was saved.
     pub(crate) fn note_nothing_left(&mut self, runs: u64) {
         self.ending = Some(Ending::Complete);
         if 0 < runs {
@@ -195,7 +200,7 @@ impl<'a> ProgressKeeper<'a> {
         let is_long = || self.file.header().is_some_and(|header| WORTH_KEEPING <= header.wall_time);
         let is_done = matches!((self.ending, self.content), (Some(Ending::Complete), Content::Own(_)));
         if is_done && !self.keeps_result && !is_interrupted() && !is_long() {
-            // A file that stays only takes up space.
+            // A leftover file only takes up space, so errors are ignored.
             let _ = self.file.remove();
         }
     }
@@ -216,7 +221,7 @@ impl<'a> ProgressKeeper<'a> {
         }
     }
 
-    /// A failure is reported once. We keep trying, because a full disk may get space again.
+    /// Saves the progress. Only the first error is reported, but we keep trying, because a full disk may be freed again.
     fn save(&mut self, snapshot: Snapshot<'_>) {
         self.next_save = Instant::now() + INTERVAL_MIN;
         if let Err(why) = self.try_to_save(snapshot)
@@ -262,16 +267,15 @@ impl<'a> ProgressKeeper<'a> {
         Ok(())
     }
 
-    /// A user who forgets `--resume` must not lose hours of runs.
+    /// Handles a progress file from an earlier sweep, so that a user who forgets `--resume` doesn't lose hours of runs.
     fn protect_earlier_progress(&mut self, own: &StoredRuns) -> Result<(), String> {
         let fits = |saved: &SavedSweep| {
-            let firsts = saved.runs.first_passed.as_ref().zip(own.first_passed.as_ref());
-            // After an upgrade, the same system may begin with another run.
+            let first_runs = saved.runs.first_passed.as_ref().zip(own.first_passed.as_ref());
+            let starts_alike = first_runs.is_none_or(|(theirs, ours)| theirs == ours);
+            // After an upgrade, the same system may begin with a different run.
             let has_upgrade = saved.other_version.is_some() || saved.runs.summary.has_earlier_versions();
-            (has_upgrade
-                || self.simulator.system().is_file()
-                || firsts.is_none_or(|(theirs, ours)| theirs == ours))
-                && self.changes_since(saved).is_empty()
+            let may_start_differently = has_upgrade || self.simulator.system().is_file();
+            (starts_alike || may_start_differently) && self.changes_since(saved).is_empty()
         };
         match (self.file.read(), self.file.header()) {
             (Ok(None), _) => {}

@@ -1,4 +1,4 @@
-//! Reads the hashes in the progress that 0.1.7 saved.
+//! Converts the file hashes in a progress file from version 0.1.7 to the current form, so that its sweep can be resumed.
 
 use crate::files::tested::{FileState, TestedProgram, hash};
 use crate::scenarios::SystemDescription;
@@ -14,7 +14,7 @@ pub(super) struct OldFiles {
 }
 
 impl OldFiles {
-    /// That version stored no [parts](TestedProgram::parts), so today's stand in for them. Their files are in the list.
+    /// Version 0.1.7 stored no [parts](TestedProgram::parts), so we use the current ones. Their files are in the list anyway.
     pub(super) fn into_programs(self, system: &SystemDescription) -> Vec<TestedProgram> {
         let mut programs = tested_programs(system);
         programs.iter_mut().for_each(|program| program.files.clear());

@@ -1,5 +1,5 @@
-//! Everything besides its command that a sweep's runs depend on. If any of it changes, the earlier runs say nothing about the system
-//! that is tested now.
+//! Everything that a sweep's runs depend on, other than its command line. If any of it changes, the saved runs say
+//! nothing about the system that is being tested now, so the sweep can't be resumed.
 
 use super::old_files::OldFiles;
 use crate::base::time::Span;
@@ -29,7 +29,7 @@ pub(crate) struct Setup {
 /// The limits with which a sweep first started. They decide its default seeds, which must stay the same when it is resumed.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Budget {
-    /// Whether it had `--for` or `--runs`.
+    /// Whether the sweep was started with `--for` or `--runs`.
     pub(crate) is_set: bool,
     pub(crate) time_limit: Option<Span>,
 }
@@ -84,7 +84,8 @@ impl Setup {
     fn changes_of_scenarios(&self, earlier: &Self) -> Vec<String> {
         let arguments =
             |setup: &Self| BTreeSet::from_iter(setup.batches.iter().map(|batch| batch.argument.clone()));
-        let [now, before] = [self, earlier].map(arguments);
+        let now = arguments(self);
+        let before = arguments(earlier);
         let differing =
             self.batches.iter().filter(|batch| !earlier.batches.contains(batch)).map(|batch| &batch.argument);
         let mut lines = Vec::new();
