@@ -1,4 +1,4 @@
-//! What a scenario needs to know about the commands of an application.
+//! The [`CommandText`] trait, through which scenario code validates and adapts commands without knowing the application.
 
 /// The commands of an application, as text.
 pub trait CommandText: Send + Sync {

@@ -1,4 +1,4 @@
-//! Checks the expectations of a scenario, and explains those that do not hold.
+//! Checks a scenario's expectations against the state of a run, and explains any that don't hold.
 #![doc(hidden)]
 use serde::{Deserialize, Serialize};
 
@@ -37,7 +37,7 @@ pub struct RunState<'a> {
 pub struct Missed {
     /// What was expected, and what was found instead.
     pub text: String,
-    /// Files store this beside the text.
+    /// Saved files store the evidence in a separate field, next to the text.
     #[doc(hidden)]
     #[serde(skip)]
     pub evidence: Box<Evidence>,
@@ -45,12 +45,13 @@ pub struct Missed {
 
 impl Missed {
     pub(crate) fn new(expected: impl Into<Sentence>, found: impl Into<Sentence>) -> Self {
-        let (expected, found) = (expected.into(), found.into());
+        let expected = expected.into();
+        let found = found.into();
         let whole = Self::whole(format!("expected {expected}").about(&[&expected, &found]));
         Self { text: format!("{}; {found}", whole.text), ..whole }
     }
 
-    /// For a sentence that has no separate part for what was found.
+    /// Creates a miss from a single sentence, without a separate part for what was found.
     pub(crate) fn whole(Sentence { text, subjects }: Sentence) -> Self {
         Self {
             evidence: Box::new(Evidence {
@@ -80,12 +81,12 @@ pub(crate) fn check(predicate: &Predicate, state: &RunState<'_>) -> Result<(), M
         Predicate::VotedFor { node, candidate } => voted_for(*node, *candidate, state),
         Predicate::TermAtMost(most) => {
             let highest = state.running().max_by_key(|view| view.term);
-            let right = highest.is_none_or(|view| view.term.0 <= *most);
-            verdict(right, || format!("no running node's term above {most}"), || state.roles())
+            let is_met = highest.is_none_or(|view| view.term.0 <= *most);
+            require(is_met, || format!("no running node's term above {most}"), || state.roles())
         }
         Predicate::TermAtLeast(least) => {
-            let right = state.running().any(|view| *least <= view.term.0);
-            verdict(right, || format!("a running node in term {least} or above"), || state.roles())
+            let is_met = state.running().any(|view| *least <= view.term.0);
+            require(is_met, || format!("a running node in term {least} or above"), || state.roles())
         }
         Predicate::ElectionsAtMost(most) => at_most(*most, "number of elections", state.elections),
         Predicate::ElectionsAtLeast(least) => at_least(*least, "number of elections", state.elections),
@@ -101,14 +102,14 @@ pub(crate) fn check(predicate: &Predicate, state: &RunState<'_>) -> Result<(), M
         Predicate::AnsweredAtLeast(least) => at_least(*least, "number of answers", state.answered),
         Predicate::AnsweredAtMost(most) => at_most(*most, "number of answers", state.answered),
         Predicate::Answered { client, with } => answered(*client, with, state),
-        // The world has checked these at every step, and would have stopped.
+        // The world checks these at every step, and would already have stopped the run.
         Predicate::AnsweredWithin(_) | Predicate::LeaderlessAtMost(_) => Ok(()),
         Predicate::Marked(_) | Predicate::Delivered(_) | Predicate::InstalledSnapshot(_) => {
             Err(Missed::whole("only the world knows what has occurred in a run".into()))
         }
         Predicate::Violated(property) => {
             let found = || state.violated.map_or("nothing is".to_owned(), |found| format!("{found} is"));
-            verdict(state.violated == Some(*property), || format!("{property} to be violated"), found)
+            require(state.violated == Some(*property), || format!("{property} to be violated"), found)
         }
     }
 }
@@ -118,7 +119,7 @@ impl RunState<'_> {
         self.nodes.iter().filter(|(up, _)| *up).map(|(_, view)| *view)
     }
 
-    /// The node of this number, if it runs.
+    /// The view of the node with this number, or the reason why there is none.
     fn node(&self, number: u64) -> Result<&View, String> {
         let found = self.nodes.iter().find(|(_, view)| view.node.get() == number);
         match found {
@@ -133,8 +134,8 @@ impl RunState<'_> {
         self.running().filter(|view| view.role == Role::Leader).max_by_key(|view| view.term)
     }
 
-    /// The running members of the cluster, by the configuration of the leader, or without a leader by that of the node
-    /// with the newest log.
+    /// The running members of the cluster, according to the leader's configuration. Without a leader, we use the
+    /// configuration of the node with the newest log.
     fn members(&self) -> impl Iterator<Item = &View> {
         let reference = self.leader().or_else(|| self.running().max_by_key(|view| view.last));
         let member =
@@ -149,39 +150,40 @@ impl RunState<'_> {
 
     /// Every node and its role: `n1@3 leader, n2@3 follower, n3 down`.
     fn roles(&self) -> Sentence {
-        let (mut words, mut subjects) = (String::new(), Subjects::default());
+        let mut words = String::new();
+        let mut subjects = Subjects::default();
         for (position, (up, view)) in self.nodes.iter().enumerate() {
             let comma = if position > 0 { ", " } else { "" };
             let node = view.node;
             subjects.add(&[&node, &up.then_some((node, view.term))]);
-            if *up {
+            let written = if *up {
                 write!(words, "{comma}{node}@{} {}", view.term, view.role.name())
             } else {
                 write!(words, "{comma}{node} down")
-            }
-            .expect("a string takes all text");
+            };
+            written.expect("a string takes all text");
         }
         words.about(&[&subjects])
     }
 }
 
-/// What is expected where replicas must differ.
+/// The text for an expectation of `converged: false`.
 const NOT_CONVERGED: &str = "replicas that have not converged";
 
 fn leader_exists(wanted: bool, state: &RunState<'_>) -> Result<(), Missed> {
     let newest = state.running().map(|view| view.term).max();
     let found = state.running().any(|view| view.role == Role::Leader && Some(view.term) == newest);
     let expected = if wanted { "a leader of the newest term" } else { "no leader of the newest term" };
-    verdict(found == wanted, || expected.to_owned(), || state.roles())
+    require(found == wanted, || expected.to_owned(), || state.roles())
 }
 
 fn role(node: u64, leads: bool, state: &RunState<'_>) -> Result<(), Missed> {
     let expected =
         || format!("n{node} {}to lead", if leads { "" } else { "not " }).about(&[&NodeId::try_new(node)]);
     match state.node(node) {
-        Ok(view) => verdict((view.role == Role::Leader) == leads, expected, || state.roles()),
-        // A node that is down is no leader.
-        Err(why) => verdict(!leads, expected, || why),
+        Ok(view) => require((view.role == Role::Leader) == leads, expected, || state.roles()),
+        // A node that is down is not a leader.
+        Err(why) => require(!leads, expected, || why),
     }
 }
 
@@ -191,19 +193,19 @@ fn voted_for(node: u64, candidate: u64, state: &RunState<'_>) -> Result<(), Miss
             .about(&[&NodeId::try_new(node), &NodeId::try_new(candidate)])
     };
     match state.node(node) {
-        Ok(view) => verdict(view.vote.is_some_and(|vote| vote.get() == candidate), expected, || {
+        Ok(view) => require(view.vote.is_some_and(|vote| vote.get() == candidate), expected, || {
             let vote = view.vote.map_or("has not voted".to_owned(), |vote| format!("voted for {vote}"));
             format!("n{node}@{} {vote}", view.term).about(&[&(view.node, view.term), &view.vote])
         }),
-        Err(why) => verdict(false, expected, || why),
+        Err(why) => require(false, expected, || why),
     }
 }
 
 fn log(node: u64, terms: &[u64], state: &RunState<'_>) -> Result<(), Missed> {
     let found = NodeId::try_new(node).map(|node| (state.log_terms)(node)).unwrap_or_default();
-    let right = found.iter().map(|term| term.0).eq(terms.iter().copied());
-    verdict(
-        right,
+    let is_met = found.iter().map(|term| term.0).eq(terms.iter().copied());
+    require(
+        is_met,
         || format!("n{node}'s log of terms {terms:?}").about(&[&NodeId::try_new(node)]),
         || format!("it is {found:?}"),
     )
@@ -212,47 +214,44 @@ fn log(node: u64, terms: &[u64], state: &RunState<'_>) -> Result<(), Missed> {
 fn converged(wanted: bool, state: &RunState<'_>) -> Result<(), Missed> {
     let members: Vec<&View> = state.members().collect();
     let Some(first) = members.first() else {
-        return verdict(wanted, || NOT_CONVERGED.to_owned(), || "no member runs".to_owned());
+        return require(wanted, || NOT_CONVERGED.to_owned(), || "no member runs".to_owned());
     };
-    // Equal last entries stand for equal logs (Raft §5.3).
+    // If two logs end in the same entry, they are identical (Raft §5.3).
     let equal = |view: &&View| {
         view.applied == view.last.index && (view.last, view.state_hash) == (first.last, first.state_hash)
     };
     let expected = if wanted { "equal logs, all applied" } else { NOT_CONVERGED };
-    verdict(
-        members.iter().all(equal) == wanted,
-        || expected.to_owned(),
-        || {
-            let word = |view: &&View| match (view.term, view.last.term) {
-                (Term::ZERO, Term::ZERO) => {
-                    format!("{} has applied {}", view.node, entry_count(view.applied.0))
-                }
-                _ => format!("{} ends at {}, applied {}", view.node, view.last, view.applied),
-            };
-            let mut subjects = Subjects::default();
-            members.iter().for_each(|view| {
-                subjects.add(&[&view.node, &(view.last.term != Term::ZERO).then_some(view.last)])
-            });
-            members.iter().map(word).collect::<Vec<_>>().join(", ").about(&[&subjects])
-        },
-    )
+    require(members.iter().all(equal) == wanted, || expected.to_owned(), || progress_of(&members))
 }
 
-/// Checks that `of` gives exactly the nodes `wanted` for the leader's configuration, which must be committed and not
-/// joint.
+/// Says how far each member's log reaches, and how much of it is applied.
+fn progress_of(members: &[&View]) -> Sentence {
+    let describe = |view: &&View| match (view.term, view.last.term) {
+        (Term::ZERO, Term::ZERO) => format!("{} has applied {}", view.node, entry_count(view.applied.0)),
+        _ => format!("{} ends at {}, applied {}", view.node, view.last, view.applied),
+    };
+    let mut subjects = Subjects::default();
+    for view in members {
+        subjects.add(&[&view.node, &(view.last.term != Term::ZERO).then_some(view.last)]);
+    }
+    members.iter().map(describe).collect::<Vec<_>>().join(", ").about(&[&subjects])
+}
+
+/// Checks that `select` returns exactly the `wanted` nodes from the leader's configuration, which must be committed and
+/// not joint.
 fn membership(
     what: &str,
     wanted: &[u64],
     state: &RunState<'_>,
-    of: impl Fn(&Membership) -> &[NodeId],
+    select: impl Fn(&Membership) -> &[NodeId],
 ) -> Result<(), Missed> {
     let expected = || format!("the {what} to be {wanted:?}");
-    let Some(view) = state.leader() else { return verdict(false, expected, || state.roles()) };
+    let Some(view) = state.leader() else { return require(false, expected, || state.roles()) };
     let mut wanted = wanted.to_vec();
     wanted.sort_shared();
-    let found: Vec<u64> = of(&view.membership).iter().map(|node| node.get()).collect();
+    let found: Vec<u64> = select(&view.membership).iter().map(|node| node.get()).collect();
     let settled = view.membership_index <= view.commit && !view.membership.is_joint();
-    verdict(settled && found == wanted, expected, || {
+    require(settled && found == wanted, expected, || {
         format!("they are {found:?}{}", if settled { "" } else { ", in a change that is not complete" })
     })
 }
@@ -265,9 +264,9 @@ fn snapshot(node: u64, entries: u64, state: &RunState<'_>) -> Result<(), Missed>
     match state.node(node) {
         Ok(view) => {
             let found = view.snapshot.map_or(0, |last| last.index.0);
-            verdict(entries <= found, expected, || format!("it reaches {found}"))
+            require(entries <= found, expected, || format!("it reaches {found}"))
         }
-        Err(why) => verdict(false, expected, || why),
+        Err(why) => require(false, expected, || why),
     }
 }
 
@@ -279,27 +278,27 @@ fn answered(client: u32, with: &str, state: &RunState<'_>) -> Result<(), Missed>
         Some(Completion::Failed) => "(failed)".to_owned(),
         None => {
             let found = || format!("no operation of client {client} has ended");
-            return verdict(false, expected, found);
+            return require(false, expected, found);
         }
     };
-    verdict(found == with, expected, || format!("it was {}", in_one_line(&found)).about(&[&Quoted(&found)]))
+    require(found == with, expected, || format!("it was {}", in_one_line(&found)).about(&[&Quoted(&found)]))
 }
 
 fn at_least(least: u64, what: &str, found: u64) -> Result<(), Missed> {
-    verdict(least <= found, || format!("the {what} to be at least {least}"), || format!("it is {found}"))
+    require(least <= found, || format!("the {what} to be at least {least}"), || format!("it is {found}"))
 }
 
 fn at_most(most: u64, what: &str, found: u64) -> Result<(), Missed> {
-    verdict(found <= most, || format!("the {what} to be at most {most}"), || format!("it is {found}"))
+    require(found <= most, || format!("the {what} to be at most {most}"), || format!("it is {found}"))
 }
 
-/// An error with both texts, unless `right`.
-fn verdict<E: Into<Sentence>, F: Into<Sentence>>(
-    right: bool,
+/// Unless `is_met`, returns an error that says what was expected and what was found.
+fn require<E: Into<Sentence>, F: Into<Sentence>>(
+    is_met: bool,
     expected: impl FnOnce() -> E,
     found: impl FnOnce() -> F,
 ) -> Result<(), Missed> {
-    if right { Ok(()) } else { Err(Missed::new(expected(), found())) }
+    if is_met { Ok(()) } else { Err(Missed::new(expected(), found())) }
 }
 
 #[cfg(test)]

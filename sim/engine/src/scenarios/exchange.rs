@@ -1,19 +1,20 @@
-//! An exchange: what the node that has opened a connection sends, and what it gets back.
+//! Describes an exchange between two services: one request on a TCP connection, and its reply. The
+//! `interrupt_exchange` action injects its faults into exchanges.
 
 use super::model::ExchangeFault;
 use crate::base::time::{Span, Time};
 use seaworthy_core::types::NodeId;
 
-/// The first bytes of a request and of a reply that are kept.
+/// How many bytes are kept from the start of each request and reply.
 pub const KEPT_BYTES: usize = 256;
 
-/// The most bytes in the text of a request.
+/// The maximum size of a request's `text`.
 pub const TEXT_BYTES: usize = 16 << 10;
 
 /// After a pause of this length, further data is a new request, even if the last one got no reply.
 pub const REQUEST_GAP: Span = Span::millis(50);
 
-/// If a service repeats a call for one request, as in a loop, this many repetitions are told apart.
+/// If a service repeats a call while it handles one request, as in a loop, we distinguish at most this many repetitions.
 pub const REPETITIONS_MAX: u32 = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,10 +23,10 @@ pub struct Exchange {
     pub number: u64,
     pub caller: NodeId,
     pub callee: NodeId,
-    /// When its request has arrived.
+    /// When the request arrived.
     pub at: Time,
     pub request: Vec<u8>,
-    /// The request before it on its connection.
+    /// The previous request on the same connection.
     pub previous: Vec<u8>,
     /// The statements that the request executes or commits if it `is_decoded`, and otherwise its first bytes.
     pub text: Vec<u8>,
@@ -35,14 +36,14 @@ pub struct Exchange {
     /// The request that the caller was handling. `None` for background work.
     pub cause: Option<Cause>,
     pub reply: Vec<u8>,
-    /// When the first packet of its reply has arrived, and the bytes of that.
+    /// When the first packet of the reply arrived, and its size in bytes.
     pub replied: Option<(Time, usize)>,
-    /// When its connection has ended, or has gone on with another request.
+    /// When the connection closed, or moved on to another request.
     pub closed_at: Option<Time>,
     pub interruption: Option<(Time, ExchangeFault)>,
 }
 
-/// What a request does to the callee's data, from the least to the most.
+/// What a request does to the callee's data. The variants are ordered from the smallest effect to the largest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Effect {
     /// The request executes nothing, as when it prepares a statement.
@@ -56,11 +57,12 @@ pub enum Effect {
     Write,
 }
 
+/// The incoming request that made a service send a request of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cause {
     /// The number of the exchange that brought the request.
     pub exchange: u64,
-    /// Such as `POST /orders`. `None` if the request is not text.
+    /// The kind of request, such as `POST /orders`. `None` if the request is not text.
     pub kind: Option<String>,
 }
 
@@ -73,7 +75,7 @@ impl Exchange {
     }
 }
 
-/// The runs of letters, digits and underscores.
+/// Splits `data` into words, which are runs of letters, digits and underscores.
 pub fn words(data: &[u8]) -> impl Iterator<Item = &[u8]> {
     data.split(|byte| !byte.is_ascii_alphanumeric() && *byte != b'_').filter(|word| !word.is_empty())
 }

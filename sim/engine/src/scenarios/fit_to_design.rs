@@ -1,10 +1,12 @@
-//! What the design of a system changes in a scenario, and which claims need another design.
+//! Adapts a scenario to a system's design, such as its fixed timeouts, and detects scenarios whose claim only holds for a
+//! different design.
 
 use super::model::{Action, Cluster, HoldsFor, Liveness, Predicate, Scenario};
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::declaration::Declaration;
 use crate::base::design::{DeclaredDesign, Timeouts};
 use crate::base::quorums::Quorum;
+use crate::base::time::Span;
 use std::borrow::Cow;
 
 impl Cluster {
@@ -31,7 +33,7 @@ impl Cluster {
 }
 
 impl DeclaredDesign {
-    /// A scenario with the settings that the system really has. The times of its events stay.
+    /// Returns the scenario with the settings that the system really has. The times of its events don't change.
     pub fn in_force<'a>(&self, scenario: &'a Scenario) -> Cow<'a, Scenario> {
         let mut scenario = Cow::Borrowed(scenario);
         if self.overrides_features_of(&scenario.cluster) {
@@ -39,6 +41,8 @@ impl DeclaredDesign {
         }
         if let Some(own) = self.timeouts.filter(|own| *own != scenario.cluster.timeouts()) {
             let Scenario { cluster, liveness, .. } = scenario.to_mut();
+            // If the system's elections are slower, it needs more time to recover. But a time that was chosen for the
+            // default timeouts, and is not the usual one, stays exact.
             if let Some(within) = &mut liveness.within
                 && (*within == Liveness::USUAL_WITHIN || cluster.timeouts() != Cluster::default().timeouts())
                 && cluster.election_timeout_max < own.election_max
@@ -51,7 +55,7 @@ impl DeclaredDesign {
         scenario
     }
 
-    /// Scales a scenario that was written or drawn for any timeouts to those of the system.
+    /// Scales a scenario that was written or generated for other timeouts, so that it fits the system's.
     pub fn scale(&self, scenario: &mut Scenario) {
         if let Some(own) = self.timeouts {
             scenario.scale_to(own.election_min);
@@ -63,8 +67,9 @@ impl DeclaredDesign {
     pub fn shape(&self, cluster: &mut Cluster) {
         self.switch_features_on(cluster);
         if let Some(own) = self.timeouts {
-            [cluster.heartbeat_interval, cluster.election_timeout_max] = [own.heartbeat, own.election_max]
-                .map(|span| span.scaled(own.election_min, cluster.election_timeout_min));
+            let scale = |span: Span| span.scaled(own.election_min, cluster.election_timeout_min);
+            cluster.heartbeat_interval = scale(own.heartbeat);
+            cluster.election_timeout_max = scale(own.election_max);
         }
     }
 
@@ -75,41 +80,45 @@ impl DeclaredDesign {
 
     fn needs_pre_vote(&self, cluster: &Cluster) -> bool {
         self.always_on.contains(&Feature::PreVote)
-            || self.leases_need_pre_vote && cluster.lease_drift.is_some()
+            || (self.leases_need_pre_vote && cluster.lease_drift.is_some())
     }
 
     fn overrides_features_of(&self, cluster: &Cluster) -> bool {
-        !cluster.pre_vote && self.needs_pre_vote(cluster)
-            || !cluster.check_quorum && self.always_on.contains(&Feature::CheckQuorum)
+        (!cluster.pre_vote && self.needs_pre_vote(cluster))
+            || (!cluster.check_quorum && self.always_on.contains(&Feature::CheckQuorum))
     }
 }
 
 impl Declaration {
-    /// The declaration because of which the claim of a bundled scenario need not hold; `None` if it must.
+    /// The name of the design setting that excuses the system from a bundled scenario's claim. Returns `None` if the claim
+    /// must hold.
     pub fn conflict_with(&self, scenario: &Scenario) -> Option<&'static str> {
-        let (design, cluster) = (&self.design, &scenario.cluster);
+        let design = &self.design;
+        let cluster = &scenario.cluster;
         let has =
             |is_wanted: fn(&Action) -> bool| scenario.timeline.iter().any(|event| is_wanted(&event.action));
         let voters = cluster.nodes - cluster.learners.len() as u64;
-        let changes = scenario.liveness.recovery_check
+        let changes_members = scenario.liveness.recovery_check
             || has(|action| matches!(action, Action::ChangeMembership { .. }));
         let expected = scenario.expect.iter().filter_map(|expectation| match &expectation.that {
             Predicate::Voters(voters) => Some(voters.len() as u64),
             _ => None,
         });
-        let sizes = expected.fold(voters, u64::min)..=if changes { cluster.servers() } else { voters };
+        let fewest_voters = expected.fold(voters, u64::min);
+        let most_voters = if changes_members { cluster.servers() } else { voters };
+        let sizes = fewest_voters..=most_voters;
         if !sizes.clone().all(|size| self.supports_voters(size)) {
             return Some("cluster_sizes");
         }
-        // Properties are judged by the design. Only expectations can contradict it.
+        // The property checkers already take the design into account, so only expectations can contradict it.
         if scenario.expect.is_empty() || scenario.holds_for == Some(HoldsFor::AnySystem) {
             return None;
         }
         let has_majorities = |size: u64| {
-            [Quorum::Election, Quorum::Commit].map(|quorum| design.quorums.size(quorum, size as usize) as u64)
-                == [size / 2 + 1; 2]
+            let is_majority = |quorum| design.quorums.size(quorum, size as usize) as u64 == size / 2 + 1;
+            is_majority(Quorum::Election) && is_majority(Quorum::Commit)
         };
-        // Nodes that all campaign at once may elect any of them, at once, or several in a row.
+        // If all nodes campaign at boot, any of them may win immediately, and there may be several elections in a row.
         let needs_calm_start = has(|action| matches!(action, Action::Campaign(_)))
             || scenario.expect.iter().any(|expectation| match expectation.that {
                 Predicate::ElectionsAtMost(_) | Predicate::TermAtMost(_) => true,
@@ -132,10 +141,10 @@ impl Declaration {
     }
 }
 
-/// Whether a system with its `own` timeouts elects and keeps a leader as well as one with the `written` ones, once both have
-/// the same shortest timeout. In a narrow range, votes split more often.
+/// Whether a system with its `own` timeouts elects and keeps a leader as well as one with the `written` ones, after both
+/// are scaled to the same minimum election timeout. The range must not be too narrow, or votes would split more often.
 fn elects_as_soon(own: Timeouts, written: Timeouts) -> bool {
-    let [heartbeat, max] = [written.heartbeat, written.election_max]
-        .map(|span| span.scaled(written.election_min, own.election_min));
+    let heartbeat = written.heartbeat.scaled(written.election_min, own.election_min);
+    let max = written.election_max.scaled(written.election_min, own.election_min);
     own.heartbeat <= heartbeat && (own.election_min.0.midpoint(max.0)..=max.0).contains(&own.election_max.0)
 }

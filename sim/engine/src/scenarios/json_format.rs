@@ -5,7 +5,7 @@ use jsonc_parser::common::Ranged;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 use std::fmt::Write;
 
-/// The length of a line in characters, which only a single long value exceeds.
+/// The maximum length of a line, in characters. Only a single long value can exceed it.
 const WIDTH: usize = 100;
 
 /// Formats `json`, which must be valid. Keeps the order of fields. The result ends with a newline.
@@ -14,13 +14,13 @@ pub(super) fn format_json(json: &str) -> String {
     let tree = tree.expect("the caller has JSON").value.expect("the caller has a value");
     let mut text = String::new();
     // The outermost object always has one line per field.
-    open(&mut text, json, &tree, 0);
+    write_expanded(&mut text, json, &tree, 0);
     text.push('\n');
     text
 }
 
-/// `json` without the fields that have the same value in `defaults`, in the outermost object and in the objects
-/// directly in it.
+/// Removes the fields of `json` that have the same value in `defaults`. This applies to the outermost object, and to the
+/// objects directly inside it.
 pub(super) fn without_defaults(json: &str, defaults: &str) -> String {
     let parse = |json| parse_to_ast(json, &CollectOptions::default(), &ParseOptions::default());
     let tree = parse(json).expect("the caller has JSON").value.expect("the caller has a value");
@@ -28,7 +28,7 @@ pub(super) fn without_defaults(json: &str, defaults: &str) -> String {
     fields_without((json, &tree), (defaults, &other), true).expect("the caller has two objects")
 }
 
-/// An object without the fields that are equal in `other`; `None` if one of both is no object.
+/// Writes an object without the fields that are equal in `other`. Returns `None` if either value is not an object.
 fn fields_without(
     (json, value): (&str, &Value<'_>),
     (defaults, other): (&str, &Value<'_>),
@@ -43,26 +43,26 @@ fn fields_without(
             return None;
         }
         let inner = default.filter(|_| outermost);
-        let less = inner
+        let trimmed = inner
             .and_then(|default| fields_without((json, &property.value), (defaults, &default.value), false));
-        Some(format!("{name}: {}", less.unwrap_or(text)))
+        Some(format!("{name}: {}", trimmed.unwrap_or(text)))
     };
     Some(format!("{{{}}}", object.properties.iter().filter_map(field).collect::<Vec<_>>().join(",")))
 }
 
 /// Writes a value that starts at column `column` of a line indented by `indent`, on one line if it fits.
-fn put(text: &mut String, json: &str, value: &Value<'_>, indent: usize, column: usize) {
+fn write_value(text: &mut String, json: &str, value: &Value<'_>, indent: usize, column: usize) {
     let flat = flat(json, value);
     // One column is left for a comma.
     if column + flat.chars().count() < WIDTH {
         text.push_str(&flat);
     } else {
-        open(text, json, value, indent);
+        write_expanded(text, json, value, indent);
     }
 }
 
-/// Writes an object, or a list of objects or lists, with one element per line; other values on one line.
-fn open(text: &mut String, json: &str, value: &Value<'_>, indent: usize) {
+/// Writes an object, or a list of objects or lists, with one element per line. Any other value goes on one line.
+fn write_expanded(text: &mut String, json: &str, value: &Value<'_>, indent: usize) {
     let inner = indent + 2;
     let separate = |text: &mut String, position: usize| {
         text.push_str(if position > 0 { ",\n" } else { "\n" });
@@ -75,15 +75,15 @@ fn open(text: &mut String, json: &str, value: &Value<'_>, indent: usize) {
                 separate(text, position);
                 let name = property.name.text(json);
                 write!(text, "{name}: ").expect("a string takes all");
-                put(text, json, &property.value, inner, inner + name.chars().count() + 2);
+                write_value(text, json, &property.value, inner, inner + name.chars().count() + 2);
             }
             write!(text, "\n{:indent$}}}", "").expect("a string takes all");
         }
-        Value::Array(array) if array.elements.iter().any(nested) => {
+        Value::Array(array) if array.elements.iter().any(is_container) => {
             text.push('[');
             for (position, element) in array.elements.iter().enumerate() {
                 separate(text, position);
-                put(text, json, element, inner, inner);
+                write_value(text, json, element, inner, inner);
             }
             write!(text, "\n{:indent$}]", "").expect("a string takes all");
         }
@@ -91,7 +91,7 @@ fn open(text: &mut String, json: &str, value: &Value<'_>, indent: usize) {
     }
 }
 
-fn nested(value: &Value<'_>) -> bool {
+fn is_container(value: &Value<'_>) -> bool {
     matches!(value, Value::Object(_) | Value::Array(_))
 }
 

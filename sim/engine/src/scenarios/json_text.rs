@@ -1,21 +1,21 @@
-//! Commands and answers as JSON. A scenario holds each as text, whatever the application: a JSON string stands for its
-//! content, as in `"SET k v"` or `"Pop"`, and any other JSON value for its compact form.
+//! Converts commands and answers between JSON and the text that a scenario stores for any application. A JSON string
+//! becomes its content, as in `"SET k v"` or `"Pop"`, and any other JSON value becomes its compact form.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 use std::fmt::Debug;
 
-/// The text of a value; its `Debug` form if JSON cannot express it.
+/// Converts a value to text. It falls back to the `Debug` form if JSON can't express the value.
 pub fn write<T: Serialize + Debug>(value: &T) -> String {
     let text = serde_json::to_value(value).map(text_of).or_else(|_| serde_json::to_string(value));
     text.unwrap_or_else(|_| format!("{value:?}"))
 }
 
-/// Reads the text of a value.
+/// Parses a value from its text, first as the content of a JSON string, and then as JSON.
 pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
     serde_json::from_value(Value::from(text)).or_else(|as_string| {
-        // Serde would take a misspelt optional field for a missing one.
+        // Look for unknown fields first, because serde would treat a misspelled optional field as a missing one.
         let mut unknown = None;
         let _: Result<T, _> =
             serde_ignored::deserialize(&mut serde_json::Deserializer::from_str(text), |path| {
@@ -23,7 +23,9 @@ pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
                     unknown = Some(format!("unknown field `{key}`"));
                 }
             });
-        unknown.map_or(Ok(()), Err)?;
+        if let Some(message) = unknown {
+            return Err(message);
+        }
         serde_json::from_str(text).map_err(|as_json| {
             let message = if as_json.is_data() { as_json } else { as_string }.to_string();
             message.split(" at line ").next().unwrap_or(&message).to_owned()

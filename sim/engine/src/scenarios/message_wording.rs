@@ -1,4 +1,4 @@
-//! Text functions for diagnostics: quoting and listing names.
+//! Quotes, escapes and lists names for the diagnostics about scenario files.
 
 use crate::base::nearest_name::nearest;
 
@@ -24,12 +24,12 @@ pub fn quoted(text: &str) -> String {
     format!("`{}`", shown(text, 60))
 }
 
-/// "`a`, `b` or `c`".
+/// Lists names as "`a`, `b` or `c`".
 pub fn alternatives<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
     quoted_list(names, "or")
 }
 
-/// "`a`, `b` and `c`".
+/// Lists names as "`a`, `b` and `c`".
 pub fn all_of<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
     quoted_list(names, "and")
 }
@@ -43,12 +43,12 @@ fn quoted_list<'a>(names: impl IntoIterator<Item = &'a str>, conjunction: &str) 
     }
 }
 
-/// "1 node", "3 nodes".
+/// A number with its noun in the right form, such as "1 node" or "3 nodes".
 pub fn count(number: u64, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-/// The name that was probably meant by `name`, or else all names that were `seen`, which is a verb such as `sent`.
+/// Suggests the name that was probably meant by `name`, or else lists all `names`. `seen` is a verb such as `sent`.
 pub fn instead_of(name: &str, seen: &str, names: &[String]) -> String {
     const LISTED_MAX: usize = 20;
     let others = || names.iter().map(String::as_str).filter(|other| *other != name);

@@ -34,7 +34,7 @@ impl Scenario {
     /// The scenario as formatted JSON without fields that have their default value.
     pub fn to_short_json(&self) -> String {
         let mut defaults = Self::named("", "");
-        // The default is no workload, so that a workload with default values must still have a field.
+        // Compare with a workload without clients, so that a workload with all default values still appears in the file.
         let none = model::Workload { clients: 0, ..model::Workload::default() };
         defaults.workload = self.workload.as_ref().map(|_| none);
         if self.is_shrunk_or_kept() && self.liveness.check {

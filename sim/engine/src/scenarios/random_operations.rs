@@ -1,4 +1,4 @@
-//! Draws the operations of workloads, for the clients of a run and for the timeline of a random scenario.
+//! Generates random operations for a server's workloads, both for a run's clients and for a random scenario's timeline.
 
 use super::json_text;
 use super::model::{Action, Operations, TimelineEvent};
@@ -13,29 +13,54 @@ use std::ops::Range;
 const VALUES_OF_TIMELINE: Range<u64> = 1_000_000..2_000_000;
 const VALUES_OF_CLIENTS: Range<u64> = 2_000_000..10_000_000;
 
-/// The timeline of a shared start is filled by itself, so the rest of the timeline leaves these few values to it.
+/// The timeline of a shared start is filled separately, so the rest of the timeline leaves these few values to it.
 const VALUES_OF_START: Range<u64> = 1_000_000..1_000_500;
 
-/// The bytes of all large values of a workload. A server writes each several times, and its files have a limit.
+/// The total size of a workload's large values. A server writes each of them several times, and its files are limited.
 const BYTES_MAX: u64 = 24 << 20;
 
 /// Like `BYTES_MAX`, for the timeline's operations, which come in bursts.
 const BYTES_OF_TIMELINE_MAX: u64 = 2 << 20;
 
-/// A smaller value would be hardly more than its short form.
+/// The minimum size of a large value. A smaller one would hardly be longer than its short form.
 const SIZE_MIN: u64 = 32;
 
-/// After so many operations, other counters and lists are used. So answers stay short, and few unknown outcomes blur them.
+/// After this many operations, we switch to new counters and lists. That keeps answers short, and limits how many
+/// unknown outcomes can blur them.
 const GENERATION: u64 = 40;
 
-/// How long a subscriber or a consumer waits, unless it only takes what is there.
+/// How long a subscriber or a consumer waits for data, unless it only takes what is already there.
 pub const WAIT_MS: u32 = 300;
 
-/// How a generator begins the name of a key that no other write may use. A read of it stands for a read of what was updated last.
+/// The prefix with which a generator marks a key that no other write may use. A read of such a key becomes a read of a
+/// recently updated key.
 pub const COLD_KEY: &str = "cold";
 
-/// Such reads go through so many keys in turn.
+/// Reads of cold keys rotate through this many recently updated keys.
 const RECENT_KEYS: usize = 3;
+
+// The odds of the random choices. Each applies once in this many draws.
+
+/// A log client that has read before continues its subscription instead of starting a new one.
+const RECEIVE_ONE_IN: u64 = 3;
+/// An access of a transaction is an append, apart from the one that always is.
+const EXTRA_APPEND_ONE_IN: u64 = 3;
+/// An update of a log with tombstones tries to delete a key.
+const TOMBSTONE_ONE_IN: u64 = 2;
+/// A compare-and-set leaves its expected value for the next one, so that the two compete.
+const COMPETING_CAS_ONE_IN: u64 = 3;
+/// A value is a plain number although large values are enabled.
+const SMALL_VALUE_ONE_IN: u64 = 4;
+
+/// The maximum number of accesses in a read-only transaction, and in one that appends.
+const READS_PER_TRANSACTION_MAX: u64 = 3;
+const ACCESSES_PER_TRANSACTION_MAX: u64 = 4;
+/// The largest amount that one operation adds to a counter.
+const INCREMENT_MAX: u64 = 5;
+/// The sizes from which a ring of transactions draws its own.
+const RING_SIZES: [u64; 3] = [2, 2, 3];
+/// There is one lock for this many keys. A holder does several operations, so clients only compete if locks are few.
+const KEYS_PER_LOCK: u32 = 3;
 
 /// The random numbers of one client.
 pub struct Dice<'a>(pub &'a mut Randomness, pub Stream);
@@ -43,6 +68,10 @@ pub struct Dice<'a>(pub &'a mut Randomness, pub Stream);
 impl Dice<'_> {
     pub fn below(&mut self, bound: u64) -> u64 {
         self.0.below(self.1, bound)
+    }
+
+    fn one_in(&mut self, draws: u64) -> bool {
+        self.below(draws) == 0
     }
 
     pub fn any_of<'a, T>(&mut self, choices: &'a [T]) -> &'a T {
@@ -60,14 +89,14 @@ pub struct RandomOperations {
     count: u64,
     /// The value that each key was given last, unless it was deleted since.
     latest: BTreeMap<String, String>,
-    /// The keys that were written once.
+    /// The write-once keys so far, for each kind of workload.
     fresh: SortedMap<Kind, Vec<String>>,
     /// The transactions of a [ring](Self::ring) that are still to come.
     planned: Vec<Vec<Access>>,
 }
 
 impl RandomOperations {
-    /// `declared` is not empty.
+    /// Creates the generator for a run's clients. `declared` must not be empty.
     pub fn for_clients(declared: &[Workload], settings: &Operations) -> Self {
         let is_chosen =
             |it: &&Workload| settings.workloads.is_empty() || settings.workloads.contains(&it.kind);
@@ -84,53 +113,56 @@ impl RandomOperations {
         }
     }
 
-    /// Replaces each command of the key-value store on a timeline by an operation of the same sort.
+    /// Replaces each key-value command on a timeline with a workload operation of the same sort, such as a read or an update.
     pub fn fill(timeline: &mut [TimelineEvent], declared: &[Workload], settings: &Operations, seed: u64) {
-        let (values, used_values) = (VALUES_OF_TIMELINE, VALUES_OF_START.collect());
-        Self::fill_with(
-            Self { values, used_values, ..Self::for_clients(declared, settings) },
-            timeline,
-            seed,
-        );
+        let generator = Self {
+            values: VALUES_OF_TIMELINE,
+            used_values: VALUES_OF_START.collect(),
+            ..Self::for_clients(declared, settings)
+        };
+        generator.fill_timeline(timeline, seed);
     }
 
     /// Like `fill`, for the timeline of a shared start.
     pub fn fill_start(timeline: &mut [TimelineEvent], declared: &[Workload], seed: u64) {
         let settings = Operations { letter_keys: true, ..Operations::default() };
-        // A value that is taken gives way to the next one, so they are used from the bottom up.
+        // If a value is taken, `number` uses the next one, so a range of one value hands them out from the bottom up.
         let values = VALUES_OF_START.start..VALUES_OF_START.start + 1;
-        Self::fill_with(Self { values, ..Self::for_clients(declared, &settings) }, timeline, seed);
+        Self { values, ..Self::for_clients(declared, &settings) }.fill_timeline(timeline, seed);
     }
 
-    fn fill_with(mut all: Self, timeline: &mut [TimelineEvent], seed: u64) {
-        all.bytes_left = BYTES_OF_TIMELINE_MAX;
-        let (mut random, mut subscribers) = (Randomness::seeded(!seed), BTreeSet::new());
+    fn fill_timeline(mut self, timeline: &mut [TimelineEvent], seed: u64) {
+        self.bytes_left = BYTES_OF_TIMELINE_MAX;
+        let mut random = Randomness::seeded(!seed);
         let dice = &mut Dice(&mut random, Stream::Timeline);
-        // The reads of the keys that were updated, with the next one last.
+        let mut subscribers = BTreeSet::new();
+        // A read for each key that was updated. The read to use next is at the end.
         let mut recent: Vec<Command> = Vec::new();
         for event in timeline {
             let Action::Invoke { client, command, .. } = &mut event.action else { continue };
-            let Ok(of_store) = kv::Command::parse(command) else { continue };
-            let workload = all.any_workload(dice);
-            let drawn = match of_store {
-                kv::Command::Del { .. } => all.deletion(&workload, dice),
-                // Counters and lists hide no update, and a transaction needs rivals.
-                _ if !of_store.is_read()
-                    && of_store.key().starts_with(COLD_KEY.as_bytes())
-                    && matches!(workload.kind, Kind::Register | Kind::Log) =>
-                {
-                    all.harmless_update(&workload, dice)
+            let Ok(store_command) = kv::Command::parse(command) else { continue };
+            let workload = self.any_workload(dice);
+            let has_cold_key = || store_command.key().starts_with(COLD_KEY.as_bytes());
+            let drawn = if matches!(store_command, kv::Command::Del { .. }) {
+                self.deletion(&workload, dice)
+            } else if !store_command.is_read() {
+                // Other workloads need no cold keys: counters and lists hide no update, and a transaction needs rivals.
+                if has_cold_key() && matches!(workload.kind, Kind::Register | Kind::Log) {
+                    self.harmless_update(&workload, dice)
+                } else {
+                    self.update(&workload, dice)
                 }
-                _ if !of_store.is_read() => all.update(&workload, dice),
-                _ if workload.kind == Kind::Log && !subscribers.insert(*client) && dice.below(3) == 0 => {
-                    Self::receive(dice)
-                }
-                _ if of_store.key().starts_with(COLD_KEY.as_bytes()) && !recent.is_empty() => {
-                    let first = recent.len().saturating_sub(RECENT_KEYS);
-                    recent[first..].rotate_right(1);
-                    recent[first].clone()
-                }
-                _ => all.read(&workload, dice),
+            } else if workload.kind == Kind::Log
+                && !subscribers.insert(*client)
+                && dice.one_in(RECEIVE_ONE_IN)
+            {
+                Self::receive(dice)
+            } else if has_cold_key() && !recent.is_empty() {
+                let first = recent.len().saturating_sub(RECENT_KEYS);
+                recent[first..].rotate_right(1);
+                recent[first].clone()
+            } else {
+                self.read(&workload, dice)
             };
             if let Some(read) = read_of_update(&drawn) {
                 recent.retain(|other| *other != read);
@@ -141,8 +173,9 @@ impl RandomOperations {
     }
 
     pub fn change_settings(&mut self, declared: &[Workload], settings: &Operations) {
-        Self { workloads: self.workloads, settings: self.settings, .. } =
-            Self::for_clients(declared, settings);
+        let changed = Self::for_clients(declared, settings);
+        self.workloads = changed.workloads;
+        self.settings = changed.settings;
     }
 
     pub fn any_workload(&mut self, dice: &mut Dice<'_>) -> Workload {
@@ -150,16 +183,18 @@ impl RandomOperations {
         dice.any_of(&self.workloads).clone()
     }
 
-    /// An operation that shows data.
+    /// An operation that reads data, or an update if the workload has no such operation.
     pub fn read(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
         match workload.kind {
             Kind::Register => Command::Read { key: self.old_key(Kind::Register, dice) },
             Kind::Counter => Command::ReadCounter { key: self.current("counter", dice) },
             Kind::Transactions => {
-                let accesses = (0..=dice.below(3)).map(|_| Access::Read { key: self.current("list", dice) });
+                let length = 1 + dice.below(READS_PER_TRANSACTION_MAX);
+                let accesses = (0..length).map(|_| Access::Read { key: self.current("list", dice) });
                 Command::Transaction { accesses: accesses.collect() }
             }
             Kind::Log => {
+                // Most subscriptions start at the beginning. The others start at, before or beyond the end.
                 let from = match dice.below(if workload.options.starts_ahead { 6 } else { 5 }) {
                     0..3 => Start::First,
                     3 => Start::End(0),
@@ -184,46 +219,52 @@ impl RandomOperations {
         match workload.kind {
             Kind::Register => self.update_register(workload, dice),
             Kind::Counter => {
-                Command::Add { key: self.current("counter", dice), value: 1 + dice.below(5).cast_signed() }
+                let key = self.current("counter", dice);
+                Command::Add { key, value: 1 + dice.below(INCREMENT_MAX).cast_signed() }
             }
-            Kind::Transactions
-                if !self.planned.is_empty() || dice.0.chance(dice.1, self.settings.fresh_keys.get()) =>
-            {
+            Kind::Transactions if !self.planned.is_empty() || self.wants_fresh_key(dice) => {
                 if self.planned.is_empty() {
                     self.planned = self.ring(dice);
                 }
                 Command::Transaction { accesses: self.planned.remove(0) }
             }
             Kind::Transactions => {
-                let length = 1 + dice.below(4);
-                let append = dice.below(length);
-                let access =
-                    |position| match (self.current("list", dice), position == append || dice.below(3) == 0) {
-                        (key, true) => Access::Append { key, value: self.number(dice).to_string() },
-                        (key, false) => Access::Read { key },
-                    };
+                let length = 1 + dice.below(ACCESSES_PER_TRANSACTION_MAX);
+                let certain_append = dice.below(length);
+                let access = |position| {
+                    let key = self.current("list", dice);
+                    if position == certain_append || dice.one_in(EXTRA_APPEND_ONE_IN) {
+                        Access::Append { key, value: self.number(dice).to_string() }
+                    } else {
+                        Access::Read { key }
+                    }
+                };
                 Command::Transaction { accesses: (0..length).map(access).collect() }
             }
             Kind::Log => {
                 let key = self.old_key(Kind::Log, dice);
-                if workload.options.tombstones && dice.below(2) == 0 && self.latest.remove(&key).is_some() {
+                if workload.options.tombstones
+                    && dice.one_in(TOMBSTONE_ONE_IN)
+                    && self.latest.remove(&key).is_some()
+                {
                     return Command::Tombstone { key };
                 }
                 let (key, value) = self.write(Kind::Log, dice);
                 Command::Append { key, value }
             }
             Kind::Queue => Command::Put { value: self.value(dice) },
-            // A holder does several operations, so clients meet only if there are few locks.
             Kind::Lock => {
-                workload.acquire(format!("lock{}", 1 + dice.below(self.settings.keys.div_ceil(3).into())))
+                let locks = self.settings.keys.div_ceil(KEYS_PER_LOCK);
+                workload.acquire(format!("lock{}", 1 + dice.below(locks.into())))
             }
         }
     }
 
-    /// Transactions on new lists, each of which reads one and appends to the next. If they overlap, their dependencies can form a
-    /// cycle, which random accesses seldom do. Then one or two others only append, and so replace what the ring depends on.
+    /// Plans a ring of transactions on new lists, each of which reads one list and appends to the next. If they overlap, their
+    /// dependencies can form a cycle, which random accesses rarely do. One or two more transactions then only append, and so
+    /// replace what the ring depends on.
     fn ring(&mut self, dice: &mut Dice<'_>) -> Vec<Vec<Access>> {
-        let size = *dice.any_of(&[2, 2, 3]);
+        let size = *dice.any_of(&RING_SIZES);
         let lists = Vec::from_iter((0..size).map(|_| format!("list{}", self.number(dice))));
         let mut append = |key: &String, dice: &mut Dice<'_>| Access::Append {
             key: key.clone(),
@@ -256,7 +297,7 @@ impl RandomOperations {
         }
     }
 
-    /// The deletion of the oldest key that was written once. Any update, if there is none.
+    /// Deletes the oldest write-once key. If there is none, or the workload can't delete, this returns any update.
     pub(crate) fn deletion(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
         let mut keys = self.fresh.get(&workload.kind).into_iter().flatten();
         match (workload.kind, keys.find(|key| self.latest.remove(*key).is_some()).cloned()) {
@@ -267,6 +308,7 @@ impl RandomOperations {
     }
 
     fn update_register(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
+        // One update in six is a deletion, and one is a compare-and-set, if the workload has them.
         match dice.below(6) {
             4 if !workload.lacks("delete") => {
                 let key = self.old_key(Kind::Register, dice);
@@ -274,11 +316,12 @@ impl RandomOperations {
                 Command::Delete { key }
             }
             5 if !workload.lacks("cas") => {
-                let (key, to) = (self.shared_key(Kind::Register, dice), self.value(dice));
-                // Two clients that expect the same value compete for it.
-                let from = match dice.below(3) {
-                    0 => self.latest.get(&key).cloned(),
-                    _ => self.latest.insert(key.clone(), to.clone()),
+                let key = self.shared_key(Kind::Register, dice);
+                let to = self.value(dice);
+                let from = if dice.one_in(COMPETING_CAS_ONE_IN) {
+                    self.latest.get(&key).cloned()
+                } else {
+                    self.latest.insert(key.clone(), to.clone())
                 };
                 Command::Cas { key, from, to }
             }
@@ -292,7 +335,7 @@ impl RandomOperations {
     /// A key and its new value.
     fn write(&mut self, kind: Kind, dice: &mut Dice<'_>) -> (String, String) {
         let value = self.value(dice);
-        if dice.0.chance(dice.1, self.settings.fresh_keys.get()) {
+        if self.wants_fresh_key(dice) {
             return (self.fresh_key(kind, &value), value);
         }
         let key = self.shared_key(kind, dice);
@@ -300,7 +343,11 @@ impl RandomOperations {
         (key, value)
     }
 
-    /// A key for this value alone.
+    fn wants_fresh_key(&self, dice: &mut Dice<'_>) -> bool {
+        dice.0.chance(dice.1, self.settings.fresh_keys.get())
+    }
+
+    /// Creates and remembers a write-once key for this value.
     fn fresh_key(&mut self, kind: Kind, value: &str) -> String {
         let key = self.key_for(&format!("{}k", prefix(kind)), value);
         self.fresh.get_or_default(kind).push(key.clone());
@@ -308,7 +355,7 @@ impl RandomOperations {
         key
     }
 
-    /// A key that no other value gets.
+    /// A key that is derived from the value's digits, so that no other value gets it.
     fn key_for(&self, word: &str, value: &str) -> String {
         let digits = without_size(value).map_or(value, |(number, _)| number).bytes();
         let shift = if self.settings.letter_keys { b'a' - b'0' } else { 0 };
@@ -319,9 +366,9 @@ impl RandomOperations {
         format!("{}{}", prefix(kind), char::from(b'a' + dice.below(self.settings.keys.into()) as u8))
     }
 
-    /// A key that may have a value.
+    /// A key that may already have a value.
     fn old_key(&self, kind: Kind, dice: &mut Dice<'_>) -> String {
-        match self.fresh.get(&kind).filter(|_| dice.0.chance(dice.1, self.settings.fresh_keys.get())) {
+        match self.fresh.get(&kind).filter(|_| self.wants_fresh_key(dice)) {
             Some(keys) => dice.any_of(keys).clone(),
             None => self.shared_key(kind, dice),
         }
@@ -333,6 +380,7 @@ impl RandomOperations {
         format!("{word}{}", self.count / GENERATION * keys + dice.below(keys) + 1)
     }
 
+    /// A number that no other operation has used.
     fn number(&mut self, dice: &mut Dice<'_>) -> u64 {
         let mut number = self.values.start + dice.below(self.values.end - self.values.start);
         while !self.used_values.insert(number) {
@@ -342,11 +390,12 @@ impl RandomOperations {
     }
 
     fn value(&mut self, dice: &mut Dice<'_>) -> String {
-        let (number, most) = (self.number(dice), self.settings.value_size.min(self.bytes_left));
-        if most < SIZE_MIN || dice.below(4) == 0 {
+        let number = self.number(dice);
+        let size_max = self.settings.value_size.min(self.bytes_left);
+        if size_max < SIZE_MIN || dice.one_in(SMALL_VALUE_ONE_IN) {
             return number.to_string();
         }
-        let size = (most - dice.below(most / 2)).max(SIZE_MIN);
+        let size = (size_max - dice.below(size_max / 2)).max(SIZE_MIN);
         self.bytes_left -= size;
         with_size(number, size)
     }
@@ -363,7 +412,7 @@ fn read_of_update(command: &Command) -> Option<Command> {
     }
 }
 
-/// What keeps the keys of a log apart from those of registers.
+/// The prefix that keeps a log's keys apart from the registers' keys.
 fn prefix(kind: Kind) -> &'static str {
     if kind == Kind::Log { "e" } else { "" }
 }

@@ -1,4 +1,4 @@
-//! The parts of a scenario that only some systems support.
+//! Finds the parts of a scenario that a system does not support, and removes them.
 
 use super::model::{Action, Distribution, Fault, ReadModeName, Rule, Scenario, Verdict};
 use super::scalar::Ppm;
@@ -19,7 +19,7 @@ pub struct Unsupported {
 pub enum Need {
     Fault(FaultKind),
     OldVersion,
-    /// In words, as in `Feature::Leases`.
+    /// Any other requirement, in words such as `Feature::Leases`.
     Other(String),
 }
 
@@ -83,13 +83,11 @@ pub fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) -> Vec<
         remover.fault("network.links", &mut link.loss, None, FaultKind::Drop);
         remover.fault("network.links", &mut link.duplicate, None, FaultKind::Duplicate);
     }
-    for (position, clock) in clocks.iter_mut().enumerate().filter(|_| system.server.is_some()) {
-        remover.fault(
-            &format!("clocks[{position}].drift_ppm"),
-            &mut clock.drift_ppm,
-            0,
-            FaultKind::ClockDrift,
-        );
+    if system.server.is_some() {
+        for (position, clock) in clocks.iter_mut().enumerate() {
+            let path = format!("clocks[{position}].drift_ppm");
+            remover.fault(&path, &mut clock.drift_ppm, 0, FaultKind::ClockDrift);
+        }
     }
     remover.list("timeline", timeline, |event| action_needs(system, &event.action));
     remover.list("nemesis", nemesis, |nemesis| nemesis_needs(system, nemesis.fault));
@@ -98,24 +96,27 @@ pub fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) -> Vec<
     remover.removed
 }
 
-/// Changes a scenario that was not drawn for a system so that it suits it. The result may be invalid.
+/// Adapts a scenario that was generated for a different system to this one. The result may be invalid.
 pub fn restrict(scenario: &mut Scenario, system: &Declaration) {
     remove_unsupported(scenario, system);
     scenario.disk.files &= system.capabilities.has(Feature::Files) || system.server.is_some();
-    if let Some(workload) = scenario.workload.as_mut().filter(|_| !system.capabilities.has(Feature::Leases))
+    let has_leases = system.capabilities.has(Feature::Leases);
+    if !has_leases
+        && let Some(workload) = &mut scenario.workload
         && let Some(weight) = workload.reads.remove(&ReadModeName::Lease)
     {
         *workload.reads.entry(ReadModeName::Leader).or_default() += weight;
     }
-    if system.capabilities.assumes_ordered_links && !mem::replace(&mut scenario.network.fifo, true) {
-        // On an ordered link one late message holds up all others, so that a healed cluster could not make progress.
-        let of_links = scenario.network.links.iter_mut().filter_map(|link| link.latency.as_mut());
-        of_links.chain([&mut scenario.network.latency]).for_each(remove_tail);
+    if system.capabilities.assumes_ordered_links && !scenario.network.fifo {
+        scenario.network.fifo = true;
+        // On an ordered link, one late message holds up all the others, so a healed cluster could fail to make progress.
+        let link_latencies = scenario.network.links.iter_mut().filter_map(|link| link.latency.as_mut());
+        link_latencies.chain([&mut scenario.network.latency]).for_each(remove_tail);
         scenario.nemesis.retain(|nemesis| nemesis.fault != Fault::Stragglers);
     }
     for event in &mut scenario.timeline {
         if let Action::Invoke { read, .. } = &mut event.action {
-            read.take_if(|read| *read == ReadModeName::Lease && !system.capabilities.has(Feature::Leases));
+            read.take_if(|read| *read == ReadModeName::Lease && !has_leases);
         }
     }
 }
@@ -151,11 +152,12 @@ fn kind_needs(system: &Declaration, kind: MessageKind) -> Option<Need> {
 
 fn nemesis_needs(system: &Declaration, fault: Fault) -> Option<Need> {
     let kinds = fault.properties().counted_as;
-    // Such a nemesis reads the members from the state of a Raft.
-    let is_blind = system.server.is_some() && kinds.contains(&FaultKind::ChangeMembership);
+    // A nemesis that changes the membership reads the current members from Raft state, which a server doesn't expose.
+    let needs_raft_state = system.server.is_some() && kinds.contains(&FaultKind::ChangeMembership);
     let needs = kinds.iter().find_map(|kind| fault_needs(system, *kind));
     needs.or_else(|| {
-        is_blind.then(|| Need::Other("membership changes by a nemesis, only ones in the timeline".into()))
+        needs_raft_state
+            .then(|| Need::Other("membership changes by a nemesis, only ones in the timeline".into()))
     })
 }
 
@@ -175,13 +177,14 @@ fn rule_needs(system: &Declaration, rule: &Rule) -> Option<Need> {
     })
 }
 
+/// Resets the unsupported settings of a scenario, and records each one that was in use.
 struct Remover<'a> {
     system: &'a Declaration,
     removed: Vec<Unsupported>,
 }
 
 impl Remover<'_> {
-    /// Resets a setting that needs a feature.
+    /// Resets a setting to its default if the system lacks the feature that it needs.
     fn feature<T: Default + PartialEq>(&mut self, path: &str, value: &mut T, feature: Feature) {
         if !self.system.capabilities.has(feature) && mem::take(value) != T::default() {
             self.removed.push(Unsupported {
@@ -191,7 +194,7 @@ impl Remover<'_> {
         }
     }
 
-    /// Sets a setting that causes a fault to `off`.
+    /// Sets a setting to `off` if the system doesn't support the fault that it causes.
     fn fault<T: Copy + PartialEq>(&mut self, path: &str, value: &mut T, off: T, kind: FaultKind) {
         if let Some(needs) = fault_needs(self.system, kind)
             && mem::replace(value, off) != off
@@ -200,7 +203,7 @@ impl Remover<'_> {
         }
     }
 
-    /// Removes the elements that need something.
+    /// Removes the elements for which `needs` returns an unmet need.
     fn list<T>(&mut self, path: &str, list: &mut Vec<T>, needs: impl Fn(&T) -> Option<Need>) {
         for (position, element) in mem::take(list).into_iter().enumerate() {
             match needs(&element) {

@@ -106,16 +106,19 @@ impl std::str::FromStr for Span {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let duration = parse_duration(text).ok_or_else(|| match is_too_precise(text) {
-            true => "it has too much precision: round it to a whole number of nanoseconds, or use a smaller unit",
-            false => "write a duration as a number and a unit, such as \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)",
+        let duration = parse_duration(text).ok_or_else(|| {
+        if is_too_precise(text) {
+        "it has too much precision: round it to a whole number of nanoseconds, or use a smaller unit"
+        } else {
+        "write a duration as a number and a unit, such as \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)"
+        }
         })?;
         let nanoseconds = u64::try_from(duration.as_nanos());
         nanoseconds.map(Span).map_err(|_| "a duration can be at most about 584 years".into())
     }
 }
 
-/// Whether `text`, which is no duration, would be one without the digits after its decimal point.
+/// Whether `text`, which is not a valid duration, would be one without the digits after its decimal point.
 fn is_too_precise(text: &str) -> bool {
     text.split_once('.').is_some_and(|(whole, rest)| {
         let unit = rest.trim_start_matches(|character: char| character.is_ascii_digit());
@@ -252,7 +255,7 @@ impl schemars::JsonSchema for Target {
     }
 }
 
-/// The longest run, and the longest of all other durations.
+/// The upper limit for the length of a run, and for every other duration in a scenario.
 pub const MAX_SPAN: Span = Span::seconds(24 * 60 * 60);
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! What the survey of a server learns from a run. It is no part of the fingerprint.
+//! The events from which a survey learns how a server behaves, such as when it is ready and which files it writes. The
+//! generators use them to time their faults. They are not part of a run's fingerprint.
 
 use crate::base::time::{Span, Time};
 use crate::scenarios::exchange::Exchange;
@@ -18,20 +19,21 @@ pub enum SurveyEventKind {
     Answer {
         is_update: bool,
     },
-    /// The node listens, connects or sends. `is_datagram` holds only for one to another node.
+    /// The node listens, connects or sends. `is_datagram` is true only for a datagram to another node.
     SocketCall {
         is_datagram: bool,
     },
     PacketTo(NodeId),
+    /// The node has become the leader (`true`), or is no longer the leader (`false`).
     Leads(bool),
     /// The command `ready` of a system file has succeeded.
     Ready,
     Listens,
     /// A program says that the setup is complete.
     ReadyLine,
-    /// The node has these.
+    /// The node provides these test commands.
     TestCommands(Vec<String>),
-    /// The setup and any `first_` are over. The node means nothing.
+    /// The setup and any `first_` command have ended. The event's `node` is meaningless.
     SetupEnded,
     /// A program has checked an assertion, or has passed with its exit code.
     Check,
@@ -40,11 +42,11 @@ pub enum SurveyEventKind {
     TestBegan,
     /// A test command has ended by itself.
     TestEnded,
-    /// An operation on the file at this path gets to a point.
+    /// An operation on the file at this path has reached a crash point.
     FilePoint(CrashPoint, String),
     /// The node's latest operation on a file completes a write of the application, such as a commit to SQLite.
     Stored,
-    /// The node's files so far are those of its `install`.
+    /// The node's `install` command has ended, and created all the files seen so far.
     Installed,
     /// The server has set a timer of this length.
     LongTimer(Span),

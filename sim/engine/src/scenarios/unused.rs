@@ -1,4 +1,4 @@
-//! The parts of a scenario that had no effect in a run.
+//! Tracks the parts of a scenario that had no effect in a run, so that the user can be warned about them.
 
 use super::message_wording::{alternatives, instead_of};
 use super::model::Action;
@@ -6,7 +6,7 @@ use crate::base::node_role::NodeRoles;
 use crate::interface::replica::{MessageKind, MessageName};
 use serde::{Deserialize, Deserializer, Serialize};
 
-/// What a run has not used of its scenario.
+/// The parts of a scenario that a run did not use.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unused {
     pub parts: Vec<UnusedPart>,
@@ -18,7 +18,7 @@ pub struct Unused {
     pub roles: NodeRoles,
 }
 
-/// A part of a scenario, by its position in its list.
+/// A part of a scenario that had no effect. The number is its index among the scenario's rules, actions or expectations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum UnusedPart {
@@ -26,37 +26,37 @@ pub enum UnusedPart {
     Rule(usize),
     /// A rule that delayed messages, all of which were then lost.
     FutileDelay(usize),
-    /// A rule whose kind is only the beginning of the name of a message that it covers.
+    /// A rule whose `kind` is only a prefix of the name of a message that it matches.
     ShortKindInRule(usize),
     /// Like `ShortKindInRule`, for an expectation.
     ShortKindInExpectation(usize),
-    /// A rule by which no fault point fired.
+    /// A fault-point rule that never fired.
     FaultPoint(usize),
-    /// A rule for `stall` whose function no program has.
+    /// A `stall` rule whose function does not exist in any program.
     PlaceGone(usize),
-    /// One at whose place no thread has stalled.
+    /// A `stall` rule at whose location no thread stalled.
     PlaceNotReached(usize),
     /// An action with a role that no node had.
     NoTarget(usize),
     /// An action that changed nothing.
     NoChange(usize),
-    /// A fault that was left out, because no client had had an answer.
+    /// A fault that was skipped because no client had received an answer yet.
     TooEarly(usize),
-    /// The setup or a test command has ruled out the action at this position.
+    /// An action that was skipped because the setup or a test command did not allow it.
     HeldByTests(usize),
-    /// One that was left out, because too many nodes were down.
+    /// An action that was skipped because too many nodes were down.
     TooManyDown(usize),
-    /// One that was left out, because the roles of its nodes rule it out.
+    /// An action that was skipped because the roles of its nodes are exempt from it.
     Exempt(usize),
     /// A membership change from which the operator left out a node, because that node was shut down permanently.
     AddsDeadNode(usize),
-    /// An action that prepared a fault, whose moment never came.
+    /// An action that armed a fault which never triggered.
     NeverDue(usize),
     /// A partition with a group that earlier cuts still divide.
     DividedGroup(usize),
     /// An action for a kind of message that no node has sent.
     UnknownKind(usize),
-    /// An expectation about something that the system has not shown, with what would show it.
+    /// An expectation about something that the system does not expose. The text says what would expose it.
     NotShown(usize, #[serde(deserialize_with = "leaked_text")] StaticText),
     /// A field of the workload that only the key-value store reads.
     OfTheStore(#[serde(deserialize_with = "leaked_text")] StaticText),
@@ -76,7 +76,7 @@ impl Unused {
         self.kinds_sent.iter().any(|sent| kind.covers(*sent))
     }
 
-    /// What to write in place of a name that no message of the run has had.
+    /// Suggests a replacement for a message kind that the run never sent.
     pub fn instead_of_kind(&self, name: MessageName) -> String {
         let sent = Vec::from_iter(self.kinds_sent.iter().map(ToString::to_string));
         let wrapped = format!("({name:?})");
@@ -88,7 +88,7 @@ impl Unused {
         format!("write {}, as the trace does", alternatives(wrappers))
     }
 
-    /// The same for the kind that an action selects, which must be one of the system's own.
+    /// Like [`Self::instead_of_kind`], for the kind that an action selects. The kind must be one of the system's own.
     pub fn instead_of_kind_in(&self, action: &Action) -> String {
         match action.messages().and_then(|messages| messages.kind) {
             Some(MessageKind::Other(name)) => self.instead_of_kind(name),
@@ -96,15 +96,15 @@ impl Unused {
         }
     }
 
-    /// The part that also holds for a run which has ended early.
+    /// Keeps only the `stall` rules whose function does not exist. That finding is valid even if the run ended early.
     pub fn gone_places(&self) -> Self {
         let parts = self.parts.iter().copied().filter(|part| matches!(part, UnusedPart::PlaceGone(_)));
         Self { parts: parts.collect(), kinds_sent: Vec::new(), roles: self.roles }
     }
 
-    /// Keeps what another run of the same scenario has not used either.
+    /// Keeps only the parts that another run of the same scenario did not use either.
     pub fn intersect(&mut self, other: &Self) {
-        // A place that one run has found to be gone is gone in all, also in those that have not looked for it.
+        // A function that is missing in one run is missing in all of them, including runs that never looked for it.
         self.parts.retain(|part| other.parts.contains(part) || matches!(part, UnusedPart::PlaceGone(_)));
         for part in other.gone_places().parts {
             if !self.parts.contains(&part) {

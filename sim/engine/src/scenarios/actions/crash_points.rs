@@ -77,14 +77,14 @@ pub const CRASH_POINTS: [CrashPoint; 14] = [
 ];
 
 impl CrashPoint {
-    /// The point in a sentence, such as `before sync`.
+    /// The point as words for use in a sentence, such as `before sync`.
     pub(crate) fn words(self) -> String {
         self.to_string().replace('_', " ")
     }
 }
 
 impl fmt::Display for CrashPoint {
-    /// The name in files.
+    /// Writes the name that scenario files use, such as `before_sync`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&serialized_name(self))
     }

@@ -5,7 +5,7 @@ use super::facts::ActionFacts;
 use super::fields::{Field, Mistake};
 use crate::base::fault::FaultKind;
 
-/// All that the code outside the world knows about one variant of [`Action`]. Write it with [`describe!`].
+/// Everything about one variant of [`Action`], except for its effect on a run. Write one with [`describe!`].
 pub(super) struct Description {
     pub(super) variant: &'static str,
     pub(super) facts: fn(&Action) -> ActionFacts<'_>,
@@ -14,7 +14,7 @@ pub(super) struct Description {
     pub(super) mistakes: fn(&Action) -> Vec<Mistake>,
 }
 
-/// Each field with its key in JSON.
+/// An action's fields, each paired with its JSON key.
 type Fields<'a> = Vec<(&'static str, Field<'a>)>;
 
 /// Builds a [`Description`] from a pattern for the variant, followed by expressions that can use the pattern's bindings.
@@ -23,7 +23,7 @@ type Fields<'a> = Vec<(&'static str, Field<'a>)>;
 /// - `fields` lists the fields that need checking, as `KEY => FIELD`. The key is empty if the action is written as a
 ///   plain value, as in `{ "isolate": 1 }`. `FIELD` is a [`Field`], or an `Option` of one.
 /// - `text` is the action in the explanation of a failure. Leave it out if the action's line in the trace says it all.
-/// - `mistakes` are those that no single field shows. Most actions leave it out.
+/// - `mistakes` lists the errors that can't be seen in a single field. Most actions leave it out.
 macro_rules! describe {
     (
         $variant:ident $bindings:tt,
@@ -63,6 +63,7 @@ impl Description {
         Self { variant, facts, fields, text: |_| None, mistakes: |_| Vec::new() }
     }
 
+    /// Drops the optional fields that are not set.
     pub(super) fn present<'a, const COUNT: usize>(
         fields: [(&'static str, Option<Field<'a>>); COUNT],
     ) -> Fields<'a> {
@@ -100,12 +101,12 @@ impl Action {
         (self.description().fields)(self)
     }
 
-    /// The action in the notation, such as `partition n1, n2 | n3`. `None` if its line in the trace says all about it.
+    /// The action as a report describes it, such as `partition n1, n2 | n3`. `None` if its trace line is enough.
     pub fn text(&self) -> Option<String> {
         (self.description().text)(self)
     }
 
-    /// The mistakes that only several fields together show.
+    /// The errors that involve several fields together.
     pub fn mistakes(&self) -> Vec<Mistake> {
         (self.description().mistakes)(self)
     }

@@ -1,11 +1,11 @@
-//! What an action is for, what it needs, what it leaves in force, and which action ends that.
+//! The static facts about an action: its purpose, what it requires of a system, and which lasting change it begins or ends.
 
 use super::Action;
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::scenarios::scalar::{Ppm, Target};
 
-/// Start with a constructor such as [`fault`](Self::fault), and add whatever else applies.
+/// The facts about one action. Start with a constructor such as [`fault`](Self::fault), and add whatever else applies.
 #[derive(Clone, Copy)]
 pub struct ActionFacts<'a> {
     pub purpose: Purpose,
@@ -148,13 +148,15 @@ impl<'a> ActionFacts<'a> {
         Self { needs_files: true, ..self }
     }
 
+    /// Sets the reason to show when the action had no effect.
     pub(super) const fn unless(self, why_no_change: &'static str) -> Self {
         Self { why_no_change, ..self }
     }
 }
 
 impl Lasting<'_> {
-    /// The action that ends this change, and others of its kind. A speed has none, because only a scenario knows the normal one.
+    /// The action that ends this change, and others of its kind. Disk speed and latency have none, because only the
+    /// scenario knows their normal values.
     pub fn repair(self) -> Option<Action> {
         Some(match self {
             Self::Down(_) => Action::Restart(vec![Target::All]),

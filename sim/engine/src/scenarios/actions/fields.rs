@@ -59,7 +59,7 @@ impl Target {
         self == other && (self.is_fixed() || matches!(self, Self::Leader | Self::Followers | Self::All))
     }
 
-    /// The target as the message about a mistake names it.
+    /// The target as it appears in a validation error.
     pub fn in_message(self) -> String {
         match self {
             Self::Node(number) => format!("node {number}"),

@@ -61,7 +61,7 @@ pub enum FileFault {
 
 #[doc(hidden)]
 impl FileFault {
-    /// The kind under which reports count it, and by which a server rules it out.
+    /// The fault kind that reports count this fault as, and that a server uses to opt out of it.
     pub const fn kind(self) -> FaultKind {
         match self {
             Self::Crash => FaultKind::CrashAt,

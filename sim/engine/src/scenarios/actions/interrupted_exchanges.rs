@@ -1,4 +1,4 @@
-//! The fault that waits for a request from one node to another.
+//! The `interrupt_exchange` action, which injects a fault into a request from one node to another.
 
 use super::description::{Description, describe};
 use super::facts::{ActionFacts as Facts, Lasting};
@@ -39,7 +39,7 @@ pub enum ExchangeFault {
 
 #[doc(hidden)]
 impl ExchangeFault {
-    /// The kind of the same fault at any other moment.
+    /// The ordinary fault that this one amounts to, apart from its timing.
     pub const fn kind(self) -> FaultKind {
         match self {
             Self::LoseReply | Self::LoseRequest => FaultKind::ResetConnection,

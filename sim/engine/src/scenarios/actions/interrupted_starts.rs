@@ -1,4 +1,4 @@
-//! The fault that waits for a system call while a node starts.
+//! The `interrupt_start` action, which injects a fault at a system call while a node is starting.
 
 use super::description::{Description, describe};
 use super::facts::{ActionFacts as Facts, Lasting};
@@ -36,7 +36,7 @@ pub enum StartFault {
 
 #[doc(hidden)]
 impl StartFault {
-    /// The kind of the same fault at any other moment.
+    /// The ordinary fault that this one amounts to, apart from its timing.
     pub const fn kind(self) -> FaultKind {
         match self {
             Self::Stop => FaultKind::Stop,

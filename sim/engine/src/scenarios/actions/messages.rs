@@ -1,4 +1,4 @@
-//! The choice of messages that an action holds, releases, delivers or drops.
+//! [`Messages`], the filter that selects which messages an action holds, releases, delivers or drops.
 
 use super::notation::names;
 use crate::interface::replica::{MessageFacts, MessageKind, MessageName};
@@ -84,14 +84,14 @@ impl Messages {
     }
 }
 
-/// These need numbers as targets, and ignore `nth`.
+/// These methods ignore `nth`, and require that roles have been resolved to node numbers.
 #[doc(hidden)]
 impl Messages {
     pub fn matches(&self, message: &MessageFacts) -> bool {
         self.applies_to_link(message.from, message.to)
             && self.kind.is_none_or(|kind| kind.covers(message.kind))
             && self.term.is_none_or(|term| term == message.term.0)
-            && self.with_entries.is_none_or(|with| with == (0 < message.entries))
+            && self.with_entries.is_none_or(|with_entries| with_entries == (0 < message.entries))
     }
 
     pub(crate) fn applies_to_link(&self, from: NodeId, to: NodeId) -> bool {

@@ -1,4 +1,4 @@
-//! How the texts of actions write nodes, shares and durations.
+//! Formats nodes, probabilities and durations for the text that describes an action in a report.
 
 use crate::base::serialized_name::serialized_name;
 use crate::scenarios::distribution::Distribution;

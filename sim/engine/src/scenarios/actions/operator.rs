@@ -1,4 +1,4 @@
-//! What an operator can ask of a cluster.
+//! The actions by which an operator asks something of a cluster, such as a membership change or a snapshot.
 
 use super::description::{Description, describe};
 use super::facts::{ActionFacts as Facts, Lasting, WAS_DOWN};

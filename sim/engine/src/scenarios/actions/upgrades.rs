@@ -1,4 +1,4 @@
-//! Restarts on another version of the system.
+//! The actions that restart nodes on a newer or an older version of the system.
 
 use super::description::{Description, describe};
 use super::facts::{ActionFacts as Facts, Lasting};

@@ -1,4 +1,4 @@
-//! The situations that a timeline can wait for.
+//! The arguments of `wait_until`, which suspends the timeline until a node is in a given situation.
 
 use crate::base::time::Span;
 use crate::scenarios::scalar::Target;
@@ -42,7 +42,7 @@ pub enum NodeSituation {
 
 #[doc(hidden)]
 impl NodeSituation {
-    /// Whether it can only be seen in the packets of a server.
+    /// Whether the situation can only be detected in a server's network packets.
     pub const fn needs_server(self) -> bool {
         matches!(
             self,

@@ -1,4 +1,4 @@
-//! What a timeline's waits came to in one run: how long each took, and which node it named.
+//! Rewrites a timeline with the results of its waits in one run: how long each took, and which node it named.
 
 use super::{Action, Scenario, TimelineEvent, Wait};
 use crate::base::shared_sort::SharedSort;
@@ -23,8 +23,8 @@ impl Scenario {
         })
     }
 
-    /// The same run with fixed times and numbered nodes, given how its waits `ended`. If the run stopped before the end of a wait,
-    /// the timeline stops there too.
+    /// Returns a scenario for the same run, with fixed times and node numbers instead of waits and names. If the run stopped
+    /// during a wait, the timeline stops there too.
     #[must_use]
     pub fn with_waits_resolved(&self, ended: &[EndedWait]) -> Self {
         if self.waits().next().is_none() {
@@ -46,8 +46,10 @@ impl Scenario {
             };
             let end = ended.next();
             let length = end.map_or(wait.within, |end| end.length);
-            let later = resolved.expect.iter_mut().filter_map(|expectation| expectation.at.as_mut());
-            later.filter(|at| event.at <= **at).for_each(|at| *at += length);
+            let check_times = resolved.expect.iter_mut().filter_map(|expectation| expectation.at.as_mut());
+            for at in check_times.filter(|at| event.at <= **at) {
+                *at += length;
+            }
             delay += length;
             let Some(end) = end else { break };
             if wait.or_end_faults && end.node.is_none() {

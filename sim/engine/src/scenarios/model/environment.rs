@@ -1,4 +1,4 @@
-//! The environment of the nodes: network, disks and clocks.
+//! The scenario settings for the nodes' environment: the network, disks, CPUs and clocks.
 
 use crate::base::time::Span;
 use crate::scenarios::distribution::Distribution;
@@ -171,7 +171,7 @@ impl Default for Cpus {
 }
 
 impl Cpus {
-    /// Whether no work takes time.
+    /// Whether these are the default settings, with which work takes no time.
     pub(crate) fn is_default(&self) -> bool {
         *self == Self::default()
     }

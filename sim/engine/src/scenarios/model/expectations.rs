@@ -1,4 +1,4 @@
-//! What must hold in a run.
+//! The scenario settings for what must hold in a run: the liveness phase and the expectations.
 
 use crate::base::property::Property;
 use crate::base::time::Span;

@@ -1,4 +1,4 @@
-//! When the fault points of a system fire.
+//! The scenario rules that decide when a system's fault points fire.
 
 use crate::base::time::Span;
 use crate::scenarios::scalar::Ppm;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The probabilities with which a point fires in a random scenario, in parts per million. Short runs need the high ones,
-/// and a system that must get far between two firings needs the low ones.
+/// and a system that must make progress between two firings needs the low ones.
 const RANDOM_PROBABILITIES: [u32; 4] = [10_000, 50_000, 250_000, 500_000];
 
 /// A rule for when one of the system's fault points fires. If you give only a name, the point fires on every call.
@@ -57,8 +57,8 @@ impl FaultPointRule {
 
 #[doc(hidden)]
 impl FaultPointRule {
-    /// The rule of a point in the random scenario of `seed`; `None` in half of them, where the point is off. It does not
-    /// depend on the other points.
+    /// The rule for a fault point in the random scenario of `seed`. For half of the seeds the point is off, and this returns
+    /// `None`. The result doesn't depend on the other points.
     pub fn random(name: &str, seed: u64) -> Option<FaultPointRule> {
         let choice = xxh3_64_with_seed(name.as_bytes(), seed) % (2 * RANDOM_PROBABILITIES.len() as u64);
         let ppm = RANDOM_PROBABILITIES.get(choice as usize)?;

@@ -1,11 +1,11 @@
-//! The JSON Schema that follows from the types of a scenario.
+//! The JSON Schema that is derived from the scenario types.
 //!
 //! The code that derives it takes long to compile and always has the same result. So only the unit tests derive
 //! `JsonSchema`, and one of them stores the result in `types.schema.json`.
 
 use serde_json::Value;
 
-/// The schema as a tree, without old names and short forms.
+/// The schema as a JSON value. It doesn't include the old names and short forms that the parser also accepts.
 pub fn value() -> Value {
     serde_json::from_str(include_str!("types.schema.json")).expect("a test has written it")
 }
@@ -37,7 +37,7 @@ pub(super) mod derived {
     fn the_stored_schema_matches_the_types() {
         let mut schema = SchemaSettings::draft2020_12().into_generator().into_root_schema_for::<Scenario>();
         schema.insert("title".into(), "Seaworthy scenario".into());
-        // With short lines, two changes of the types can be merged.
+        // Short lines let Git merge two changes to the types.
         let expected = String::from_iter(
             format!("{:#}", schema.to_value()).lines().flat_map(|line| [line.trim(), "\n"]),
         );

@@ -1,4 +1,5 @@
-//! Which actions are repairs. For a setting such as the latency, that depends on what is normal in the scenario.
+//! Decides which actions are repairs, and which faults they end. For a setting such as the latency, that depends on what
+//! is normal in the scenario.
 
 use super::{Action, Lasting, Purpose, Scenario};
 use crate::scenarios::scalar::Target;
@@ -16,25 +17,27 @@ impl Action {
         }
     }
 
-    /// What the action leaves in force in a run of `scenario`.
+    /// The lasting change that the action begins in a run of `scenario`, if any.
     pub fn begins(&self, scenario: &Scenario) -> Option<Lasting<'_>> {
         self.facts().begins.filter(|_| !self.is_repair(scenario))
     }
 }
 
 impl Lasting<'_> {
+    /// Whether `action` may end this change in a run of `scenario`.
     pub fn is_ended_by(self, action: &Action, scenario: &Scenario) -> bool {
         let Some(ended) = action.facts().ends.filter(|_| action.is_repair(scenario)) else { return false };
         // A role may stand for any node.
-        let meet = |one: &Target, other: &Target| one == other || !(one.is_fixed() && other.is_fixed());
+        let may_be_same =
+            |one: &Target, other: &Target| one == other || !(one.is_fixed() && other.is_fixed());
         match (self, ended) {
             (Self::Down(nodes), Lasting::Down(started)) => {
-                nodes.iter().any(|node| started.iter().any(|other| meet(node, other)))
+                nodes.iter().any(|node| started.iter().any(|other| may_be_same(node, other)))
             }
             (Self::Paused(node), Lasting::Paused(other))
             | (Self::FullDisk(node), Lasting::FullDisk(other))
             | (Self::HeldSyncs(node), Lasting::HeldSyncs(other))
-            | (Self::SlowDisk(node), Lasting::SlowDisk(other)) => meet(&node, &other),
+            | (Self::SlowDisk(node), Lasting::SlowDisk(other)) => may_be_same(&node, &other),
             _ => self == ended,
         }
     }

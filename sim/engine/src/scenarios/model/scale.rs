@@ -1,11 +1,11 @@
-//! Makes all of a scenario slower or faster by one factor.
+//! Makes a whole scenario slower or faster, by scaling all its times by one factor.
 
 use super::{Cpus, Distribution, Field, Predicate, Scenario, Verdict};
 use crate::base::time::Span;
 use crate::scenarios::scalar::MAX_SPAN;
 
 impl Span {
-    /// This span, changed as `from` must be to become `to`. It stays within the longest run.
+    /// Multiplies this span by `to / from`, rounding up. The result is capped at the length of the longest run.
     pub(crate) fn scaled(self, from: Self, to: Self) -> Self {
         let exact = (u128::from(self.0) * u128::from(to.0)).div_ceil(u128::from(from.0));
         Self(exact.min(MAX_SPAN.0.into()) as u64)
@@ -19,11 +19,12 @@ impl Scenario {
         let before = self.cluster.election_timeout_min;
         self.spans().into_iter().for_each(|span| *span = span.scaled(before, timeout));
         if timeout < before {
-            // Work takes as long as before, which may be too long.
+            // CPU costs are not scaled, so they could be too slow for the shorter timeouts.
             self.cpu = Cpus::default();
         }
     }
 
+    /// Every time in the scenario, including the bounds of its distributions.
     fn spans(&mut self) -> Vec<&mut Span> {
         let Self { cluster, network, disk, .. } = self;
         let mut spans = vec![&mut self.duration, &mut cluster.heartbeat_interval];

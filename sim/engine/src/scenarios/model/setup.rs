@@ -1,4 +1,4 @@
-//! The part of a run in which an application gets ready for its test.
+//! The settings for a run's setup phase, in which an application gets ready to be tested.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! The part of a run that is the same for all its seeds.
+//! The settings for a shared start, which is an opening phase that is the same for every seed.
 
 use crate::base::time::Span;
 use serde::{Deserialize, Serialize};

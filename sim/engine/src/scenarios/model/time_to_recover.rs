@@ -1,10 +1,10 @@
-//! How long a cluster may take to recover, if its scenario doesn't say.
+//! Computes how long a cluster may take to recover after the faults end, if its scenario doesn't say.
 
 use super::{Action, Cluster, Distribution, Liveness, Scenario, Verdict};
 use crate::base::time::Span;
 use crate::scenarios::scalar::{MAX_SPAN, Ppm};
 
-/// Enough messages in a row for several elections, and for the last operations of the clients.
+/// The number of consecutive message delays that is enough for several elections and the clients' last operations.
 const HOPS: u64 = 100;
 
 /// Each of a client's last operations may time out at several nodes.
@@ -39,7 +39,7 @@ impl Scenario {
         self.liveness.within = Some(change(self.time_to_recover()));
     }
 
-    /// How long it usually takes at most to deliver a message, handle it and sync its writes, once the faults have ended.
+    /// The usual upper bound on the time to deliver a message, handle it and sync its writes, once the faults have ended.
     pub fn slowest_hop(&self) -> Span {
         let latency = self.latencies().map(Distribution::usual_maximum).max().unwrap_or_default();
         let sync = self.syncs().map(Distribution::usual_maximum).max().unwrap_or_default();
@@ -57,22 +57,22 @@ impl Scenario {
     /// The longest time that a single message or sync may take after the faults have ended. A message that a fault has delayed
     /// may still be on its way then.
     fn longest_delay(&self) -> Span {
-        let of_actions = self.timeline.iter().filter_map(|event| match &event.action {
+        let action_latencies = self.timeline.iter().filter_map(|event| match &event.action {
             Action::Latency(latency) => Some(latency),
             _ => None,
         });
-        let of_rules = self.rules.iter().filter_map(|rule| {
+        let rule_delays = self.rules.iter().filter_map(|rule| {
             let Verdict::Delay(delay) = rule.verdict else { return None };
             let last_arrival = rule.before.unwrap_or(self.duration).min(self.duration) + delay;
             Some(Span(last_arrival.0.saturating_sub(self.duration.0)))
         });
-        let drawn = self.latencies().chain(self.syncs()).chain(of_actions).map(Distribution::maximum);
-        drawn.chain(of_rules).max().unwrap_or_default()
+        let drawn = self.latencies().chain(self.syncs()).chain(action_latencies).map(Distribution::maximum);
+        drawn.chain(rule_delays).max().unwrap_or_default()
     }
 
     fn latencies(&self) -> impl Iterator<Item = &Distribution> {
-        let of_links = self.network.links.iter().flat_map(|link| &link.latency);
-        of_links.chain([&self.network.latency, &self.network.client_latency])
+        let link_latencies = self.network.links.iter().flat_map(|link| &link.latency);
+        link_latencies.chain([&self.network.latency, &self.network.client_latency])
     }
 
     fn syncs(&self) -> impl Iterator<Item = &Distribution> {

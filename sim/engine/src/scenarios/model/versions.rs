@@ -1,4 +1,4 @@
-//! Which versions of a system a scenario uses.
+//! Queries about which nodes run the old or the new version of a system, in a scenario that tests an upgrade.
 
 use super::{Action, Scenario};
 use crate::base::version::Version;

@@ -8,10 +8,10 @@ impl Scenario {
     /// Removes all faults and expectations. The timeline keeps the actions that have one of the `kept` purposes.
     #[must_use]
     pub fn without_faults(mut self, kept: &[Purpose]) -> Self {
-        // A node that is down at the beginning needs its `restart`.
+        // A node that is down when the run begins still needs its `restart`.
         self.timeline.retain(|event| {
             kept.contains(&event.action.facts().purpose)
-                || matches!(event.action, Action::Restart(_)) && !self.late_nodes.is_empty()
+                || (matches!(event.action, Action::Restart(_)) && !self.late_nodes.is_empty())
         });
         self.nemesis.clear();
         self.rules.clear();

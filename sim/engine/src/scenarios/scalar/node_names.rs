@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// The most characters after the `$`.
+/// The maximum number of characters after the `$`.
 const LENGTH_MAX: usize = 12;
 
 #[cfg(test)]
