@@ -14,12 +14,13 @@ use tokio::runtime::{LocalOptions, LocalRuntime};
 /// The resolution of tokio's timers.
 const TICK: Duration = Duration::from_millis(1);
 
-/// After so many rounds of tokio's scheduler, a step ends, and the tasks go on at the next tick. Otherwise a task that
-/// yields until a time has come would stop the clock.
+/// The most rounds of tokio's scheduler in one step. Tasks that are still runnable continue at the next tick.
+/// Without this limit, a task that yields until a certain time would stop the clock.
 const ROUNDS_MAX: u32 = 200;
 
 pub(crate) struct EventLoop {
-    /// `None` only while it is dropped. The box stays in its place if a step that borrows it is abandoned.
+    /// The runtime, which is `None` only during `drop`. It is boxed so that it doesn't move if a step that borrows it
+    /// is abandoned.
     runtime: Option<Box<LocalRuntime>>,
     environment: Environment,
     kernel: SharedKernel,
@@ -32,20 +33,20 @@ pub(crate) struct EventLoop {
 #[derive(Default)]
 struct Progress {
     rounds: Cell<u32>,
-    /// Set when the step is over: the time until the next timer, from the last tick. `Some(None)` if there is none.
+    /// The time from the last tick to the next timer, set when the step is over. It is `Some(None)` if there is no timer.
     sleep: Cell<Option<Option<Duration>>>,
-    /// Makes `block_on` return.
+    /// The waker that makes `block_on` return.
     waker: RefCell<Option<Waker>>,
 }
 
-/// What the environment sees of the host.
+/// The parts of a host that its environment can reach, through [`Machine`].
 struct Parts {
     progress: Rc<Progress>,
     kernel: SharedKernel,
 }
 
 impl EventLoop {
-    /// The error says what cannot be simulated.
+    /// Creates a seeded runtime. The error says what can't be simulated.
     pub(crate) fn new(kernel: SharedKernel, seed: u64, now: Duration) -> Result<Self, String> {
         environment::prepare()?;
         environment::abandoned().map_or(Ok(()), Err)?;
@@ -55,7 +56,7 @@ impl EventLoop {
         seed::thread_generators(seed);
         environment.now.set(now);
         let mut builder = seed::builder(&environment)?;
-        // With its driver for I/O, tokio sleeps in `epoll_wait`, whose argument tells its next timer.
+        // With its I/O driver enabled, tokio sleeps in `epoll_wait`, whose timeout tells us when its next timer is due.
         let runtime = environment.enter(|| builder.enable_all().build_local(LocalOptions::default()));
         let runtime = runtime.map_err(|error| format!("one more runtime of tokio: {error}"))?;
         Ok(Self { runtime: Some(Box::new(runtime)), environment, kernel, progress, start: now })
@@ -78,10 +79,11 @@ impl EventLoop {
             self.progress.sleep.take().map_or(Poll::Pending, Poll::Ready)
         });
         let sleep = self.in_host(|| self.runtime().block_on(until_idle))??;
-        Some(self.start + Duration::from_millis((now - self.start).as_millis() as u64) + sleep)
+        let last_tick = self.start + Duration::from_millis((now - self.start).as_millis() as u64);
+        Some(last_tick + sleep)
     }
 
-    /// Calls code of the host between its steps. `None` if that has not returned, and the run must end without a verdict.
+    /// Calls host code between steps. Returns `None` if that code didn't finish, and the run must end without a verdict.
     pub(crate) fn enter<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
         self.in_host(|| {
             let _context = self.runtime().enter();
@@ -89,7 +91,7 @@ impl EventLoop {
         })
     }
 
-    /// The offset is in microseconds.
+    /// Sets how far the wall clock is shifted, in microseconds.
     pub(crate) fn set_wall_offset(&self, offset: i64) {
         self.environment.wall_offset.set(offset);
     }
@@ -113,7 +115,7 @@ impl EventLoop {
 }
 
 impl Drop for EventLoop {
-    /// The destructors of the tasks run, but nothing reads their calls: the process has ended.
+    /// Runs the destructors of the tasks. Their I/O has no effect, because the simulated process has ended.
     fn drop(&mut self) {
         let runtime = self.runtime.take();
         if environment::abandoned().is_some() {
@@ -125,7 +127,7 @@ impl Drop for EventLoop {
 }
 
 impl Machine for Parts {
-    /// Takes the place of `epoll_wait`. So sockets become ready together with the timers that are due, as on Linux.
+    /// Replaces `epoll_wait`. Waking tasks here makes sockets ready at the same moment as due timers, as on Linux.
     fn sleep(&self, length: Option<Duration>) {
         let Progress { rounds, sleep, waker } = &*self.progress;
         let is_idle = !self.kernel.wake_tasks() && length != Some(Duration::ZERO);

@@ -24,7 +24,7 @@
 
 #![deny(unsafe_code)]
 
-// No name of a private module may hide one of tokio.
+// A private module must not have the name of a tokio module, which it would hide.
 pub mod server;
 pub mod net;
 pub mod fs;

@@ -1,4 +1,5 @@
-//! Takes the place of the module `linux` where no host can run, so that a crate with glue still compiles.
+//! Stubs that replace the module `linux` on platforms where no host can run, so that a crate that depends on this
+//! one still compiles. `prepare` always fails, so nothing else here is ever called.
 
 pub(super) fn prepare() -> Result<(), String> {
     Err("this machine; seaworthy-tokio needs Linux with glibc, on x86-64 or arm64".to_owned())

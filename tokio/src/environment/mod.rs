@@ -20,11 +20,14 @@ use std::ptr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-/// The variable with the most seconds of CPU time for a step.
+/// The environment variable that limits the CPU time of a step, in seconds.
 const STEP_LIMIT: &str = "SEAWORTHY_MAX_STEP_SECONDS";
+const DEFAULT_STEP_SECONDS: u32 = 10;
 
 static STEP_SECONDS: LazyLock<Result<u32, String>> = LazyLock::new(|| {
-    let Some(value) = std::env::var_os(STEP_LIMIT).filter(|value| !value.is_empty()) else { return Ok(10) };
+    let Some(value) = std::env::var_os(STEP_LIMIT).filter(|value| !value.is_empty()) else {
+        return Ok(DEFAULT_STEP_SECONDS);
+    };
     let seconds = value.to_str().and_then(|text| text.parse().ok()).filter(|seconds| 0 < *seconds);
     seconds.ok_or_else(|| format!("{STEP_LIMIT}={value:?}; it must be a whole number above 0"))
 });
@@ -38,7 +41,8 @@ const POLLS_PER_SECOND: u64 = 1_000_000;
 const POLLS_AFTER_REFUSAL: u64 = 100_000;
 
 thread_local! {
-    /// This has no destructor, because allocators read the clock while a thread starts and exits.
+    /// The environment of the running host, or null. This has no destructor, because allocators read the clock while a
+    /// thread starts and exits.
     static CURRENT: Cell<*const Environment> = const { Cell::new(ptr::null()) };
     /// Whether a host has drawn random numbers on this thread.
     static HAS_DRAWN: Cell<bool> = const { Cell::new(false) };
@@ -46,24 +50,27 @@ thread_local! {
     static ABANDONED: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// The clock and the random numbers of a host, and the reason for which it must end.
+/// A host's clock and random numbers, and the reason why it must end, if there is one.
 pub(crate) struct Environment {
     pub(crate) now: Cell<Duration>,
-    /// The microseconds by which faults have moved the wall clock alone.
+    /// The number of microseconds by which faults have shifted the wall clock, but not the monotonic one.
     pub(crate) wall_offset: Cell<i64>,
+    /// The state of the SplitMix64 generator.
     random: Cell<u64>,
     machine: Box<dyn Machine>,
+    /// How many more times the current step may read the clock or yield its thread.
     polls_left: Cell<u64>,
     /// The call of `spawn_blocking` or `block_in_place` whose function is running.
     blocking_call: Cell<Option<&'static Location<'static>>>,
     ending: RefCell<Option<Ending>>,
-    /// The panic hook that the server has set. It would notice if that were dropped, for example by a channel that closes.
+    /// The panic hook that the server has set. We keep it alive because dropping it could be visible to the server,
+    /// for example by closing a channel.
     hook: Cell<Option<panics::Hook>>,
 }
 
-/// What an environment asks of the rest of its host.
+/// The callbacks through which an environment reaches the rest of its host.
 pub(crate) trait Machine {
-    /// Called instead of a sleep of tokio, with its length. `None` stands for no limit.
+    /// Called when tokio would go to sleep for `length`. `None` means indefinitely.
     fn sleep(&self, _length: Option<Duration>) {}
 
     /// Whether the simulated disk has this path.
@@ -77,7 +84,7 @@ pub(crate) trait Machine {
     }
 }
 
-/// Why a host cannot go on. Each text has the place.
+/// Why a host can't continue. Each message includes the location in the code.
 pub(crate) enum Ending {
     /// The server has panicked.
     Panic(String),
@@ -101,15 +108,15 @@ impl Environment {
         }
     }
 
-    /// Calls code of tokio, which neither waits nor loops.
+    /// Calls `work` with this environment in effect. It has no watchdog, so use it only for code that surely returns.
     pub(crate) fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
         with_current(self, work)
     }
 
-    /// Calls code of the server. `None` if it was [`abandoned`].
+    /// Calls the server's code under the watchdog. Returns `None` if that code was [`abandoned`].
     pub(crate) fn run<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
         self.polls_left.set(u64::from(step_seconds()) * POLLS_PER_SECOND);
-        // The outer call restores the variable if the inner one never returns.
+        // The outer call restores `CURRENT` if the inner one never returns.
         outside_of_host(|| linux::run(|| self.enter(work)))
     }
 
@@ -118,19 +125,20 @@ impl Environment {
         matches!(*self.ending.borrow(), Some(Ending::Refusal(_) | Ending::InternalError(_)))
     }
 
-    /// The ending since the last call.
+    /// Returns why the host must end, if a reason has come up since the last call.
     pub(crate) fn take_ending(&self) -> Option<Ending> {
         abandoned().map(Ending::Refusal).or_else(|| self.ending.take())
     }
 
-    /// The next number of SplitMix64.
+    /// Returns the next random number from SplitMix64.
     fn draw(&self) -> u64 {
         HAS_DRAWN.set(true);
         self.random.set(self.random.get().wrapping_add(0x9e37_79b9_7f4a_7c15));
         mix(self.random.get())
     }
 
-    /// Without line tables, a backtrace lacks the functions that were inlined.
+    /// Finds the server's code in a backtrace. Without line tables, a backtrace omits inlined functions, so this falls
+    /// back on the location of the current blocking call.
     fn place(&self, backtrace: &str) -> Option<String> {
         let call = self.blocking_call.get().map(ToString::to_string);
         place::caller(backtrace).or_else(|| Some(place::without_registry(&call?).to_owned()))
@@ -140,7 +148,7 @@ impl Environment {
         self.refuse_with(|place| describe(what, place, advice));
     }
 
-    /// Only the first refusal counts, and none after a panic. `text` gets its place.
+    /// Records a refusal, unless the host already has a refusal or a panic. `text` receives the location in the server.
     fn refuse_with(&self, text: impl FnOnce(Option<String>) -> String) {
         if self.ending.borrow().is_none() {
             let refusal = outside_of_host(|| text(self.place(&backtrace())));
@@ -150,6 +158,7 @@ impl Environment {
         self.count_poll();
     }
 
+    /// Counts one poll, and abandons the step if it has none left.
     fn count_poll(&self) {
         match self.polls_left.get().checked_sub(1) {
             Some(left) => self.polls_left.set(left),
@@ -160,7 +169,7 @@ impl Environment {
         }
     }
 
-    /// Refuses, and never returns to the code of the server.
+    /// Records a refusal, and leaves the server's code for good.
     fn abandon(&self, what: &str, advice: &str) {
         outside_of_host(|| {
             // A signal may have interrupted a change of the ending.
@@ -182,9 +191,9 @@ pub(crate) fn prepare() -> Result<(), String> {
     Ok(())
 }
 
-/// Why code of a host on this thread was left in the middle, because it would not return.
+/// Returns why host code on this thread was abandoned partway through, if any was.
 ///
-/// tokio then takes the thread to be inside that runtime forever. So no runtime may be run or dropped on it.
+/// After that, tokio believes that the thread is still inside that runtime, so no runtime may be run or dropped on it.
 pub(crate) fn abandoned() -> Option<String> {
     ABANDONED.with_borrow(Clone::clone)
 }
@@ -215,7 +224,7 @@ fn describe(what: &str, place: Option<String>, advice: &str) -> String {
 }
 
 fn backtrace() -> String {
-    // The names are read from files, and a C library blocks all signals while it starts a thread.
+    // Resolving symbols opens files, which is trapped, and the C library blocks all signals while it starts a thread.
     linux::unblock_signals();
     outside_of_host(|| std::backtrace::Backtrace::force_capture().to_string())
 }
@@ -223,7 +232,9 @@ fn backtrace() -> String {
 /// The output function of SplitMix64.
 fn mix(word: u64) -> u64 {
     let round = |word: u64, shift: u32, factor: u64| (word ^ word >> shift).wrapping_mul(factor);
-    round(round(round(word, 30, 0xbf58_476d_1ce4_e5b9), 27, 0x94d0_49bb_1331_11eb), 31, 1)
+    let word = round(word, 30, 0xbf58_476d_1ce4_e5b9);
+    let word = round(word, 27, 0x94d0_49bb_1331_11eb);
+    round(word, 31, 1)
 }
 
 fn outside_of_host<T>(work: impl FnOnce() -> T) -> T {
@@ -241,7 +252,7 @@ fn with_current<T>(environment: *const Environment, work: impl FnOnce() -> T) ->
     work()
 }
 
-/// `None` unless this thread runs code of a host.
+/// Calls `work` with the environment of the running host. Returns `None` if this thread isn't running a host.
 fn in_host<T>(work: impl FnOnce(&Environment) -> T) -> Option<T> {
     // SAFETY: The pointer is set only during `enter`, which borrows the environment.
     unsafe { CURRENT.get().as_ref() }.map(work)

@@ -1,8 +1,9 @@
-//! Notices the panics of hosts. tokio catches that of a task, so only a panic hook learns of it.
+//! Detects panics in hosts. tokio catches the panics of tasks, so only a panic hook can see them.
 //!
-//! The process has one hook for all runs, and any server or library may set it, even to one that exits. Setting ours again
-//! afterwards would race with the panics of other runs. So `set_hook` and `take_hook` are [redirected](redirect): ours stays,
-//! each host has a hook of its own, which is never called, and the rest of the program has one that works as before.
+//! All runs share the process's one hook, and any server or library may replace it, even with one that exits. Setting
+//! ours again afterwards would race with panics in other runs. So `set_hook` and `take_hook` are [redirected](redirect),
+//! and our hook stays in place. A hook that a host sets is stored but never called. A hook that the rest of the program
+//! sets works as usual.
 
 use super::linux::redirect;
 use super::{Ending, Environment, backtrace, describe, in_host, outside_of_host, place};
@@ -11,22 +12,22 @@ use std::sync::{Once, OnceLock, PoisonError, RwLock};
 
 pub(super) type Hook = Box<dyn Fn(&PanicHookInfo<'_>) + Send + Sync>;
 
-/// How tokio's panics begin if code blocks where it must not.
+/// The starts of the messages with which tokio panics when code blocks inside a runtime.
 const BLOCKS_IN_RUNTIME: [&str; 3] = [
     "Cannot block the current thread",
     "Cannot start a runtime from within",
     "Cannot drop a runtime in a context",
 ];
 
-/// The panic of tokio's own `block_in_place`, which a library may call.
+/// The message with which tokio's own `block_in_place` panics. A library may still call that function.
 const NEEDS_THREADS: &str = "can call blocking only when running on the multi-threaded runtime";
 
-/// The hook of the program outside of hosts. It hears of all panics. `None` stands for [`DEFAULT_HOOK`].
+/// The hook that the program has set outside of hosts, which is called for every panic. `None` means [`DEFAULT_HOOK`].
 static PROGRAM_HOOK: RwLock<Option<Hook>> = RwLock::new(None);
 
 static DEFAULT_HOOK: OnceLock<Hook> = OnceLock::new();
 
-/// Makes our hook that of the process, forever.
+/// Installs our hook for the rest of the process's life.
 pub(super) fn install_hook() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| {
@@ -52,6 +53,7 @@ fn take_hook() -> Hook {
     replace_hook(None).unwrap_or_else(|| Box::new(|info| DEFAULT_HOOK.wait()(info)))
 }
 
+/// Swaps the hook of the running host, or of the program if no host is running. Returns the previous one.
 fn replace_hook(mut hook: Option<Hook>) -> Option<Hook> {
     if in_host(|host| hook = host.hook.replace(hook.take())).is_none() {
         std::mem::swap(&mut hook, &mut PROGRAM_HOOK.write().unwrap_or_else(PoisonError::into_inner));
@@ -59,7 +61,7 @@ fn replace_hook(mut hook: Option<Hook>) -> Option<Hook> {
     hook
 }
 
-/// Calls a function that real tokio would give a thread of its own.
+/// Calls a function that real tokio would run on another thread, and remembers the call site for error messages.
 pub(crate) fn may_block<T>(call: &'static Location<'static>, function: impl FnOnce() -> T) -> T {
     struct Restore(Option<&'static Location<'static>>);
     impl Drop for Restore {
@@ -71,7 +73,7 @@ pub(crate) fn may_block<T>(call: &'static Location<'static>, function: impl FnOn
     function()
 }
 
-/// Panics for a mistake in the glue. A plain panic in this crate would be an internal error.
+/// Panics in a way that is blamed on the user's code. A plain panic in this crate would count as an internal error.
 pub(crate) fn panic_of_server(message: String) -> ! {
     in_host(|host| _ = host.ending.borrow_mut().get_or_insert(Ending::Panic(message.clone())));
     panic!("{message}")
@@ -86,7 +88,7 @@ impl Environment {
         if self.ending.borrow().is_some() {
             return;
         }
-        // `resume_unwind` and the exceptions of C++ are no panics.
+        // `resume_unwind` and C++ exceptions also unwind, but they aren't panics.
         let backtrace = backtrace();
         if backtrace.contains("panic_with_hook") {
             let text = describe("it panicked", self.place(&backtrace), "another panic hook has the message");
@@ -105,16 +107,18 @@ fn on_panic(info: &PanicHookInfo<'_>) {
     outside_of_host(|| hook.as_ref().unwrap_or(DEFAULT_HOOK.wait())(info));
 }
 
+/// Decides whether a panic is the server's fault, a limitation of the simulation, or a bug in this crate.
 fn classify(host: &Environment, info: &PanicHookInfo<'_>) -> Ending {
     let message = info.payload_as_str().unwrap_or("a panic without a message");
     let location = &info.location().map(ToString::to_string).unwrap_or_default();
     let text = format!("it panicked at {}: {message}", place::without_registry(location));
     let blocks = BLOCKS_IN_RUNTIME.iter().any(|start| message.starts_with(start));
-    if blocks && host.blocking_call.get().is_some() || message.starts_with(NEEDS_THREADS) {
+    let needs_thread = (blocks && host.blocking_call.get().is_some()) || message.starts_with(NEEDS_THREADS);
+    if needs_thread {
         let advice =
             "`spawn_blocking` and `block_in_place` have no thread of their own, so use a task and `await`";
         Ending::Refusal(describe("a wait that blocks the thread", host.place(&backtrace()), advice))
-    } else if place::is_ours(location) || place::is_std(location) && host.machine.is_in_kernel() {
+    } else if place::is_ours(location) || (place::is_std(location) && host.machine.is_in_kernel()) {
         Ending::InternalError(format!("{text}\n{}", backtrace()))
     } else {
         Ending::Panic(text)

@@ -1,6 +1,6 @@
-//! Finds the code of the server in the text of a backtrace.
+//! Parses the text of a backtrace to find the location in the user's server that an error message should point to.
 
-/// The crates whose functions tell a user nothing.
+/// The crates whose frames are skipped, because they don't help the user.
 const RUNTIME: [&str; 10] =
     ["std", "core", "alloc", "__rustc", "tokio", "mio", "socket2", "rustix", "nix", "seaworthy_tokio"];
 
@@ -11,9 +11,9 @@ struct Frame<'a> {
 }
 
 impl Frame<'_> {
-    /// `None` for a function in C, and for one that was inlined, whose name has no path.
+    /// Returns the name of the function's crate, or `None` for C functions and inlined ones, whose names have no path.
     fn library(&self) -> Option<&str> {
-        // In `<T as std::Trait>::method`, it is the last word.
+        // In `<T as std::Trait>::method`, the crate is the last word before the first `::`.
         self.function.split_once("::")?.0.rsplit(['<', '&', ' ', '(']).next()
     }
 
@@ -23,6 +23,7 @@ impl Frame<'_> {
         })
     }
 
+    /// Whether the frame is in the user's own source files, and not in a dependency.
     fn is_users(&self) -> bool {
         let is_foreign = |line| is_ours(line) || is_std(line) || without_registry(line) != line;
         self.line.is_some_and(|line| line.contains(".rs:") && !is_foreign(line))
@@ -30,7 +31,7 @@ impl Frame<'_> {
     }
 }
 
-/// The innermost function of the server or its libraries, and the innermost line of the server, as far as they are known.
+/// Describes the innermost function of the server or its libraries, with the innermost line of the server if known.
 pub(super) fn caller(backtrace: &str) -> Option<String> {
     let frames = frames_of_host(backtrace);
     let frame = frames.iter().find(|frame| frame.is_users() || frame.is_named_outside_of_runtime())?;
@@ -53,20 +54,22 @@ pub(super) fn is_std(location: &str) -> bool {
         || location.contains("/rustlib/src/")
 }
 
-/// The path of a downloaded crate differs between machines up to its name.
+/// Strips the machine-specific prefix from a path in a downloaded crate.
 pub(super) fn without_registry(path: &str) -> &str {
     let in_crate = path.split_once("/registry/src/").and_then(|(_, rest)| rest.split_once('/'));
     in_crate.map_or(path, |(_, rest)| rest)
 }
 
-/// From the innermost one to where the simulator has called the host.
+/// Parses the frames, from the innermost one out to where the simulator called the host.
 fn frames_of_host(backtrace: &str) -> Vec<Frame<'_>> {
     let mut frames = Vec::<Frame<'_>>::new();
     for text in backtrace.lines().map(str::trim) {
         match (text.strip_prefix("at "), frames.last_mut()) {
             (Some(line), Some(frame)) => frame.line = Some(line),
-            _ => frames
-                .push(Frame { function: text.split_once(": ").map_or(text, |parts| parts.1), line: None }),
+            _ => {
+                let function = text.split_once(": ").map_or(text, |(_, name)| name);
+                frames.push(Frame { function, line: None });
+            }
         }
     }
     let is_outside = |frame: &Frame<'_>| matches!(frame.library(), Some("corosensei" | "seaworthy_sim"));

@@ -4,8 +4,8 @@
 //! `cargo fuzz` drops. `futures` has none. So we find the integers that hold their state, and overwrite them:
 //! - We search a [copy that Linux has made](memory::copy), so no Rust code reads padding or other uninitialized bytes.
 //! - We write only to integers, for which any value is valid, and while no reference to them exists.
-//! - A place counts only if it has the 64 bits that we have computed for it. If a library changes its method, none is found,
-//!   and nothing is written. No interface promises these methods, and that cannot be helped here.
+//! - A location counts only if it holds the 64 bits that we computed for it. If a library changes how it seeds itself,
+//!   nothing is found and nothing is written. We can't avoid relying on these undocumented details.
 
 use super::linux::memory;
 use super::{Environment, HAS_DRAWN, Machine, mix};
@@ -19,7 +19,7 @@ use tokio::runtime::Builder;
 /// The most runtimes and threads that may have drawn a seed before the first host starts.
 const COUNTER_MAX: u32 = 1 << 20;
 
-/// The builder of a runtime with one thread. The error says why its choices could not repeat.
+/// Returns a seeded builder for a single-threaded runtime. The error says why runs would not be repeatable.
 pub(crate) fn builder(host: &Environment) -> Result<Builder, &'static str> {
     static POSITIONS: LazyLock<Vec<usize>> = LazyLock::new(|| positions_in_builder().unwrap_or_default());
     if POSITIONS.is_empty() {
@@ -42,19 +42,19 @@ pub(crate) fn builder(host: &Environment) -> Result<Builder, &'static str> {
 /// Seeds the generators that `fastrand` and `futures` keep for this thread.
 pub(crate) fn thread_generators(seed: u64) {
     static POSITION: LazyLock<Option<usize>> = LazyLock::new(position_in_thread_locals);
-    // It is unrelated to what the host draws.
+    // Derive a seed that is unrelated to the numbers that the host draws.
     let seed = mix(!seed);
     fastrand::seed(seed);
-    // Without the position, only a server that uses `futures::select!` fails to repeat, so the others may run.
+    // If the position is unknown, only servers that use `futures::select!` are unrepeatable, so this is no error.
     if let (Some(position), Some((start, _))) = (*POSITION, memory::thread_locals()) {
-        // The first draw of a thread would overwrite the state.
+        // A thread's first draw initializes the state, so it must come before our write.
         draw_in_futures();
         // SAFETY: In each thread, these bytes are the generator's `Cell` of an integer. It must not be zero.
         unsafe { start.add(position).cast::<u64>().write_volatile(seed | 1) };
     }
 }
 
-/// The positions of the words in a builder at which the two halves of its seed begin.
+/// Finds the seed in a `Builder`, and returns the index of the 32-bit word at which each copy of it begins.
 ///
 /// tokio hashes its counter with the keys of a new hash map. We choose those keys, so we can compute the seed.
 fn positions_in_builder() -> Option<Vec<usize>> {
@@ -66,7 +66,8 @@ fn positions_in_builder() -> Option<Vec<usize>> {
     let words = Vec::from_iter(bytes.as_chunks().0.iter().copied().map(u32::from_ne_bytes));
     let positions = |counter: u32| {
         let seed = keys.hash_one(counter);
-        let (high, low) = ((seed >> 32) as u32, seed as u32);
+        let high = (seed >> 32) as u32;
+        let low = seed as u32;
         let is_seed = |at: &usize| [[high, low], [low, high]].contains(&[words[*at], words[at + 1]]);
         Vec::from_iter((0..words.len() - 1).filter(is_seed))
     };
@@ -80,7 +81,8 @@ fn with_fixed_keys<T: Send + 'static>(work: fn() -> T) -> T {
     thread::spawn(move || Environment::new(0, NoMachine).enter(work)).join().expect("it does not panic")
 }
 
-/// The position of the bytes that take one step of xorshift* when `futures` draws a number.
+/// Finds the generator of `futures` among the thread-local variables, and returns its offset in bytes. It is the word
+/// that advances by one step of xorshift* when `futures` draws a number.
 fn position_in_thread_locals() -> Option<usize> {
     let (start, length) = memory::thread_locals()?;
     let [before, after] = [(); 2].map(|()| {
@@ -91,11 +93,12 @@ fn position_in_thread_locals() -> Option<usize> {
     let is_step = |(mut state, next): (u64, u64)| {
         state ^= state >> 12;
         state ^= state << 25;
-        state != 0 && state ^ state >> 27 == next
+        state != 0 && (state ^ (state >> 27)) == next
     };
     before?.into_iter().zip(after?).position(is_step).map(|word| word * size_of::<u64>())
 }
 
+/// Makes `futures` draw a random number, which `select!` does to order its branches.
 #[inline(never)]
 fn draw_in_futures() {
     let choice = async {

@@ -1,4 +1,4 @@
-//! An open file.
+//! The simulated versions of tokio's `File` and `OpenOptions`.
 
 use super::in_background;
 use super::metadata::Metadata;
@@ -15,12 +15,15 @@ use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 /// The most bytes that tokio reads or writes at once.
 const PIECE_MAX: usize = 2 << 20;
 
-/// As in tokio, a write returns before its result is known. The next write or `flush` reports its error, and a sync does not.
+/// An open file on the simulated disk.
+///
+/// As in tokio, a write returns before its result is known. The next write or `flush` reports its error, but a sync doesn't.
 #[derive(Debug)]
 pub struct File {
     description: Arc<Description>,
-    /// Whether tokio's thread would still work on the last operation, so that the task must wait once.
+    /// Whether real tokio would still be running the last operation in the background. If so, the next poll yields once.
     is_busy: bool,
+    /// The error from the last write, until it has been reported.
     write_error: Option<io::Error>,
     /// The result of a seek, until it has been asked for.
     sought: Option<io::Result<u64>>,
@@ -28,7 +31,7 @@ pub struct File {
     read: Option<io::Result<Vec<u8>>>,
 }
 
-/// What the clones of a file share.
+/// The open file description, which all clones of a file share.
 #[derive(Debug)]
 struct Description {
     kernel: SharedKernel,
@@ -37,6 +40,7 @@ struct Description {
     offset: AtomicU64,
 }
 
+/// The simulated `tokio::fs::OpenOptions`.
 #[derive(Clone, Debug, Default)]
 pub struct OpenOptions {
     read: bool,
@@ -69,7 +73,8 @@ impl OpenOptions {
     }
 
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
-        let (flags, kernel) = (self.flags()?, SharedKernel::current()?);
+        let flags = self.flags()?;
+        let kernel = SharedKernel::current()?;
         let open = |locked: &mut crate::kernel::Kernel| {
             let file = locked.open(path.as_ref(), flags)?;
             Ok(Description { kernel, file, options: self.clone(), offset: AtomicU64::new(0) })
@@ -81,11 +86,13 @@ impl OpenOptions {
         self.write || self.append
     }
 
+    /// Checks the options, and converts them to flags for the system call `open`.
     fn flags(&self) -> io::Result<i32> {
         let Self { read, append, truncate, create, create_new, .. } = *self;
-        let is_valid = match self.writes() {
-            true => !(append && truncate) || create_new,
-            false => read && !(truncate || create || create_new),
+        let is_valid = if self.writes() {
+            !(append && truncate) || create_new
+        } else {
+            read && !(truncate || create || create_new)
         };
         if !is_valid {
             return Err(io::Error::new(ErrorKind::InvalidInput, "these options cannot be combined"));
@@ -150,6 +157,7 @@ impl File {
         kernel.wait(Event::Synced(id), |kernel| kernel.take_sync_result(id)).await
     }
 
+    /// Yields once after each operation, as if waiting for tokio's background thread.
     fn poll_idle(&mut self, context: &mut Context<'_>) -> Poll<()> {
         if std::mem::take(&mut self.is_busy) {
             context.waker().wake_by_ref();
@@ -158,7 +166,7 @@ impl File {
         Poll::Ready(())
     }
 
-    /// Gives back what was read for a task that has not taken it.
+    /// Discards data that was read but never taken by the task, and moves the offset back.
     fn undo_read(&mut self) {
         if let Some(Ok(data)) = self.read.take() {
             self.description.offset.fetch_sub(data.len() as u64, Relaxed);
@@ -181,7 +189,8 @@ impl Description {
     fn write(&self, data: &[u8]) -> io::Result<()> {
         if data.is_empty() {
             return Ok(());
-        } else if !self.options.writes() {
+        }
+        if !self.options.writes() {
             return fail(libc::EBADF);
         }
         let mut kernel = self.kernel.lock();
@@ -240,7 +249,8 @@ impl AsyncWrite for File {
         ready!(self.as_mut().poll_flush(context))?;
         self.undo_read();
         let data = &data[..data.len().min(PIECE_MAX)];
-        (self.write_error, self.is_busy) = (self.description.write(data).err(), true);
+        self.write_error = self.description.write(data).err();
+        self.is_busy = true;
         Poll::Ready(Ok(data.len()))
     }
 
@@ -260,7 +270,8 @@ impl AsyncSeek for File {
             return Err(io::Error::other("another operation is pending: call poll_complete first"));
         }
         self.undo_read();
-        (self.sought, self.is_busy) = (Some(self.description.seek(position)), true);
+        self.sought = Some(self.description.seek(position));
+        self.is_busy = true;
         Ok(())
     }
 

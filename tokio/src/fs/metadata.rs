@@ -1,4 +1,4 @@
-//! What is known about a file without reading it.
+//! File metadata and directory listings for the simulated disk. The types mirror those of `std::fs` and `tokio::fs`.
 
 use crate::kernel::disk::Status;
 use std::ffi::OsString;
@@ -16,9 +16,11 @@ pub struct FileType {
     is_directory: bool,
 }
 
+/// The entries of a directory, as they were when it was opened.
 #[derive(Debug)]
 pub struct ReadDir(std::vec::IntoIter<DirEntry>);
 
+/// One entry of a directory.
 #[derive(Debug)]
 pub struct DirEntry {
     path: PathBuf,
@@ -59,6 +61,7 @@ impl FileType {
 }
 
 impl ReadDir {
+    /// Creates a listing from the name of each entry and whether it is a directory.
     pub(super) fn new(directory: &Path, entries: Vec<(String, bool)>) -> Self {
         let entry = |(name, is_directory)| DirEntry {
             path: directory.join(name),

@@ -103,41 +103,47 @@ fn create_all(kernel: &mut Kernel, path: &Path) -> io::Result<()> {
     }
 }
 
+/// Ignores an error from creating `path` if a directory exists there.
 fn unless_directory(kernel: &mut Kernel, path: &Path, error: io::Error) -> io::Result<()> {
     if kernel.status_at(path).is_ok_and(|status| status.is_directory) { Ok(()) } else { Err(error) }
 }
 
 fn remove_all(kernel: &mut Kernel, path: &Path) -> io::Result<()> {
     for (name, is_directory) in kernel.list(path)? {
-        match is_directory {
-            true => remove_all(kernel, &path.join(name))?,
-            false => kernel.remove(&path.join(name), false)?,
+        if is_directory {
+            remove_all(kernel, &path.join(name))?;
+        } else {
+            kernel.remove(&path.join(name), false)?;
         }
     }
     kernel.remove(path, true)
 }
 
-/// tokio leaves an operation to another thread. So other tasks run meanwhile, and it takes effect even if this one is
-/// cancelled.
+/// Performs an operation, and then yields. This mimics tokio, which runs it on another thread: other tasks run in the
+/// meantime, and the operation takes effect even if this task is cancelled.
 async fn in_background<T>(operation: impl FnOnce(&mut Kernel) -> io::Result<T>) -> io::Result<T> {
     let result = operation(&mut SharedKernel::current()?.lock());
     tokio::task::yield_now().await;
     result
 }
 
-/// For several operations that tokio leaves to its thread as one. They may yield, but must not wait for a sync.
+/// Runs `operations` to the end even if the task is cancelled, because tokio runs them as one background job. They may
+/// yield, but must not wait for a sync.
 async fn even_if_cancelled<T>(operations: impl Future<Output = T>) -> T {
-    struct Rest<'a, F: Future>(Pin<&'a mut F>, /** Whether it is still pending. */ bool);
-    impl<F: Future> Drop for Rest<'_, F> {
+    struct FinishOnDrop<'a, F: Future> {
+        future: Pin<&'a mut F>,
+        is_pending: bool,
+    }
+    impl<F: Future> Drop for FinishOnDrop<'_, F> {
         fn drop(&mut self) {
-            if self.1 && !std::thread::panicking() {
-                let mut rest = pin!(tokio::task::coop::unconstrained(self.0.as_mut()));
+            if self.is_pending && !std::thread::panicking() {
+                let mut rest = pin!(tokio::task::coop::unconstrained(self.future.as_mut()));
                 while rest.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {}
             }
         }
     }
-    let mut rest = Rest(pin!(operations), true);
-    let result = rest.0.as_mut().await;
-    rest.1 = false;
+    let mut guard = FinishOnDrop { future: pin!(operations), is_pending: true };
+    let result = guard.future.as_mut().await;
+    guard.is_pending = false;
     result
 }

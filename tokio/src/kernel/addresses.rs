@@ -8,15 +8,16 @@ use std::ops::RangeInclusive;
 
 const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
-/// The ports that Linux chooses from.
-const CHOSEN_PORTS: RangeInclusive<u16> = 32_768..=60_999;
+/// The ephemeral ports, from which Linux picks one for a socket that asks for port 0.
+const EPHEMERAL_PORTS: RangeInclusive<u16> = 32_768..=60_999;
 
+/// Returns the socket address of a port on a host.
 pub(crate) fn address(host: HostId, port: u16) -> SocketAddr {
     let number = match host.node() {
         Some(node) => node.get() as u32,
         None => 256 + host.client().unwrap_or_default(),
     };
-    (Ipv4Addr::from_bits(10 << 24 | number), port).into()
+    (Ipv4Addr::from_bits((10 << 24) | number), port).into()
 }
 
 /// Whether a socket that is bound to `bound` gets what is sent to `to`.
@@ -28,11 +29,12 @@ pub(super) fn covers(bound: SocketAddr, to: SocketAddr) -> bool {
 pub(super) struct Route {
     pub(super) from: SocketAddr,
     pub(super) to: SocketAddr,
-    /// `None` for this host.
+    /// The destination host, or `None` if it is this one.
     pub(super) host: Option<HostId>,
 }
 
 impl Kernel {
+    /// Resolves `localhost`, the name of a node, or this host's own name.
     pub(crate) fn look_up(&self, name: &str) -> Option<IpAddr> {
         if name.eq_ignore_ascii_case("localhost") {
             return Some(LOOPBACK);
@@ -41,16 +43,19 @@ impl Kernel {
         hosts.find(|host| host.to_string().eq_ignore_ascii_case(name)).map(|host| address(*host, 0).ip())
     }
 
-    /// Checks an address for a new socket, and chooses a port for the port 0. `taken` has those of the other sockets.
+    /// Checks the address for a new socket, and picks a free port if it asks for port 0. `taken` lists the addresses
+    /// that are in use.
     pub(super) fn claim(&mut self, mut wanted: SocketAddr, taken: &[SocketAddr]) -> io::Result<SocketAddr> {
         if wanted.is_ipv6() {
             return fail(libc::EAFNOSUPPORT);
-        } else if !self.is_own(wanted.ip()) {
+        }
+        if !self.is_own(wanted.ip()) {
             return fail(libc::EADDRNOTAVAIL);
         }
-        let chooses = wanted.port() == 0;
-        for _ in 0..if chooses { CHOSEN_PORTS.len() } else { 1 } {
-            if chooses {
+        let wants_any_port = wanted.port() == 0;
+        let attempts = if wants_any_port { EPHEMERAL_PORTS.len() } else { 1 };
+        for _ in 0..attempts {
+            if wants_any_port {
                 wanted.set_port(self.next_port());
             }
             if !taken.iter().any(|other| covers(*other, wanted) || covers(wanted, *other)) {
@@ -60,7 +65,7 @@ impl Kernel {
         fail(libc::EADDRINUSE)
     }
 
-    /// Completes the addresses of a socket that is bound to `from`, and sends to `to`.
+    /// Finds the route from a socket that is bound to `from` to the address `to`, and fills in unspecified IP addresses.
     pub(super) fn route(&self, mut from: SocketAddr, mut to: SocketAddr) -> io::Result<Route> {
         let IpAddr::V4(ip) = to.ip() else { return fail(libc::EAFNOSUPPORT) };
         if ip.is_unspecified() {
@@ -87,8 +92,8 @@ impl Kernel {
     }
 
     fn next_port(&mut self) -> u16 {
-        let next = Some(self.last_port + 1).filter(|port| CHOSEN_PORTS.contains(port));
-        self.last_port = next.unwrap_or(*CHOSEN_PORTS.start());
+        let next = Some(self.last_port + 1).filter(|port| EPHEMERAL_PORTS.contains(port));
+        self.last_port = next.unwrap_or(*EPHEMERAL_PORTS.start());
         self.last_port
     }
 }

@@ -1,11 +1,11 @@
-//! The bytes of a file, which may have holes.
+//! The contents of a sparse file, stored in blocks. A block that was never written reads as zeros.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 pub(super) const BLOCK: usize = 4096;
 
-/// Invariant: the bytes of its blocks beyond `size` are zeros.
+/// The bytes of one file. Any bytes that its blocks hold beyond `size` are always zero.
 #[derive(Default)]
 pub(super) struct Content {
     pub(super) size: u64,
@@ -17,7 +17,7 @@ impl Content {
         self.blocks.len() as u64
     }
 
-    /// Returns the number of bytes, which is less than that of the buffer only at the end of the file.
+    /// Reads from `offset`, and returns the number of bytes read. It fills the buffer unless it reaches the end of the file.
     pub(super) fn read(&self, offset: u64, buffer: &mut [u8]) -> usize {
         let count = self.size.saturating_sub(offset).min(buffer.len() as u64) as usize;
         let mut done = 0;
@@ -63,7 +63,8 @@ impl Content {
     }
 }
 
-/// The block that has `offset`, the position there, and how much of `length` lies in it.
+/// Returns the number of the block that contains `offset`, the offset within that block, and how many of the next
+/// `length` bytes lie in it.
 fn piece(offset: u64, length: usize) -> (u64, usize, usize) {
     let start = (offset % BLOCK as u64) as usize;
     (offset / BLOCK as u64, start, length.min(BLOCK - start))

@@ -1,4 +1,4 @@
-//! UDP sockets.
+//! The simulated kernel's UDP sockets: binding, connecting, sending and receiving.
 
 use super::addresses::{Route, address, covers};
 use super::{Event, Kernel, fail};
@@ -7,18 +7,22 @@ use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
 
+/// The largest UDP payload over IPv4, in bytes.
 const DATAGRAM_MAX: usize = 65_507;
 
 /// Linux's default for the bytes that may wait in a socket. It drops further datagrams.
 const QUEUED_MAX: usize = 212_992;
 
+/// The state of one UDP socket.
 pub(crate) struct Mailbox {
     pub(crate) local: SocketAddr,
     /// The address to which it is connected.
     pub(crate) peer: Option<SocketAddr>,
+    /// The datagrams that haven't been read yet, each with its sender.
     datagrams: VecDeque<(SocketAddr, Vec<u8>)>,
+    /// The total size of `datagrams`, in bytes.
     queued: usize,
-    /// A datagram to its peer has found no socket, and no operation has reported that.
+    /// Whether a datagram to the peer found no socket there, and the error hasn't been reported yet.
     was_refused: bool,
 }
 
@@ -48,9 +52,11 @@ impl Mailbox {
 }
 
 impl Kernel {
+    /// Binds a new socket, and returns its number.
     pub(crate) fn open_mailbox(&mut self, wanted: SocketAddr) -> io::Result<u64> {
         let taken = Vec::from_iter(self.mailboxes.values().map(|mailbox| mailbox.local));
-        let (local, number) = (self.claim(wanted, &taken)?, self.new_number());
+        let local = self.claim(wanted, &taken)?;
+        let number = self.new_number();
         let mailbox =
             Mailbox { local, peer: None, datagrams: VecDeque::new(), queued: 0, was_refused: false };
         self.mailboxes.insert(number, mailbox);
@@ -66,15 +72,17 @@ impl Kernel {
         self.mailboxes.remove(&number);
     }
 
+    /// Connects a socket to `peer`.
     pub(crate) fn choose_peer(&mut self, number: u64, peer: SocketAddr) -> io::Result<()> {
         let local = self.mailbox(number).local;
         let Route { from, to, .. } = self.route(local, peer)?;
         let mailbox = self.mailbox(number);
-        (mailbox.local, mailbox.peer) = (from, Some(to));
+        mailbox.local = from;
+        mailbox.peer = Some(to);
         Ok(())
     }
 
-    /// Sends to `to`, or else to the peer.
+    /// Sends a datagram to `to`, or to the socket's peer if `to` is `None`.
     pub(crate) fn send_datagram(
         &mut self,
         number: u64,
@@ -86,15 +94,18 @@ impl Kernel {
         let Some(to) = to.or(mailbox.peer) else { return fail(libc::EDESTADDRREQ) };
         if to.port() == 0 {
             return fail(libc::EINVAL);
-        } else if DATAGRAM_MAX < data.len() {
+        }
+        if DATAGRAM_MAX < data.len() {
             return fail(libc::EMSGSIZE);
         }
         mailbox.take_error()?;
-        let (Route { from, to, host }, length, data) = match self.route(local, to) {
+        let Route { from, to, host } = match self.route(local, to) {
             // A sender learns nothing of a host that does not answer.
             Err(error) if error.raw_os_error() == Some(libc::EHOSTUNREACH) => return Ok(data.len()),
-            route => (route?, data.len(), data.to_vec()),
+            route => route?,
         };
+        let length = data.len();
+        let data = data.to_vec();
         if let Some(host) = host {
             self.calls.push(Call::Datagram { to: host, port: to.port(), from_port: from.port(), data });
         } else if !self.deliver(from, to, data) {
@@ -104,14 +115,13 @@ impl Kernel {
     }
 
     pub(super) fn on_datagram(&mut self, port: u16, from: HostId, from_port: u16, data: Vec<u8>) {
-        if !self.deliver(address(from, from_port), address(self.id, port), data)
-            && self.faults.refused_datagram
-        {
+        let was_delivered = self.deliver(address(from, from_port), address(self.id, port), data);
+        if !was_delivered && self.faults.refused_datagram {
             self.calls.push(Call::RefuseDatagram { to: from, port: from_port, from_port: port });
         }
     }
 
-    /// Only a socket that is connected to `to` learns of it.
+    /// Handles a datagram that found no socket at `to`. The sender gets an error only if it is connected to `to`.
     pub(super) fn on_refused(&mut self, from: SocketAddr, to: SocketAddr) {
         let has_sent = |mailbox: &Mailbox| mailbox.local == from && mailbox.peer == Some(to);
         if let Some((&number, mailbox)) = self.mailboxes.iter_mut().find(|(_, mailbox)| has_sent(mailbox)) {
@@ -120,7 +130,7 @@ impl Kernel {
         }
     }
 
-    /// Returns whether a socket is there.
+    /// Queues a datagram at the socket for `to`, unless its queue is full. Returns whether there is such a socket.
     fn deliver(&mut self, from: SocketAddr, to: SocketAddr, data: Vec<u8>) -> bool {
         let takes =
             |mailbox: &Mailbox| covers(mailbox.local, to) && mailbox.peer.is_none_or(|peer| peer == from);

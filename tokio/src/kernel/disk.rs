@@ -1,4 +1,5 @@
-//! The kernel's copy of the files, and the operations on an open one.
+//! The simulated kernel's in-memory copy of a host's files, and the operations on open files. Each change is also
+//! reported to the simulator, which decides what survives a crash.
 
 use super::calls::DATA_LIMIT;
 use super::content::{BLOCK, Content};
@@ -8,7 +9,7 @@ use seaworthy_sim::host::{Call, FileKind, HostStart, StoredFile};
 use std::collections::BTreeMap;
 use std::io;
 
-/// The largest file of ext4.
+/// The largest file size that ext4 allows.
 const FILE_MAX: u64 = 1 << 44;
 
 #[derive(Default)]
@@ -20,15 +21,16 @@ pub(super) struct Disk {
     used_blocks: u64,
     /// The simulator's limit on the bytes in the used blocks.
     max_data: u64,
-    /// Whether each sync that has ended has failed, until its task takes the result.
+    /// Whether each finished sync failed, by its number. An entry stays until the waiting task takes it.
     sync_results: BTreeMap<u64, bool>,
 }
 
 #[derive(Default)]
 pub(super) struct Inode {
     pub(super) is_directory: bool,
+    /// The file number for each name, if this is a directory.
     pub(super) entries: BTreeMap<String, u64>,
-    /// The number of its names and handles. It keeps its space while it has any.
+    /// The number of names and open handles that refer to the file. Its space is freed when this reaches zero.
     pub(super) references: u64,
     content: Content,
 }
@@ -67,9 +69,12 @@ impl Disk {
         if self.is_full { 0 } else { self.total_blocks.saturating_sub(self.used_blocks) }
     }
 
+    /// Changes the contents of a file, and updates the count of used blocks.
     fn change<T>(&mut self, file: u64, change: impl FnOnce(&mut Content) -> T) -> T {
         let content = &mut self.inode(file).content;
-        let (before, result, after) = (content.used_blocks(), change(content), content.used_blocks());
+        let before = content.used_blocks();
+        let result = change(content);
+        let after = content.used_blocks();
         self.used_blocks = self.used_blocks + after - before;
         result
     }
@@ -102,7 +107,7 @@ impl Kernel {
         if inode.is_directory { fail(libc::EISDIR) } else { Ok(inode.content.read(offset, buffer)) }
     }
 
-    /// Writes at `offset`, and moves that on. If the disk is full, a part of the data may be written before the error.
+    /// Writes at `offset`, and advances it. If the disk fills up, part of the data may be written before the error.
     pub(crate) fn write_file(&mut self, file: u64, offset: &mut u64, data: &[u8]) -> io::Result<()> {
         if FILE_MAX < offset.saturating_add(data.len() as u64) {
             return fail(libc::EFBIG);
@@ -124,14 +129,15 @@ impl Kernel {
     pub(crate) fn resize_file(&mut self, file: u64, size: u64) -> io::Result<()> {
         if FILE_MAX < size {
             return fail(libc::EFBIG);
-        } else if size != self.status(file).size {
+        }
+        if size != self.status(file).size {
             self.disk.change(file, |content| content.resize(size));
             self.calls.push(Call::Resize { file, size });
         }
         Ok(())
     }
 
-    /// Gives up a name or a handle.
+    /// Drops one reference to a file, and deletes the file if that was the last.
     pub(crate) fn release(&mut self, file: u64) {
         self.disk.inode(file).references -= 1;
         if self.disk.inode(file).references == 0 {
@@ -140,7 +146,7 @@ impl Kernel {
         }
     }
 
-    /// Returns the number of the sync, which `call` gets too.
+    /// Starts a sync, and returns its number. `call` receives that number too.
     pub(crate) fn begin_sync(&mut self, call: impl FnOnce(u64) -> Call) -> u64 {
         let id = self.new_number();
         self.calls.push(call(id));

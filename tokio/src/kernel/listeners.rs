@@ -1,4 +1,4 @@
-//! The making of TCP connections.
+//! How the simulated kernel establishes TCP connections: listening, accepting and connecting.
 
 use super::addresses::{Route, address, covers};
 use super::streams::{Stream, StreamOptions};
@@ -8,30 +8,31 @@ use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
 
-/// The microseconds without data after which Linux sends a probe.
+/// The idle time after which Linux sends a keep-alive probe: two hours, in microseconds.
 const KEEP_ALIVE: u64 = 7_200_000_000;
 
 pub(super) struct Listener {
     local: SocketAddr,
     options: StreamOptions,
-    /// The streams that have not been accepted.
+    /// The connections that are waiting to be accepted.
     backlog: VecDeque<u64>,
 }
 
 impl Kernel {
-    /// The address that a TCP socket gets which asks for `wanted`.
+    /// Returns the address that a TCP socket gets when it binds to `wanted`.
     pub(crate) fn claim_for_stream(&mut self, wanted: SocketAddr) -> io::Result<SocketAddr> {
         let taken = Vec::from_iter(self.listeners.values().map(|listener| listener.local));
         self.claim(wanted, &taken)
     }
 
-    /// Returns the number and the address of the listener.
+    /// Opens a listener, and returns its number and address.
     pub(crate) fn listen(
         &mut self,
         wanted: SocketAddr,
         options: StreamOptions,
     ) -> io::Result<(u64, SocketAddr)> {
-        let (local, number) = (self.claim_for_stream(wanted)?, self.new_number());
+        let local = self.claim_for_stream(wanted)?;
+        let number = self.new_number();
         self.listeners.insert(number, Listener { local, options, backlog: VecDeque::new() });
         if !local.ip().is_loopback() {
             self.calls.push(Call::Listen { port: local.port() });
@@ -39,6 +40,7 @@ impl Kernel {
         Ok((number, local))
     }
 
+    /// Closes a listener, and resets the connections in its backlog.
     pub(crate) fn close_listener(&mut self, number: u64) {
         self.forget_waiting_tasks(number);
         let Some(Listener { local, backlog, .. }) = self.listeners.remove(&number) else { return };
@@ -51,7 +53,7 @@ impl Kernel {
         }
     }
 
-    /// Returns the number of the stream and the address of its peer.
+    /// Takes the next connection from the backlog, and returns its stream number and the address of its peer.
     pub(crate) fn accept(&mut self, listener: u64) -> io::Result<(u64, SocketAddr)> {
         match self.listeners.get_mut(&listener).and_then(|listener| listener.backlog.pop_front()) {
             Some(stream) => Ok((stream, self.stream(stream).remote())),
@@ -68,7 +70,8 @@ impl Kernel {
     ) -> io::Result<u64> {
         let from = self.claim_for_stream(from)?;
         let Route { from, to, host } = self.route(from, to)?;
-        let (number, mut stream) = (self.new_number(), Stream::new(from, to, options));
+        let number = self.new_number();
+        let mut stream = Stream::new(from, to, options);
         if let Some(host) = host {
             stream.is_connected = false;
             self.calls.push(Call::Connect {
@@ -95,7 +98,7 @@ impl Kernel {
         }
     }
 
-    /// Returns whether something listens at `local`.
+    /// Adds an incoming connection to the backlog of the listener at `local`. Returns false if there is no such listener.
     fn add_to_backlog(
         &mut self,
         stream: u64,

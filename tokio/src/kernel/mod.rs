@@ -38,28 +38,29 @@ pub(crate) struct Kernel {
     /// The monotonic clock.
     pub(crate) now: Duration,
     faults: Faults,
+    /// The tasks that are waiting for each event.
     waiting: BTreeMap<Event, Vec<Waker>>,
-    /// The tasks whose events have happened since tokio has last looked.
+    /// The tasks whose events have happened since tokio last polled for I/O.
     woken: Vec<Waker>,
-    /// Odd, because the simulator numbers accepted streams with even ones.
+    /// The last number given to a socket or a sync. It is odd, because the simulator uses even numbers for accepted streams.
     last_number: u64,
     last_port: u16,
     streams: BTreeMap<u64, Stream>,
     listeners: BTreeMap<u64, Listener>,
     mailboxes: BTreeMap<u64, Mailbox>,
-    /// Until when each local address is in TIME_WAIT.
+    /// The time at which each local address leaves the state TIME_WAIT.
     time_waits: BTreeMap<SocketAddr, Duration>,
     disk: Disk,
 }
 
-/// The host faults of the scenario that concern the kernel.
+/// Which of the host faults that affect the kernel are enabled in this scenario.
 struct Faults {
     short_write: bool,
     time_wait: bool,
     refused_datagram: bool,
 }
 
-/// What a task can wait for, by the number of a socket or of a sync.
+/// Something that a task can wait for. Each variant holds the number of a socket or a sync.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Event {
     Readable(u64),
@@ -67,7 +68,8 @@ pub(crate) enum Event {
     Synced(u64),
 }
 
-/// Only one thread uses it, but tokio's sockets and files are `Send` and `Sync`.
+/// A shared handle to a kernel. Only one thread uses it, but it needs a mutex because tokio's sockets and files are
+/// `Send` and `Sync`.
 #[derive(Clone)]
 pub(crate) struct SharedKernel(Arc<Mutex<Kernel>>);
 
@@ -106,6 +108,7 @@ impl SharedKernel {
         })
     }
 
+    /// Makes this the [current](Self::current) kernel while `work` runs.
     pub(crate) fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
         struct Leave;
         impl Drop for Leave {
@@ -122,7 +125,7 @@ impl SharedKernel {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// `None` during an operation.
+    /// Locks the kernel, or returns `None` if it is in the middle of an operation.
     pub(crate) fn lock_if_free(&self) -> Option<MutexGuard<'_, Kernel>> {
         match self.0.try_lock() {
             Ok(kernel) => Some(kernel),
@@ -131,7 +134,7 @@ impl SharedKernel {
         }
     }
 
-    /// Tries an operation, and wakes the task at `event` if it must wait.
+    /// Tries an operation. If it would block, registers the task to be woken by `event`.
     pub(crate) fn poll<T>(
         &self,
         context: &mut Context<'_>,
@@ -156,7 +159,7 @@ impl SharedKernel {
         }
     }
 
-    /// Repeats an operation at each `event` until it need not wait.
+    /// Retries an operation after each `event`, until it no longer blocks.
     pub(crate) async fn wait<T>(
         &self,
         event: Event,
@@ -168,9 +171,9 @@ impl SharedKernel {
     /// Wakes the tasks whose events have happened, and returns whether there were any.
     pub(crate) fn wake_tasks(&self) -> bool {
         let woken = std::mem::take(&mut self.lock().woken);
-        let are_any = !woken.is_empty();
+        let woke_any = !woken.is_empty();
         woken.into_iter().for_each(Waker::wake);
-        are_any
+        woke_any
     }
 }
 
@@ -216,6 +219,7 @@ impl Kernel {
         self.last_number
     }
 
+    /// Queues the tasks that wait for `event`, for [`SharedKernel::wake_tasks`] to wake.
     fn signal(&mut self, event: Event) {
         if let Some(wakers) = self.waiting.get_mut(&event) {
             self.woken.append(wakers);

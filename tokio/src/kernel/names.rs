@@ -1,4 +1,6 @@
-//! The operations on paths. Where several errors apply, they choose as Linux does. The working directory is `/`.
+//! The simulated kernel's operations on paths, such as opening, linking, renaming and removing files.
+//!
+//! If several errors apply, an operation returns the same one as Linux. The working directory is `/`.
 
 use super::disk::{Inode, Status};
 use super::{Kernel, fail};
@@ -8,12 +10,13 @@ use std::path::Path;
 
 const NAME_MAX: usize = 255;
 
-/// Where a path leads.
+/// The result of resolving a path.
 struct Place {
-    /// From the root to the directory that has the name.
+    /// The directories along the path, from the root to the one that contains `name`.
     directories: Vec<u64>,
-    /// `None` if the path ends with `.` or `..`, or is the root.
+    /// The last component, or `None` if the path is the root or ends with `.` or `..`.
     name: Option<String>,
+    /// The file that the path refers to, if it exists.
     file: Option<u64>,
     ends_with_slash: bool,
 }
@@ -27,13 +30,14 @@ impl Place {
         self.file.map_or_else(|| fail(libc::ENOENT), Ok)
     }
 
-    /// The directory and the name, for a change.
+    /// Returns the parent directory and the name, for an operation that changes that directory entry.
     fn entry(&self) -> io::Result<(u64, String)> {
         self.name.clone().map_or_else(|| fail(libc::EBUSY), |name| Ok((self.directory(), name)))
     }
 }
 
 impl Kernel {
+    /// Creates `/data` and `/tmp` on a blank disk.
     pub(super) fn install_directories(&mut self) {
         for name in ["data", "tmp"] {
             self.create((ROOT, name.to_owned()), FileKind::Directory);
@@ -41,12 +45,14 @@ impl Kernel {
         self.calls.push(Call::Install);
     }
 
-    /// Returns the number of the file, which the caller must [release](Self::release). `flags` are those of `open`.
+    /// Opens a file with the flags of the system call `open`. Returns its number, which the caller must
+    /// [release](Self::release).
     pub(crate) fn open(&mut self, path: &Path, flags: i32) -> io::Result<u64> {
         if path.starts_with("/dev") && self.resolve(path).is_err() {
             crate::environment::refuse_device(&path.to_string_lossy());
         }
-        let (place, has) = (self.resolve(path)?, |flag| flags & flag != 0);
+        let place = self.resolve(path)?;
+        let has = |flag| flags & flag != 0;
         let file = match place.file {
             _ if has(libc::O_CREAT) && place.ends_with_slash => return fail(libc::EISDIR),
             Some(_) if has(libc::O_EXCL) => return fail(libc::EEXIST),
@@ -55,7 +61,8 @@ impl Kernel {
         };
         if self.is_directory(file) && has(libc::O_WRONLY | libc::O_RDWR) {
             return fail(libc::EISDIR);
-        } else if has(libc::O_TRUNC) {
+        }
+        if has(libc::O_TRUNC) {
             self.resize_file(file, 0)?;
         }
         self.disk.inode(file).references += 1;
@@ -81,7 +88,8 @@ impl Kernel {
         let place = self.resolve(path)?;
         if place.file.is_some() {
             return fail(libc::EEXIST);
-        } else if self.disk.free_blocks() == 0 {
+        }
+        if self.disk.free_blocks() == 0 {
             return fail(libc::ENOSPC);
         }
         self.create(place.entry()?, FileKind::Directory);
@@ -89,7 +97,8 @@ impl Kernel {
     }
 
     pub(crate) fn link(&mut self, original: &Path, link: &Path) -> io::Result<()> {
-        let (file, place) = (self.resolve(original)?.existing()?, self.resolve(link)?);
+        let file = self.resolve(original)?.existing()?;
+        let place = self.resolve(link)?;
         if place.file.is_some() {
             return fail(libc::EEXIST);
         } else if place.ends_with_slash {
@@ -117,8 +126,10 @@ impl Kernel {
     }
 
     pub(crate) fn rename(&mut self, from: &Path, to: &Path) -> io::Result<()> {
-        let (from, to) = (self.resolve(from)?, self.resolve(to)?);
-        let ((directory, name), (to_directory, to_name)) = (from.entry()?, to.entry()?);
+        let from = self.resolve(from)?;
+        let to = self.resolve(to)?;
+        let (directory, name) = from.entry()?;
+        let (to_directory, to_name) = to.entry()?;
         let file = from.existing()?;
         match to.file {
             _ if to.ends_with_slash && !self.is_directory(file) => return fail(libc::ENOTDIR),
@@ -144,6 +155,7 @@ impl Kernel {
         }
     }
 
+    /// Follows a path from the root. Only its last component may be missing.
     fn resolve(&self, path: &Path) -> io::Result<Place> {
         let Some(path) = path.to_str().filter(|path| !path.contains('\0')) else { return fail(libc::EINVAL) };
         let file = (!path.is_empty()).then_some(ROOT);
@@ -154,9 +166,11 @@ impl Kernel {
             let directory = place.existing()?;
             if !self.is_directory(directory) {
                 return fail(libc::ENOTDIR);
-            } else if NAME_MAX < name.len() {
+            }
+            if NAME_MAX < name.len() {
                 return fail(libc::ENAMETOOLONG);
-            } else if place.name.take().is_some() {
+            }
+            if place.name.take().is_some() {
                 place.directories.push(directory);
             }
             if name == ".." && directory != ROOT {
@@ -179,7 +193,8 @@ impl Kernel {
     }
 
     fn create(&mut self, (directory, name): (u64, String), kind: FileKind) -> u64 {
-        let (file, is_directory) = (self.disk.next_file, kind == FileKind::Directory);
+        let file = self.disk.next_file;
+        let is_directory = kind == FileKind::Directory;
         self.disk.next_file += 1;
         self.disk.files.insert(file, Inode::new(is_directory));
         self.attach(directory, &name, file);

@@ -1,4 +1,4 @@
-//! The ends of TCP connections.
+//! The simulated kernel's TCP streams: sending, receiving, flow control and closing.
 
 use super::{Event, Kernel, fail};
 use seaworthy_sim::host::{Call, SEND_BUFFER, StreamError, WINDOW};
@@ -11,25 +11,28 @@ pub(crate) struct Stream {
     pub(crate) local: SocketAddr,
     remote: SocketAddr,
     pub(crate) options: StreamOptions,
-    /// The other end, if that is on this host. Such a connection takes no time.
+    /// The number of the other end, if it is on this host. Such a loopback connection has no delay.
     pub(super) twin: Option<u64>,
     pub(super) is_connected: bool,
     inbox: VecDeque<u8>,
-    /// The bytes that were read, and of which the peer has not been told.
+    /// The number of bytes that have been read, but not yet returned to the peer's send window.
     unreported: usize,
-    /// How many more bytes it may send before the peer consumes some.
+    /// The send window: how many more bytes this end may send before the peer reads some.
     room: usize,
+    /// Whether the peer has shut down its sending side.
     peer_has_ended: bool,
+    /// Whether this end has shut down its sending side.
     has_ended: bool,
+    /// Whether the connection was refused, was reset or timed out.
     is_gone: bool,
     /// Why the stream failed, until an operation has reported the error.
     error: Option<i32>,
 }
 
-/// What an accepted stream inherits from its listener.
+/// The socket options of a stream. An accepted stream inherits them from its listener.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct StreamOptions {
-    /// Data always leaves at once, so this is only remembered.
+    /// `TCP_NODELAY`. It is stored but has no effect, because data is always sent at once.
     pub(crate) no_delay: bool,
     pub(crate) keep_alive: bool,
     pub(crate) resets_at_close: bool,
@@ -61,6 +64,7 @@ impl Stream {
         if self.is_gone { fail(libc::ENOTCONN) } else { Ok(self.remote) }
     }
 
+    /// Returns the local address if closing now would make this the first end to close, which enters TIME_WAIT.
     fn address_if_it_ends_first(&self) -> Option<SocketAddr> {
         (self.is_connected && !self.is_gone && !self.has_ended && !self.peer_has_ended).then_some(self.local)
     }
@@ -93,7 +97,8 @@ impl Stream {
         if self.inbox.is_empty() && !self.peer_has_ended {
             self.take_error()?;
         }
-        let (count, (first, second)) = (limit.min(self.inbox.len()), self.inbox.as_slices());
+        let count = limit.min(self.inbox.len());
+        let (first, second) = self.inbox.as_slices();
         put(&first[..count.min(first.len())]);
         put(&second[..count.saturating_sub(first.len())]);
         Ok(count)
@@ -105,12 +110,13 @@ impl Kernel {
         self.streams.get_mut(&number).expect("a stream stays until its owner closes it")
     }
 
-    /// As [`Stream::peek`], but the bytes are consumed.
+    /// Like [`Stream::peek`], but consumes the bytes.
     pub(crate) fn receive(&mut self, number: u64, limit: usize, put: impl FnMut(&[u8])) -> io::Result<usize> {
         let stream = self.stream(number);
         let count = stream.peek(limit, put)?;
         stream.inbox.drain(..count);
         stream.unreported += count;
+        // Reopen the peer's window in batches of at least a quarter.
         if WINDOW as usize / 4 <= stream.unreported && !stream.is_gone {
             let bytes = std::mem::take(&mut stream.unreported);
             match stream.twin {
@@ -121,6 +127,7 @@ impl Kernel {
         Ok(count)
     }
 
+    /// Sends as much as the window allows, and returns the number of bytes sent.
     pub(crate) fn send(&mut self, number: u64, pieces: &[IoSlice<'_>]) -> io::Result<usize> {
         let limit = if self.faults.short_write { SEND_BUFFER } else { usize::MAX };
         let stream = self.stream(number);
@@ -145,13 +152,14 @@ impl Kernel {
         Ok(count)
     }
 
-    /// Ends the stream in this direction. Like tokio, it ignores that the connection is gone.
+    /// Shuts down the sending side. As in tokio, it is no error if the connection is already gone.
     pub(crate) fn shut_down(&mut self, number: u64) {
         if let Some(local) = self.stream(number).address_if_it_ends_first() {
             self.begin_time_wait(local);
         }
         let stream = self.stream(number);
-        if !stream.is_gone && !std::mem::replace(&mut stream.has_ended, true) {
+        if !stream.is_gone && !stream.has_ended {
+            stream.has_ended = true;
             match stream.twin {
                 Some(twin) => self.on_ended(twin),
                 None => self.calls.push(Call::Shutdown { stream: number }),
@@ -162,7 +170,7 @@ impl Kernel {
     pub(crate) fn close_stream(&mut self, number: u64) {
         self.forget_waiting_tasks(number);
         let Some(stream) = self.streams.remove(&number).filter(|stream| !stream.is_gone) else { return };
-        // Linux tells the peer that some of its data was never read.
+        // As on Linux, closing with unread data resets the connection.
         let resets = stream.options.resets_at_close || !stream.inbox.is_empty();
         if let Some(local) = stream.address_if_it_ends_first().filter(|_| !resets) {
             self.begin_time_wait(local);
@@ -180,9 +188,12 @@ impl Kernel {
     }
 
     pub(super) fn on_received(&mut self, number: u64, data: Vec<u8>) {
-        self.change(Event::Readable, number, |stream| match stream.inbox.is_empty() {
-            true => stream.inbox = data.into(),
-            false => stream.inbox.extend(&data),
+        self.change(Event::Readable, number, |stream| {
+            if stream.inbox.is_empty() {
+                stream.inbox = data.into();
+            } else {
+                stream.inbox.extend(&data);
+            }
         });
     }
 
@@ -207,7 +218,7 @@ impl Kernel {
         });
     }
 
-    /// Changes a stream unless it has been closed.
+    /// Changes a stream and signals `event`, unless the stream has been closed.
     fn change(&mut self, event: fn(u64) -> Event, number: u64, change: impl FnOnce(&mut Stream)) {
         if let Some(stream) = self.streams.get_mut(&number) {
             change(stream);

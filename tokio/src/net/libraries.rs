@@ -1,4 +1,5 @@
-//! The traits through which axum, hyper and tonic take sockets. Only this crate may implement them for its types.
+//! Implements the traits through which axum, hyper and tonic accept sockets. Users can't do that themselves, because of
+//! Rust's orphan rule.
 
 #[cfg(feature = "hyper")]
 pub use hyper_client::HttpConnector;
@@ -33,7 +34,7 @@ mod hyper_client {
     pub struct HttpConnector;
 
     impl HttpConnector {
-        /// One without a timeout.
+        /// Creates a connector that has no timeout.
         pub fn new() -> Self {
             Self
         }
@@ -72,7 +73,7 @@ mod tonic_server {
     use std::task::{Context, Poll};
     use tonic::transport::server::{Connected, TcpConnectInfo};
 
-    /// For `serve_with_incoming`.
+    /// Lets you pass a listener to tonic's `serve_with_incoming`.
     impl futures_core::Stream for TcpListener {
         type Item = io::Result<TcpStream>;
 

@@ -1,4 +1,4 @@
-//! The TCP sockets that are not connected.
+//! The simulated versions of tokio's `TcpListener` and `TcpSocket`.
 
 use super::lookup::{ToSocketAddrs, try_each};
 use super::stream::TcpStream;
@@ -66,7 +66,8 @@ impl Drop for TcpListener {
 #[allow(missing_docs)]
 impl TcpSocket {
     pub fn new_v4() -> io::Result<Self> {
-        let (local, options) = ((Ipv4Addr::UNSPECIFIED, 0).into(), StreamOptions::default());
+        let local = (Ipv4Addr::UNSPECIFIED, 0).into();
+        let options = StreamOptions::default();
         Ok(Self(Mutex::new(Unconnected { local, options, reuses_address: false })))
     }
 
@@ -91,7 +92,8 @@ impl TcpSocket {
     }
 
     pub fn bind(&self, address: SocketAddr) -> io::Result<()> {
-        let (kernel, mut state) = (SharedKernel::current()?, self.state());
+        let kernel = SharedKernel::current()?;
+        let mut state = self.state();
         if !state.reuses_address {
             kernel.lock().check_no_connection_at(address)?;
         }
@@ -108,7 +110,7 @@ impl TcpSocket {
         TcpStream::connect_from(local, address, options).await
     }
 
-    /// The queue of a listener has no limit.
+    /// Starts listening. The backlog is unlimited, so the argument is ignored.
     pub fn listen(self, _backlog: u32) -> io::Result<TcpListener> {
         let Unconnected { local, options, .. } = *self.state();
         TcpListener::new(local, options)

@@ -1,4 +1,4 @@
-//! The addresses that a text or a pair stands for.
+//! Resolves host names and addresses on the simulated network, like tokio's `ToSocketAddrs` and `lookup_host`.
 
 use crate::kernel::SharedKernel;
 use std::io;
@@ -10,12 +10,12 @@ pub trait ToSocketAddrs {
     fn addresses(&self) -> io::Result<Vec<SocketAddr>>;
 }
 
-/// Knows `localhost`, and the nodes as `n1`, `n2` and so on.
+/// Resolves an address. The known names are `localhost` and those of the nodes: `n1`, `n2` and so on.
 pub async fn lookup_host<T: ToSocketAddrs>(host: T) -> io::Result<impl Iterator<Item = SocketAddr>> {
     host.addresses().map(Vec::into_iter)
 }
 
-/// Returns the first success, or the last error.
+/// Calls `attempt` with each address in turn, and returns the first success or the last error.
 pub(super) fn try_each<T>(
     addresses: impl ToSocketAddrs,
     mut attempt: impl FnMut(SocketAddr) -> io::Result<T>,
@@ -35,6 +35,7 @@ fn invalid(message: &str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidInput, message)
 }
 
+/// Implements [`ToSocketAddrs`] for types that need no lookup.
 macro_rules! numeric {
     ($($type:ty),*) => {$(
         impl ToSocketAddrs for $type {
@@ -49,7 +50,8 @@ numeric!(SocketAddr, SocketAddrV4, SocketAddrV6, (IpAddr, u16), (Ipv4Addr, u16),
 
 impl ToSocketAddrs for (&str, u16) {
     fn addresses(&self) -> io::Result<Vec<SocketAddr>> {
-        let ((name, port), kernel) = (*self, SharedKernel::current()?);
+        let (name, port) = *self;
+        let kernel = SharedKernel::current()?;
         match name.parse().ok().or_else(|| kernel.lock().look_up(name)) {
             Some(ip) => Ok(vec![SocketAddr::new(ip, port)]),
             None => Err(io::Error::other(format!(

@@ -1,4 +1,4 @@
-//! One end of a TCP connection.
+//! The simulated version of tokio's `TcpStream`. It is a thin handle to a stream in the simulated kernel.
 
 use super::lookup::{ToSocketAddrs, no_address};
 use crate::kernel::streams::StreamOptions;
@@ -21,7 +21,8 @@ pub struct TcpStream {
 #[allow(missing_docs)]
 impl TcpStream {
     pub async fn connect<A: ToSocketAddrs>(address: A) -> io::Result<Self> {
-        let (mut error, from) = (no_address(), (Ipv4Addr::UNSPECIFIED, 0).into());
+        let mut error = no_address();
+        let from = (Ipv4Addr::UNSPECIFIED, 0).into();
         for to in address.addresses()? {
             match Self::connect_from(from, to, StreamOptions::default()).await {
                 Ok(stream) => return Ok(stream),

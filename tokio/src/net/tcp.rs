@@ -1,4 +1,4 @@
-//! The halves of a [`TcpStream`]. Each has the methods of the stream.
+//! The read and write halves of a [`TcpStream`]. Each half dereferences to the stream, and so has its methods.
 
 use super::stream::{TcpStream, readable, writable};
 use std::io::{self, IoSlice};
@@ -9,23 +9,23 @@ use std::task::{Context, Poll};
 use std::{error, fmt};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// From [`TcpStream::split`].
+/// The borrowed read half that [`TcpStream::split`] returns.
 #[derive(Debug)]
 pub struct ReadHalf<'a>(&'a TcpStream);
 
-/// From [`TcpStream::split`].
+/// The borrowed write half that [`TcpStream::split`] returns.
 #[derive(Debug)]
 pub struct WriteHalf<'a>(&'a TcpStream);
 
-/// From [`TcpStream::into_split`].
+/// The owned read half that [`TcpStream::into_split`] returns.
 #[derive(Debug)]
 pub struct OwnedReadHalf(Arc<TcpStream>);
 
-/// From [`TcpStream::into_split`]. When it is dropped, the peer sees the end of the stream.
+/// The owned write half that [`TcpStream::into_split`] returns. When it is dropped, the peer sees the end of the stream.
 #[derive(Debug)]
-pub struct OwnedWriteHalf(Arc<TcpStream>, /** Whether to end the stream then. */ bool);
+pub struct OwnedWriteHalf(Arc<TcpStream>, /** Whether to shut the stream down on drop. */ bool);
 
-/// Two halves are not of the same stream.
+/// The error from trying to reunite halves of different streams.
 #[derive(Debug)]
 pub struct ReuniteError(pub OwnedReadHalf, pub OwnedWriteHalf);
 
@@ -79,6 +79,7 @@ impl fmt::Display for ReuniteError {
 
 impl error::Error for ReuniteError {}
 
+/// Implements `Deref`, `AsRef`, and either `AsyncRead` or `AsyncWrite` for a half.
 macro_rules! half {
     ($type:ty, $direction:ident) => {
         $direction!($type);

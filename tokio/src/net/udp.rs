@@ -1,4 +1,4 @@
-//! A UDP socket.
+//! The simulated version of tokio's `UdpSocket`. It is a thin handle to a socket in the simulated kernel.
 
 use super::lookup::{ToSocketAddrs, no_address, try_each};
 use crate::kernel::{Event, Kernel, SharedKernel, fail};
@@ -112,7 +112,7 @@ impl UdpSocket {
         self.kernel.lock().mailbox(self.number).receive(buffer)
     }
 
-    /// Only a receiver ever waits.
+    /// Polls an operation on this socket. Sending never blocks, so the only event to wait for is readability.
     fn poll<T>(
         &self,
         context: &mut Context<'_>,

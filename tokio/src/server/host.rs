@@ -1,4 +1,5 @@
-//! What the glue knows of its machine, and can tell the simulator.
+//! The types through which a user's [`Server`](super::Server) learns about its host, and reports marks, facts,
+//! assertions and log lines to the simulator.
 
 use crate::kernel::SharedKernel;
 use crate::kernel::addresses::address;
@@ -17,7 +18,10 @@ pub struct Node(pub(super) HostId);
 impl Node {
     /// Returns the node's number, starting at 1. A client has its own number, and the operator's is 0.
     pub fn id(self) -> u64 {
-        self.0.node().map_or(self.0.client().unwrap_or_default().into(), |node| node.get())
+        match self.0.node() {
+            Some(node) => node.get(),
+            None => self.0.client().unwrap_or_default().into(),
+        }
     }
 
     /// Returns the node's IP address with the given port, such as 10.0.0.2:80.
@@ -32,7 +36,7 @@ impl Display for Node {
     }
 }
 
-/// A step of the operator, for [`Server::change_members`](super::Server::change_members).
+/// One step of a membership change, for [`Server::change_members`](super::Server::change_members).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MemberChange {
@@ -59,10 +63,11 @@ pub fn always(name: &str, holds: bool, text: impl Display) {
     }
 }
 
-/// The machine of a node from a start until its process ends, or that of a client. Any task may keep a clone.
+/// A handle to the machine that a node or a client runs on, valid until its process ends. Any task may keep a clone.
 #[derive(Clone)]
 pub struct Host(pub(super) Arc<Shared>);
 
+/// The state that all clones of a [`Host`] share.
 pub(super) struct Shared {
     pub(super) kernel: SharedKernel,
     pub(super) node: Node,
@@ -71,7 +76,9 @@ pub(super) struct Shared {
     pub(super) joins: bool,
     pub(super) bugs: Vec<String>,
     pub(super) is_old_version: bool,
+    /// Whether the server has called [`Host::terminated`].
     pub(super) handles_signal: AtomicBool,
+    /// The cell that is set when SIGTERM arrives.
     pub(super) signal: SetOnce<()>,
     pub(super) statements: Mutex<Statements>,
 }
@@ -84,22 +91,23 @@ pub(super) struct Statements {
 }
 
 impl Host {
-    /// This host.
+    /// Returns the identity of this host.
     pub fn node(&self) -> Node {
         self.0.node
     }
 
-    /// All nodes, ascending.
+    /// Returns all nodes, in ascending order.
     pub fn nodes(&self) -> &[Node] {
         &self.0.nodes
     }
 
-    /// All other nodes, ascending.
+    /// Returns all nodes but this one, in ascending order.
     pub fn peers(&self) -> impl Iterator<Item = Node> {
         self.nodes().iter().copied().filter(|node| *node != self.node())
     }
 
-    /// The cluster as the operator knew it at this start, with a node that is joining. The other nodes are spares.
+    /// Returns the members that the operator knew of when this host started, including a node that is joining. The
+    /// other nodes are spares.
     pub fn members(&self) -> &[Node] {
         &self.0.members
     }
@@ -109,7 +117,7 @@ impl Host {
         self.0.joins
     }
 
-    /// Whether the scenario injects this one of [`Server::BUGS`](super::Server::BUGS).
+    /// Whether the scenario injects this bug, which is one of [`Server::BUGS`](super::Server::BUGS).
     pub fn has_bug(&self, name: &str) -> bool {
         self.0.bugs.iter().any(|bug| bug == name)
     }

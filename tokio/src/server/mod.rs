@@ -53,7 +53,7 @@ pub use subscription::{Subscription, trimmed_at};
 use seaworthy_sim::{Application, Capabilities, Design, Guarantees, ServerDesign};
 use std::fmt::{Display, Write};
 
-/// Any error.
+/// A boxed error of any type.
 pub type Error = Box<dyn std::error::Error + Send + Sync>;
 
 /// How to run a server and its clients. The simulator tests it as the system [`Process<Self>`].
@@ -136,7 +136,7 @@ pub trait Server: Default + 'static {
     }
 }
 
-/// An operation has no answer. After an error from `?`, it may have taken effect, or may do so later.
+/// Why an operation got no answer. If the failure comes from `?`, the operation may have taken effect, or may do so later.
 #[derive(Debug)]
 pub struct Failure {
     is_refused: bool,
@@ -144,7 +144,7 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// The operation has had no effect, and never will.
+    /// Creates the failure for an operation that has had no effect, and never will.
     pub fn refused(cause: impl Display) -> Self {
         Self { is_refused: true, text: cause.to_string() }
     }
@@ -156,6 +156,7 @@ impl<E: Into<Error>> From<E> for Failure {
     }
 }
 
+/// Formats an error followed by its chain of causes.
 fn with_causes(error: &Error) -> String {
     let causes = std::iter::successors(error.source(), |cause| cause.source());
     causes.fold(error.to_string(), |mut text, cause| {

@@ -1,4 +1,5 @@
-//! One start of a host as a [`Replica`]: passes inputs to its tasks, and turns what they do into effects.
+//! Adapts a tokio [`Server`] to the simulator's [`Replica`] trait. A [`Process`] is one start of a host: it passes inputs
+//! to the host's tasks, and turns what they do into effects.
 
 use super::host::{Host, MemberChange, Node, Shared, Statements};
 use super::subscription::Subscriber;
@@ -23,9 +24,10 @@ const REVISION: u32 = 3;
 
 /// The system under test that runs the server `S`, as in `System::<Process<S>>::new()`.
 pub struct Process<S: Server> {
-    /// `None` if it could not start, which ends the run.
+    /// The server and its runtime, or `None` if they failed to start, which ends the run.
     running: Option<Running<S>>,
     host: Host,
+    /// The replies of finished client operations, until the end of the step.
     replies: Rc<RefCell<Replies<S>>>,
     subscriber: Rc<Subscriber>,
     deadline: Instant,
@@ -48,14 +50,14 @@ impl<S: Server> Process<S> {
         event_loop.enter(|| look(server)).expect("the function that `inspect` calls must not wait or fail")
     }
 
-    /// Takes a step, which `begin` opens.
+    /// Takes one step: calls `begin` inside the runtime, runs the tasks until they all wait, and collects their effects.
     fn run(&mut self, now: Instant, effects: &mut Effects<Self>, begin: impl FnOnce(&Rc<S>, &Host)) {
         let Some(Running { event_loop, server }) = &self.running else { return };
         let next_timer = event_loop.step(Duration::from_nanos(now.0), || begin(server, &self.host));
         let next_timer = next_timer.and_then(|time| u64::try_from(time.as_nanos()).ok());
         self.deadline = next_timer.map_or(Instant::NEVER, Instant);
         if self.host.node().0.node().is_some() && environment::abandoned().is_none() {
-            // Also if the run is not recorded, so that it makes the same hash maps.
+            // Do this even if the run isn't being recorded, so that both kinds of run create the same hash maps.
             (self.leads, self.state_text) =
                 event_loop.enter(|| (server.leads(), server.state_text())).unwrap_or_default();
         }
@@ -67,7 +69,9 @@ impl<S: Server> Process<S> {
             effects.replies.append(&mut self.replies.borrow_mut());
             self.host.0.kernel.lock().calls.take().for_each(|call| effects.call(call));
         }
-        ending.into_iter().for_each(|ending| effects.call(last_call(ending)));
+        if let Some(ending) = ending {
+            effects.call(last_call(ending));
+        }
     }
 }
 
@@ -128,9 +132,15 @@ impl<S: Server> Replica for Process<S> {
             .and_then(|()| Running::new(kernel, boot.config.seed, now, start.wall_offset))
             .map_err(|ending| effects.call(last_call(ending)))
             .ok();
-        let (replies, subscriber, deadline) = (Rc::default(), Rc::default(), Instant::NEVER);
-        let mut process =
-            Self { running, host, replies, subscriber, deadline, leads: false, state_text: None };
+        let mut process = Self {
+            running,
+            host,
+            replies: Rc::default(),
+            subscriber: Rc::default(),
+            deadline: Instant::NEVER,
+            leads: false,
+            state_text: None,
+        };
         process.run(now, effects, |server, host| {
             if start.id.node().is_some() {
                 spawn_local(main(Rc::clone(server), host.clone()));
@@ -184,7 +194,7 @@ impl<S: Server> HostServer for Process<S> {
                     event => host.0.kernel.lock().handle(event),
                 }
             }
-            // tokio fires its timers whenever it looks for ready sockets. Until then, these tasks run, and those that they wake.
+            // tokio fires timers whenever it polls for I/O. Waking these tasks now lets them, and any that they wake, run first.
             if are_timers_late {
                 host.0.kernel.wake_tasks();
             }
@@ -200,12 +210,13 @@ impl<S: Server> HostServer for Process<S> {
         effects: &mut Effects<Self>,
     ) {
         let Operation::Command(command) = request.operation else { unreachable!("a server has no sessions") };
-        let (node, replies) = (Node(node.into()), Rc::clone(&self.replies));
+        let node = Node(node.into());
+        let replies = Rc::clone(&self.replies);
         let subscriber = Rc::clone(&self.subscriber);
         self.run(now, effects, |server, host| {
-            let of_workload = (&command as &dyn Any).downcast_ref::<workloads::Command>();
+            let workload_command = (&command as &dyn Any).downcast_ref::<workloads::Command>();
             if let Some(entries) =
-                of_workload.and_then(|command| subscriber.carry_out(server, host, node, command))
+                workload_command.and_then(|command| subscriber.carry_out(server, host, node, command))
             {
                 spawn_local(async move {
                     let answer: Box<dyn Any> = Box::new(workloads::Answer::Entries(entries.await));
@@ -214,15 +225,18 @@ impl<S: Server> HostServer for Process<S> {
                 });
                 return;
             }
-            let (server, host) = (Rc::clone(server), host.clone());
+            let server = Rc::clone(server);
+            let host = host.clone();
             spawn_local(async move {
                 let is_read = S::Application::is_read(&command);
                 let result =
                     server.perform(&host, node, command).await.map_err(|Failure { is_refused, text }| {
                         host.note(format_args!("its operation at {node} has failed: {text}"));
-                        match is_refused || is_read {
-                            true => Refusal::NotLeader { leader: None },
-                            false => Refusal::Unknown { leader: None },
+                        // The simulator takes `NotLeader` to mean that the operation had no effect.
+                        if is_refused || is_read {
+                            Refusal::NotLeader { leader: None }
+                        } else {
+                            Refusal::Unknown { leader: None }
                         }
                     });
                 replies.borrow_mut().push((token, result.map(Outcome::Answer)));
@@ -232,7 +246,7 @@ impl<S: Server> HostServer for Process<S> {
 }
 
 impl<S: Server> Drop for Process<S> {
-    /// The destructors of the server may need its runtime and its clock.
+    /// Drops the server inside its runtime, because its destructors may need tokio and the simulated clock.
     fn drop(&mut self) {
         match self.running.take() {
             Some(Running { server, .. }) if environment::abandoned().is_some() => std::mem::forget(server),
@@ -242,6 +256,7 @@ impl<S: Server> Drop for Process<S> {
     }
 }
 
+/// Returns the call that tells the simulator why the host has ended.
 fn last_call(ending: Ending) -> Call {
     match ending {
         Ending::Panic(text) => Call::Panic { text },
@@ -250,6 +265,7 @@ fn last_call(ending: Ending) -> Call {
     }
 }
 
+/// The main task of a node.
 async fn main<S: Server>(server: Rc<S>, host: Host) {
     match server.start(&host).await {
         Err(error) => host.exit(format_args!("`start` has failed: {}", with_causes(&error))),

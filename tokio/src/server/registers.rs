@@ -1,4 +1,5 @@
-//! The operations of a store that reads and writes text by key.
+//! A ready-made application for servers that read and write text by key: its commands, its answers, and the model that
+//! its histories are checked against.
 
 use arbitrary::Unstructured;
 use seaworthy_core::encoding::{ByHand, DecodeError, Encoding};
@@ -9,6 +10,12 @@ use seaworthy_sim::specification::{DefaultSpecification, Specification, TextForm
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
+
+/// The keys that random commands use.
+const KEYS: [&str; 3] = ["a", "b", "c"];
+
+/// The largest value that a random command writes.
+const VALUE_MAX: u32 = 999_999_999;
 
 /// A few keys, each of which holds the value of its last write. Values are decimal numbers, which rarely repeat.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,10 +81,12 @@ impl Command {
     }
 
     fn draw(random: &mut Unstructured<'_>) -> arbitrary::Result<Self> {
-        let key = (*random.choose(&["a", "b", "c"])?).to_owned();
-        Ok(match random.arbitrary()? {
-            true => Self::Read { key },
-            false => Self::Write { key, value: random.int_in_range(1..=999_999_999_u32)?.to_string() },
+        let key = (*random.choose(&KEYS)?).to_owned();
+        let is_read: bool = random.arbitrary()?;
+        Ok(if is_read {
+            Self::Read { key }
+        } else {
+            Self::Write { key, value: random.int_in_range(1..=VALUE_MAX)?.to_string() }
         })
     }
 
@@ -99,7 +108,7 @@ impl fmt::Display for Command {
     }
 }
 
-/// By hand, because that gives it a [`DefaultSpecification`] of its own.
+/// This is implemented by hand, because the method `ByHand` is what selects the [`DefaultSpecification`] above.
 impl Encoding for Command {
     type Method = ByHand;
 

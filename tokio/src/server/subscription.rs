@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 use tokio::task::{AbortHandle, spawn_local};
 use tokio::time::timeout;
 
-/// How many entries may be waiting for the simulator, which thereby controls the subscriber's speed.
+/// The most entries that may wait for the simulator to take them. This limit lets the simulator slow a subscriber down.
 const WAITING_ENTRIES_MAX: usize = 16;
 
 /// A client's request for the entries of a log.
@@ -18,7 +18,7 @@ const WAITING_ENTRIES_MAX: usize = 16;
 pub struct Subscription {
     node: Node,
     from: u64,
-    /// What the next answer says.
+    /// The entries and status to report in the next answer.
     unreported: RefCell<Entries>,
     changed: Notify,
 }
@@ -34,7 +34,7 @@ impl Subscription {
         self.from
     }
 
-    /// Hands an entry over. A tombstone has no value. It waits while the client is slow.
+    /// Hands an entry to the client, and waits first if the client is too far behind. For a tombstone, `value` is `None`.
     pub async fn deliver(&self, position: u64, value: Option<String>) {
         self.wait_until(|unreported| unreported.entries.len() < WAITING_ENTRIES_MAX).await;
         self.change(|unreported| unreported.entries.push(Entry::new(position, value)));
@@ -68,16 +68,16 @@ impl fmt::Display for Trimmed {
 
 impl std::error::Error for Trimmed {}
 
-/// The one subscription of a client.
+/// Manages a client's subscription. A client has at most one at a time.
 #[derive(Default)]
 pub(super) struct Subscriber {
     current: RefCell<Option<(Rc<Subscription>, AbortHandle)>>,
-    /// How many commands have come. Only the latest one may have entries.
+    /// The number of commands so far. Only the latest command may be answered with entries.
     commands: Cell<u64>,
 }
 
 impl Subscriber {
-    /// Returns the future answer, or `None` if the command is not about a subscription.
+    /// Starts a command, and returns a future for its answer. Returns `None` if the command isn't about a subscription.
     pub(super) fn carry_out<S: Server>(
         self: &Rc<Self>,
         server: &Rc<S>,
@@ -93,8 +93,12 @@ impl Subscriber {
             subscription.changed.notify_waiters();
         }
         if let Command::Subscribe { from: Start::Position(from), .. } = *command {
-            let (unreported, changed) = Default::default();
-            let subscription = Rc::new(Subscription { node, from, unreported, changed });
+            let subscription = Rc::new(Subscription {
+                node,
+                from,
+                unreported: RefCell::default(),
+                changed: Notify::default(),
+            });
             let task = spawn_local(follow(Rc::clone(server), host.clone(), Rc::clone(&subscription)));
             if let Some((_, earlier)) = self.current.replace(Some((subscription, task.abort_handle()))) {
                 earlier.abort();
@@ -103,6 +107,7 @@ impl Subscriber {
         Some(Rc::clone(self).receive(self.commands.get(), Duration::from_millis(wait_ms.into())))
     }
 
+    /// Waits up to `wait` for news, and returns the answer to the command with the number `command`.
     async fn receive(self: Rc<Self>, command: u64, wait: Duration) -> Entries {
         let is_latest = || self.commands.get() == command;
         let is_last = |part: &Entries| part.has_ended || part.trimmed.is_some();
@@ -125,6 +130,7 @@ impl Subscriber {
     }
 }
 
+/// The task that runs [`Server::subscribe`], and records how it ended.
 async fn follow<S: Server>(server: Rc<S>, host: Host, subscription: Rc<Subscription>) {
     let error = server.subscribe(&host, &subscription).await.err();
     if let Some(error) = &error {

@@ -1,7 +1,8 @@
-//! Functions with the names of those of glibc. The linker prefers them, because they are in the program itself.
+//! Overrides some functions of glibc, to give hosts a simulated clock and random numbers, and to refuse threads and
+//! subprocesses. The linker prefers these definitions, because they are in the program itself.
 //!
-//! They are the functions that make no system call, or one that the [filter](super::trap) must let pass.
-//! The callers keep the contracts of the originals, which is all that the code here relies on.
+//! A function needs an override if it makes no system call, or makes one that the [filter](super::trap) must let pass.
+//! The code here assumes only that callers follow the contracts of the original functions.
 
 use super::system_calls::{OWN_SOCKETS, fill, now, read_clock};
 use crate::environment::{Environment, in_host};
@@ -9,7 +10,8 @@ use libc::{c_char, c_int, c_uint, c_void, clockid_t, time_t, timespec, timeval};
 use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
 use std::time::Duration;
 
-/// Defines each function. Its block runs in a host; if that gives `None`, and outside of hosts, the original is called.
+/// Defines the overrides. Inside a host, a function runs its block. Outside of hosts, or if the block returns `None`,
+/// it calls the original.
 macro_rules! replace {
     ($(fn $name:ident($($argument:ident: $type:ty),*) -> $result:ty, |$host:ident| $block:block)*) => {
         $(
@@ -31,7 +33,7 @@ macro_rules! replace {
             }
         )*
 
-        /// Makes the linker include all of them.
+        /// Refers to each override, so that the linker includes them all.
         fn keep_all() {
             std::hint::black_box([$($name as *const ()),*]);
         }
@@ -100,13 +102,14 @@ replace! {
         fail_to_spawn(host).map(|_| libc::EPERM)
     }
 
-    // It belongs to libgcc.
+    // This function belongs to libgcc. It starts to unwind a stack.
     fn _Unwind_RaiseException(exception: Pointer) -> c_int, |host| {
         host.notice_unwinding();
         None
     }
 }
 
+/// Raises the limit on open files, and checks that the overrides are in effect.
 pub(super) fn prepare() -> Result<(), &'static str> {
     keep_all();
     // SAFETY: The calls only read and write their arguments, which are valid.
@@ -123,6 +126,7 @@ pub(super) fn prepare() -> Result<(), &'static str> {
     is_ours.then_some(()).ok_or("the random numbers of the real C library; link it dynamically")
 }
 
+/// Records a refusal, and returns -1 with `errno` set to `EPERM`.
 fn fail(host: &Environment, what: &str, advice: &str) -> Option<c_int> {
     host.refuse(what, advice);
     // SAFETY: Each thread has this variable.

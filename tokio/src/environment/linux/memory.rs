@@ -1,4 +1,4 @@
-//! Looks at memory whose layout is private to a library.
+//! Reads memory whose layout is private to a library, so that `seed` can find the state of random generators in it.
 
 use libc::{c_int, c_void, dl_phdr_info};
 use std::io::{self, Read};
@@ -6,17 +6,21 @@ use std::os::fd::AsRawFd;
 
 /// Copies bytes through a pipe. Rust must not read uninitialized bytes, but Linux may, and what it returns is initialized.
 pub(crate) fn copy(start: *const u8, length: usize) -> Option<Vec<u8>> {
-    let ((mut reader, writer), mut bytes) = (io::pipe().ok()?, vec![0; length]);
+    let (mut reader, writer) = io::pipe().ok()?;
+    let mut bytes = vec![0; length];
     for (number, piece) in bytes.chunks_mut(libc::PIPE_BUF).enumerate() {
         let source = start.wrapping_add(number * libc::PIPE_BUF);
         // SAFETY: The call changes no memory, and fails at an address that is not valid.
         let written = unsafe { libc::write(writer.as_raw_fd(), source.cast(), piece.len()) };
-        (written == piece.len() as isize).then(|| reader.read_exact(piece).ok())??;
+        if written != piece.len() as isize {
+            return None;
+        }
+        reader.read_exact(piece).ok()?;
     }
     Some(bytes)
 }
 
-/// The start and the length of the variables that the program, without its shared libraries, keeps for this thread.
+/// Returns the address and length of this thread's thread-local variables, not counting those of shared libraries.
 pub(crate) fn thread_locals() -> Option<(*mut u8, usize)> {
     type Found = Option<(*mut u8, usize)>;
     unsafe extern "C" fn visit_first(info: *mut dl_phdr_info, _: usize, found: *mut c_void) -> c_int {
@@ -27,6 +31,7 @@ pub(crate) fn thread_locals() -> Option<(*mut u8, usize)> {
             *found.cast::<Found>() =
                 header.map(|header| ((*info).dlpi_tls_data.cast(), header.p_memsz as usize));
         }
+        // A result other than 0 stops the iteration.
         1
     }
     let mut found: Found = None;

@@ -1,4 +1,5 @@
-//! Keeps the code of hosts from the real machine, and gets the thread back from code that does not return.
+//! Isolates hosts on Linux: keeps their code away from the real machine, and regains control of the thread if that
+//! code never returns.
 
 mod c_library;
 mod system_calls;
@@ -18,9 +19,10 @@ use std::cell::OnceCell;
 use std::sync::OnceLock;
 use std::{io, mem, ptr};
 
-/// The number of cores of a host.
+/// The number of CPU cores that a host appears to have.
 const CORES: usize = 4;
 
+/// Sets up the process and the current thread for running hosts, once each. The error says what is unsupported.
 pub(super) fn prepare() -> Result<(), String> {
     static PROCESS: OnceLock<Result<(), String>> = OnceLock::new();
     thread_local! {
@@ -41,13 +43,14 @@ pub(super) fn prepare() -> Result<(), String> {
     THREAD.with(|result| result.get_or_init(prepare_thread).clone())
 }
 
-/// Calls `work`. `None` if it has called [`abandon`], or the watchdog has.
+/// Calls `work` under the watchdog. Returns `None` if `work` or the watchdog called [`abandon`].
 pub(super) fn run<T>(work: impl FnOnce() -> T) -> Option<T> {
     let _step = watchdog::Step::begin();
     stack::run(work)
 }
 
-/// Linux ends the process if a system call is trapped while its signal is blocked.
+/// Unblocks the signals of the filter and the watchdog. Linux kills the process if a system call is trapped while
+/// `SIGSYS` is blocked.
 pub(super) fn unblock_signals() {
     // SAFETY: A set of zeros is empty, and the calls only use their arguments.
     unsafe {
@@ -58,12 +61,12 @@ pub(super) fn unblock_signals() {
     }
 }
 
-/// The handler runs on the stack of the host, with its signal unblocked, because it may never return.
+/// Installs a signal handler. It runs on the host's stack, with its signal unblocked, because it may never return.
 fn handle(signal: c_int, handler: unsafe extern "C" fn(c_int, *mut siginfo_t, *mut c_void)) {
     // SAFETY: The handler has the signature for `SA_SIGINFO`, and zeros are valid for the other fields.
     let result = unsafe {
-        let (sa_sigaction, sa_flags) =
-            (handler as usize, libc::SA_SIGINFO | libc::SA_NODEFER | libc::SA_RESTART);
+        let sa_sigaction = handler as usize;
+        let sa_flags = libc::SA_SIGINFO | libc::SA_NODEFER | libc::SA_RESTART;
         libc::sigaction(signal, &libc::sigaction { sa_sigaction, sa_flags, ..mem::zeroed() }, ptr::null_mut())
     };
     assert!(result == 0, "no handler for the signal {signal}: {}", io::Error::last_os_error());

@@ -1,7 +1,8 @@
-//! What a host sees of the real disk: it may read inputs, such as certificates, but nothing that is also on its own disk.
+//! Decides what a host can see of the real disk. It may read inputs, such as certificates, but it may change nothing,
+//! and may not read a path that also exists on its simulated disk.
 //!
-//! Each function takes the path of a system call, which must be null or a C string. It returns the result of the call,
-//! or `None` if Linux may answer it.
+//! `open`, `look_up` and `change` take the path argument of a system call, which must be null or a C string. They return
+//! the result of the call, or `None` to pass the call on to Linux.
 
 use super::CORES;
 use super::registers::call_linux;
@@ -12,17 +13,18 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 use std::sync::OnceLock;
 
-/// The folders and files from which a program could learn the real number of cores. A host has none of them, except for
-/// those with a text in [`Inputs::about_cores`].
+/// The paths from which a program could learn the real number of cores. They are hidden from hosts, except for the
+/// files that have fake contents in [`Inputs::about_cores`].
 const ABOUT_CORES: [&str; 5] =
     ["/sys/devices/system/cpu", "/sys/fs/cgroup", "/proc/self/cgroup", "/proc/cpuinfo", "/proc/stat"];
 
 static INPUTS: OnceLock<Inputs> = OnceLock::new();
 
-/// The inputs are prepared in advance, because an allocator may ask for them.
+/// Data that is computed in advance, because the system call that needs it may come from the allocator.
 struct Inputs {
+    /// The path and fake contents of each file that describes the cores.
     about_cores: [(&'static str, String); 5],
-    /// A backtrace reads it, wherever it is.
+    /// The path of this executable. It is always readable, because backtraces need it.
     program: Option<PathBuf>,
 }
 
@@ -43,6 +45,7 @@ pub(super) fn prepare() {
     INPUTS.get_or_init(|| Inputs { about_cores, program: std::env::current_exe().ok() });
 }
 
+/// Handles a call that opens a file. Only reading is allowed.
 pub(super) unsafe fn open(host: &Environment, path: *const c_char, flags: c_int) -> Option<isize> {
     // SAFETY: The caller has promised it.
     let path = unsafe { to_path(path) }?;
@@ -52,7 +55,7 @@ pub(super) unsafe fn open(host: &Environment, path: *const c_char, flags: c_int)
     text_about_cores(path).map(file_with).or_else(|| read(host, path))
 }
 
-/// A call that only asks about a path.
+/// Handles a call that only asks about a path, such as `stat`.
 pub(super) unsafe fn look_up(host: &Environment, path: *const c_char) -> Option<isize> {
     // SAFETY: The caller has promised it.
     let path = unsafe { to_path(path) }?;
@@ -61,21 +64,23 @@ pub(super) unsafe fn look_up(host: &Environment, path: *const c_char) -> Option<
     if is_on_both || text_about_cores(path).is_some() { None } else { read(host, path) }
 }
 
+/// Handles a call that would change the real disk, which is always refused.
 pub(super) unsafe fn change(host: &Environment, path: *const c_char) -> Option<isize> {
     // SAFETY: The caller has promised it.
     refuse(host, unsafe { to_path(path) }.unwrap_or(Path::new("it")))
 }
 
+/// Decides whether a host may read `path` on the real disk. `None` means that it may.
 fn read(host: &Environment, path: &Path) -> Option<isize> {
     if ABOUT_CORES.iter().any(|hidden| path.starts_with(hidden)) {
         return Some(-libc::ENOENT as isize);
     }
-    // An allocator reads its settings there.
-    let is_of_linux = ["/proc", "/sys"].iter().any(|folder| path.starts_with(folder))
+    // Allocators read their settings from these folders.
+    let is_kernel_file = ["/proc", "/sys"].iter().any(|folder| path.starts_with(folder))
         && path.components().all(|part| part != Component::ParentDir);
-    let is_of_program =
+    let is_executable =
         |program: &PathBuf| path.as_os_str().as_bytes().starts_with(program.as_os_str().as_bytes());
-    if is_of_linux || INPUTS.wait().program.as_ref().is_some_and(is_of_program) {
+    if is_kernel_file || INPUTS.wait().program.as_ref().is_some_and(is_executable) {
         return None;
     }
     let on_host = absolute(path);
@@ -87,7 +92,7 @@ fn refuse(host: &Environment, path: &Path) -> Option<isize> {
     Some(-libc::EPERM as isize)
 }
 
-/// The working directory of a host is `/`.
+/// Resolves `path` against a host's working directory, which is `/`.
 fn absolute(path: &Path) -> PathBuf {
     let mut result = PathBuf::from("/");
     for part in path.components() {
@@ -105,9 +110,10 @@ fn text_about_cores(path: &Path) -> Option<&'static str> {
     found.map(|(_, text)| text.as_str())
 }
 
-/// The descriptor of a new file in memory.
+/// Creates an in-memory file that contains `text`, and returns its descriptor.
 fn file_with(text: &str) -> isize {
-    let (name, flags) = (c"cores".as_ptr() as usize, libc::MFD_CLOEXEC as usize);
+    let name = c"cores".as_ptr() as usize;
+    let flags = libc::MFD_CLOEXEC as usize;
     // SAFETY: The calls only read the name and the text.
     unsafe {
         let file = call_linux(libc::SYS_memfd_create, [name, flags, 0, 0, 0, 0]);
@@ -116,7 +122,7 @@ fn file_with(text: &str) -> isize {
     }
 }
 
-/// `None` if the call is about a descriptor, and has no path.
+/// Converts a path argument. Returns `None` if it is null or empty, as in calls that refer to a descriptor.
 unsafe fn to_path<'a>(path: *const c_char) -> Option<&'a Path> {
     // SAFETY: The caller has promised a C string.
     let bytes = (!path.is_null()).then(|| unsafe { CStr::from_ptr(path) }.to_bytes())?;

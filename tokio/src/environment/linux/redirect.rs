@@ -1,4 +1,5 @@
-//! Replaces functions of Rust's standard library. Unlike those of the C library, the linker cannot do that.
+//! Replaces a function of Rust's standard library by patching its machine code. The linker can override functions of
+//! the C library, but not these.
 
 use super::registers::{flush_instructions, jump_to};
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
@@ -8,7 +9,8 @@ use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
 /// # Safety
 /// Both must be functions with the same signature. `original` must be longer than the jump, and no thread may be in it.
 pub(crate) unsafe fn redirect(original: *const (), replacement: *const ()) {
-    let (start, jump) = (original.cast::<u8>().cast_mut(), jump_to(replacement.addr()));
+    let start = original.cast::<u8>().cast_mut();
+    let jump = jump_to(replacement.addr());
     // SAFETY: The pages stay executable, and only the bytes of `original` change.
     unsafe {
         let offset = start.addr() % libc::sysconf(libc::_SC_PAGESIZE) as usize;

@@ -1,11 +1,13 @@
-//! All that differs between x86-64 and arm64.
+//! The code that differs between x86-64 and arm64: making system calls, reading the registers in a signal handler, and
+//! encoding jumps.
 
 use libc::{c_long, ucontext_t};
 use std::arch::{asm, naked_asm};
 
+/// The arguments of a system call.
 pub(super) type Arguments = [usize; 6];
 
-/// The only instruction whose system calls the filter never traps.
+/// Executes a system call. The seccomp filter never traps calls that come from this address.
 #[unsafe(naked)]
 unsafe extern "C" fn gate() {
     cfg_select! {
@@ -14,12 +16,13 @@ unsafe extern "C" fn gate() {
     }
 }
 
-/// The address that the filter sees for [`call_linux`]: that of the instruction after the call.
+/// Returns the address that the filter sees for [`call_linux`], which is just after the system call instruction.
 pub(super) fn gate_address() -> usize {
-    (gate as *const ()).addr() + if cfg!(target_arch = "x86_64") { 2 } else { 4 }
+    let instruction_length = if cfg!(target_arch = "x86_64") { 2 } else { 4 };
+    (gate as *const ()).addr() + instruction_length
 }
 
-/// Makes a real system call. An error is a negative `errno`.
+/// Makes a real system call. If it fails, the result is the negated `errno`.
 ///
 /// # Safety
 /// The arguments must be valid for the call.
@@ -41,7 +44,7 @@ pub(super) unsafe fn call_linux(number: c_long, [a, b, c, d, e, f]: Arguments) -
     result
 }
 
-/// The number and the arguments of a trapped system call.
+/// Returns the number and the arguments of a trapped system call.
 pub(super) fn trapped_call(context: &ucontext_t) -> (c_long, Arguments) {
     cfg_select! {
         target_arch = "x86_64" => {
@@ -57,6 +60,7 @@ pub(super) fn trapped_call(context: &ucontext_t) -> (c_long, Arguments) {
     }
 }
 
+/// Sets the value that a trapped system call returns.
 pub(super) fn set_result(context: &mut ucontext_t, result: isize) {
     cfg_select! {
         target_arch = "x86_64" => { context.uc_mcontext.gregs[libc::REG_RAX as usize] = result as i64 }
@@ -64,7 +68,7 @@ pub(super) fn set_result(context: &mut ucontext_t, result: isize) {
     }
 }
 
-/// The address of the instruction that a signal has interrupted.
+/// Returns the address of the instruction that a signal interrupted.
 pub(super) fn instruction(context: &ucontext_t) -> usize {
     cfg_select! {
         target_arch = "x86_64" => { context.uc_mcontext.gregs[libc::REG_RIP as usize] as usize }
@@ -72,7 +76,7 @@ pub(super) fn instruction(context: &ucontext_t) -> usize {
     }
 }
 
-/// The machine code of a jump that keeps the registers of all arguments.
+/// Returns machine code that jumps to `address` without touching the argument registers.
 pub(super) fn jump_to(address: usize) -> Vec<u8> {
     let instructions: &[u8] = cfg_select! {
         // jmp [rip]
@@ -86,7 +90,7 @@ pub(super) fn jump_to(address: usize) -> Vec<u8> {
 /// Makes the processor see changed code.
 pub(super) fn flush_instructions(start: *mut u8, length: usize) {
     unsafe extern "C" {
-        // It belongs to libgcc, and does nothing on x86-64.
+        // This function belongs to libgcc, and does nothing on x86-64.
         safe fn __clear_cache(start: *mut u8, end: *mut u8);
     }
     __clear_cache(start, start.wrapping_add(length));

@@ -1,7 +1,7 @@
-//! Runs the code of hosts on a stack of its own, so that the thread can leave that code in the middle.
+//! Runs host code on a separate stack, so that the thread can abandon that code partway through.
 //!
-//! A panic cannot pass through C or a signal handler, and a stack with live frames must not be used again. So such a stack
-//! is leaked, like that of a thread which waits forever.
+//! A panic can't do that, because it can't unwind through C code or a signal handler. An abandoned stack still has live
+//! frames, so it is leaked and never reused, like the stack of a thread that waits forever.
 
 use corosensei::stack::DefaultStack;
 use corosensei::{Coroutine, CoroutineResult, Yielder};
@@ -9,24 +9,29 @@ use std::cell::Cell;
 use std::sync::LazyLock;
 use std::{mem, ptr};
 
-/// As for the thread of a run.
+const DEFAULT_SIZE: usize = 8 << 20;
+
+/// The size of a host's stack in bytes. It is the same as for the thread of a run.
 static SIZE: LazyLock<usize> = LazyLock::new(|| {
-    std::env::var("RUST_MIN_STACK").ok().and_then(|text| text.parse().ok()).unwrap_or(8 << 20)
+    std::env::var("RUST_MIN_STACK").ok().and_then(|text| text.parse().ok()).unwrap_or(DEFAULT_SIZE)
 });
 
 thread_local! {
+    /// The stack of the last call that returned normally, kept for reuse.
     static SPARE: Cell<Option<DefaultStack>> = const { Cell::new(None) };
-    /// Null outside of [`run`].
+    /// The handle that switches back to the thread's own stack. It is null outside of [`run`].
     static YIELDER: Cell<*const Yielder<(), ()>> = const { Cell::new(ptr::null()) };
 }
 
-/// Calls `work`. `None` if it has called [`abandon`].
+/// Calls `work` on a separate stack. Returns `None` if it called [`abandon`].
 pub(super) fn run<T>(work: impl FnOnce() -> T) -> Option<T> {
-    let (mut work, mut result) = (Some(work), None);
+    let mut work = Some(work);
+    let mut result = None;
     run_without_types(&mut || result = work.take().map(|work| work()));
     result
 }
 
+/// The part of [`run`] that isn't generic.
 fn run_without_types(work: &mut dyn FnMut()) {
     struct Leave;
     impl Drop for Leave {
@@ -48,7 +53,7 @@ fn run_without_types(work: &mut dyn FnMut()) {
     }
 }
 
-/// Returns from [`run`]. Outside of it, nothing happens.
+/// Makes the enclosing call of [`run`] return at once. Does nothing if there is none.
 pub(crate) fn abandon() {
     // SAFETY: The pointer is set only while this thread is on the stack of that yielder.
     if let Some(yielder) = unsafe { YIELDER.get().as_ref() } {

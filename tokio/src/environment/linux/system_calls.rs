@@ -1,4 +1,5 @@
-//! What each system call does in a host. A call that is not named here is refused.
+//! Decides what each system call does in a host: it is passed on to Linux, simulated or refused. Any call that isn't
+//! listed here is refused.
 #![allow(non_upper_case_globals, reason = "these are the names of Linux")]
 
 use super::registers::Arguments;
@@ -10,9 +11,11 @@ use std::time::Duration;
 /// The wall clock at the start of a run: 2026-01-01.
 const EPOCH: Duration = Duration::from_secs(1_767_225_600);
 
+/// The advice for a server that tries to use the real network.
 pub(super) const OWN_SOCKETS: &str = "use seaworthy_tokio::net";
 
-/// The calls that name no path, and are frequent, or are made with all signals blocked, or cannot be made by a handler.
+/// The calls that the filter lets through without a signal. None of them takes a path, and each is frequent, is made
+/// with all signals blocked, or can't be made from a signal handler.
 #[rustfmt::skip]
 pub(super) const NOT_TRAPPED: &[c_long] = &[
     SYS_read, SYS_write, SYS_writev, SYS_sendto, SYS_close, SYS_fcntl, SYS_epoll_create1, SYS_epoll_ctl, SYS_eventfd2,
@@ -21,7 +24,7 @@ pub(super) const NOT_TRAPPED: &[c_long] = &[
     SYS_getpid, SYS_gettid, SYS_sched_yield, SYS_clone, SYS_clone3, SYS_rseq, SYS_set_robust_list, SYS_exit, SYS_exit_group,
 ];
 
-/// The other calls that Linux answers. They use a descriptor that is open already, or concern only this process.
+/// The calls that are trapped and then passed on to Linux. They use an open descriptor, or concern only this process.
 #[rustfmt::skip]
 const PASSED_ON: &[c_long] = &[
     SYS_readv, SYS_pread64, SYS_preadv, SYS_pwrite64, SYS_pwritev, SYS_lseek, SYS_fstat, SYS_fstatfs, SYS_getdents64,
@@ -43,9 +46,9 @@ const PASSED_ON: &[c_long] = &[
     #[cfg(target_arch = "x86_64")] SYS_setrlimit,
 ];
 
-/// The result of a call, or `None` if Linux may answer it.
+/// Returns the result of a trapped call, or `None` to pass it on to Linux.
 ///
-/// An allocator may have made the call, so only what no allocator asks for may allocate.
+/// The call may come from the allocator, so this function must not allocate for any call that an allocator makes.
 ///
 /// # Safety
 /// The arguments must be valid for the call.
@@ -85,7 +88,7 @@ pub(super) unsafe fn answer(host: &Environment, number: c_long, [a, b, c, ..]: A
             }
 
             SYS_socket => refuse("a real socket", OWN_SOCKETS, -EPERM),
-            // The standard library takes an error of a sleep for a bug.
+            // This reports success, because the standard library treats a failed sleep as a bug.
             SYS_nanosleep | SYS_clock_nanosleep => {
                 refuse("a sleep of the thread", "use tokio::time::sleep", 0)
             }
@@ -101,26 +104,34 @@ pub(super) unsafe fn answer(host: &Environment, number: c_long, [a, b, c, ..]: A
     }
 }
 
-/// The time of a clock of the host.
+/// Reads one of the host's clocks. Only the wall clock is affected by the offset that faults add.
 pub(super) fn now(host: &Environment, clock: clockid_t) -> Duration {
     host.count_poll();
     if ![CLOCK_REALTIME, CLOCK_REALTIME_COARSE].contains(&clock) {
         return host.now.get();
     }
-    let (unmoved, offset) = (EPOCH + host.now.get(), host.wall_offset.get());
+    let unmoved = EPOCH + host.now.get();
+    let offset = host.wall_offset.get();
     let distance = Duration::from_micros(offset.unsigned_abs());
     if offset < 0 { unmoved.saturating_sub(distance) } else { unmoved + distance }
 }
 
+/// Implements `clock_gettime`.
+///
 /// # Safety
 /// `time` must have room for the result.
 pub(super) unsafe fn read_clock(host: &Environment, clock: clockid_t, time: *mut timespec) -> c_int {
     let now = now(host, clock);
     // SAFETY: The caller has promised it.
-    unsafe { ((*time).tv_sec, (*time).tv_nsec) = (now.as_secs() as _, now.subsec_nanos().into()) };
+    unsafe {
+        (*time).tv_sec = now.as_secs() as _;
+        (*time).tv_nsec = now.subsec_nanos().into();
+    }
     0
 }
 
+/// Implements `getrandom` with the host's seeded generator.
+///
 /// # Safety
 /// `buffer` must have room for `length` bytes.
 pub(super) unsafe fn fill(host: &Environment, buffer: *mut u8, length: usize) -> isize {
@@ -131,6 +142,8 @@ pub(super) unsafe fn fill(host: &Environment, buffer: *mut u8, length: usize) ->
     length as isize
 }
 
+/// Implements `sched_getaffinity` for a machine with [`CORES`] cores.
+///
 /// # Safety
 /// `mask` must have room for `length` bytes.
 unsafe fn list_cores(mask: *mut u8, length: usize) -> isize {

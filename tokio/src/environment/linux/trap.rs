@@ -1,4 +1,5 @@
-//! A seccomp filter on the thread of a run, which turns system calls into signals, whatever function makes them.
+//! Installs a seccomp filter on the thread of a run. The filter turns system calls into signals, no matter which
+//! function makes them, so that we can simulate or refuse them.
 //!
 //! It needs no privileges, and ends with the thread. It guards against mistakes, and is no sandbox.
 
@@ -17,9 +18,11 @@ const SYS_SECCOMP: c_int = 1;
 pub(super) fn install() -> io::Result<()> {
     let mut filter = filter();
     let program = sock_fprog { len: filter.len() as u16, filter: filter.as_mut_ptr() };
-    let (on, unused): (c_ulong, c_ulong) = (1, 0);
+    let on: c_ulong = 1;
+    let unused: c_ulong = 0;
+    let mode = c_ulong::from(libc::SECCOMP_SET_MODE_FILTER);
     // Without the flag, some kernels slow the thread down to protect it from speculative execution.
-    let (mode, flags) = (c_ulong::from(libc::SECCOMP_SET_MODE_FILTER), libc::SECCOMP_FILTER_FLAG_SPEC_ALLOW);
+    let flags = libc::SECCOMP_FILTER_FLAG_SPEC_ALLOW;
     // SAFETY: Linux copies the program, which is valid during the call.
     let has_failed = unsafe {
         libc::prctl(libc::PR_SET_NO_NEW_PRIVS, on, unused, unused, unused) != 0
@@ -28,12 +31,13 @@ pub(super) fn install() -> io::Result<()> {
     if has_failed { Err(io::Error::last_os_error()) } else { Ok(()) }
 }
 
-/// Answers a trapped call of a host, and passes any other on to Linux.
+/// Handles `SIGSYS`. A trapped call from a host may be simulated or refused, and all others are passed on to Linux.
 pub(super) unsafe extern "C" fn on_signal(_: c_int, info: *mut siginfo_t, context: *mut c_void) {
     // SAFETY: Linux passes valid pointers. The arguments are those that the caller has meant for this system call.
     unsafe {
         if (*info).si_code == SYS_SECCOMP {
-            let (errno, (number, arguments)) = (*libc::__errno_location(), trapped_call(&*context.cast()));
+            let errno = *libc::__errno_location();
+            let (number, arguments) = trapped_call(&*context.cast());
             let result = in_host(|host| answer(host, number, arguments)).flatten();
             set_result(&mut *context.cast(), result.unwrap_or_else(|| call_linux(number, arguments)));
             *libc::__errno_location() = errno;
@@ -41,18 +45,22 @@ pub(super) unsafe extern "C" fn on_signal(_: c_int, info: *mut siginfo_t, contex
     }
 }
 
+/// Builds the BPF program. It allows the calls in [`NOT_TRAPPED`], most uses of `futex`, and calls from [`call_linux`].
+/// It traps everything else.
 fn filter() -> Vec<sock_filter> {
     let instruction = |code: u32, k: u32| sock_filter { code: code as u16, jt: 0, jf: 0, k };
     let load = |offset: usize| instruction(BPF_LD | BPF_W | BPF_ABS, offset as u32);
-    // It skips `jt` instructions if the loaded word is `k`, and otherwise `jf`.
+    // A comparison skips `jt` instructions if the loaded word equals `k`, and `jf` instructions otherwise.
     let compare = |k: u32, jt: u8, jf: u8| sock_filter { jt, jf, ..instruction(BPF_JMP | BPF_JEQ, k) };
-    let [allow, trap] = [libc::SECCOMP_RET_ALLOW, libc::SECCOMP_RET_TRAP].map(|k| instruction(BPF_RET, k));
+    let allow = instruction(BPF_RET, libc::SECCOMP_RET_ALLOW);
+    let trap = instruction(BPF_RET, libc::SECCOMP_RET_TRAP);
     let argument = |number: usize| offset_of!(seccomp_data, args) + 8 * number;
-    let (address, gate) = (offset_of!(seccomp_data, instruction_pointer), gate_address());
+    let address = offset_of!(seccomp_data, instruction_pointer);
+    let gate = gate_address();
 
     let mut filter = vec![load(offset_of!(seccomp_data, nr))];
     filter.extend(NOT_TRAPPED.iter().flat_map(|number| [compare(*number as u32, 0, 1), allow]));
-    // Of `futex`, only a wait with a timeout is trapped. The others are also those of locks between real threads.
+    // Trap `futex` only if it waits with a timeout, which is argument 3. Locks between real threads need its other uses.
     filter.extend([
         compare(libc::SYS_futex as u32, 0, 9),
         load(argument(1)),
@@ -65,7 +73,9 @@ fn filter() -> Vec<sock_filter> {
         compare(0, 0, 1),
         allow,
     ]);
-    let (low, high) = (gate as u32, (gate >> 32) as u32);
+    // Allow any call from the gate. BPF compares 32 bits at a time.
+    let low = gate as u32;
+    let high = (gate >> 32) as u32;
     filter.extend([load(address), compare(low, 0, 3), load(address + 4), compare(high, 0, 1), allow, trap]);
     filter
 }

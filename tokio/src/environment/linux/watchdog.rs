@@ -1,4 +1,5 @@
-//! A thread that ends the steps which do not return: those that compute for too long, and those that wait for a task.
+//! A background thread that interrupts steps that never return, because they compute for too long or block their
+//! thread while waiting for a task.
 //!
 //! A thread may also wait for a lock that another run holds, such as that of a `static`. So a wait counts only while no
 //! other run is in the middle of a long step. Neither limit counts the time in which a thread waits for a core.
@@ -11,11 +12,13 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 use std::{fs, io, mem, thread};
 
-/// Debuggers pass it on without a stop.
+/// The signal that interrupts an overdue step. Debuggers pass this one on without stopping.
 pub(super) const SIGNAL: c_int = libc::SIGVTALRM;
 
-/// A wait may last for one tick per second of the limit for steps, and at least for [`WAITS_MIN`] ticks.
+/// How often the watchdog checks the threads.
 const TICK: Duration = Duration::from_millis(100);
+
+/// A step may stay blocked for one tick per second of the step limit, but always for at least this many ticks.
 const WAITS_MIN: u32 = 10;
 
 /// How many signals to send while trying to catch a busy thread outside the C library, where it might hold the
@@ -33,11 +36,13 @@ thread_local! {
 struct RunThread {
     id: pid_t,
     cpu_clock: clockid_t,
-    /// Counts the beginnings and the ends of steps, so it is odd during one.
+    /// A counter that goes up when a step begins and when it ends, so it is odd during a step.
     step: AtomicU64,
-    /// The step that must end.
+    /// The value of `step` that the watchdog has found to be overdue.
     overdue: AtomicU64,
+    /// Whether the overdue step is blocked, as opposed to computing.
     is_waiting: AtomicBool,
+    /// The number of signals that have arrived while the thread was in a shared library.
     signals: AtomicU32,
 }
 
@@ -46,16 +51,17 @@ struct RunThread {
 struct Watch {
     thread: Weak<RunThread>,
     step: u64,
-    /// The thread's CPU time when `step` was first seen. The next field holds its CPU time at the last tick.
+    /// The thread's CPU time when `step` was first seen.
     first_cpu_time: Duration,
+    /// The thread's CPU time at the last tick.
     cpu_time: Duration,
     /// Whether the thread has been in the same step since the last tick, and isn't blocked.
     is_busy: bool,
-    /// The number of ticks for which it has waited.
+    /// The number of ticks spent in this step since any thread was last busy.
     waits: u32,
 }
 
-/// The watchdog watches this thread while the value lives.
+/// A guard that marks the current thread as being in a step, which the watchdog then times.
 pub(super) struct Step(());
 
 impl Step {
@@ -71,6 +77,7 @@ impl Drop for Step {
     }
 }
 
+/// Starts the watchdog's thread.
 pub(super) fn start() -> io::Result<()> {
     let watch = || {
         loop {
@@ -81,9 +88,10 @@ pub(super) fn start() -> io::Result<()> {
     thread::Builder::new().name("seaworthy-watchdog".to_owned()).spawn(watch).map(drop)
 }
 
+/// Handles [`SIGNAL`] on the thread of a run, and abandons its step if that is still overdue.
 pub(super) unsafe extern "C" fn on_signal(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
     unsafe extern "C" {
-        // The linker puts them around the code of the program, without its shared libraries.
+        // The linker places these symbols around the program's own code, which excludes shared libraries.
         static __executable_start: u8;
         static etext: u8;
     }
@@ -93,7 +101,9 @@ pub(super) unsafe extern "C" fn on_signal(_: c_int, _: *mut siginfo_t, context: 
     in_host(|host| {
         THIS_THREAD.with(|thread| {
             if !thread.is_overdue() {
-            } else if thread.is_waiting.load(SeqCst) {
+                return;
+            }
+            if thread.is_waiting.load(SeqCst) {
                 host.abandon(
                     "a wait that blocks the thread",
                     "all tasks share one thread, so use tokio::sync",
@@ -106,6 +116,7 @@ pub(super) unsafe extern "C" fn on_signal(_: c_int, _: *mut siginfo_t, context: 
     });
 }
 
+/// Updates all watches for this tick, and marks and returns the threads whose step is overdue.
 fn overdue_threads() -> Vec<Arc<RunThread>> {
     let mut watches = WATCHED.lock().unwrap_or_else(PoisonError::into_inner);
     watches.retain_mut(|watch| watch.thread.upgrade().map(|thread| watch.update(&thread)).is_some());
@@ -126,9 +137,13 @@ fn overdue_threads() -> Vec<Arc<RunThread>> {
 
 impl Watch {
     fn update(&mut self, thread: &RunThread) {
-        let (step, cpu_time) = (thread.step.load(SeqCst), thread.cpu_time());
+        let step = thread.step.load(SeqCst);
+        let cpu_time = thread.cpu_time();
         if step != self.step || step.is_multiple_of(2) {
-            (self.step, self.first_cpu_time, self.is_busy, self.waits) = (step, cpu_time, false, 0);
+            self.step = step;
+            self.first_cpu_time = cpu_time;
+            self.is_busy = false;
+            self.waits = 0;
         } else {
             self.is_busy = cpu_time != self.cpu_time || !thread.is_blocked();
             self.waits += 1;
@@ -151,7 +166,7 @@ impl RunThread {
         thread
     }
 
-    /// Zero if the thread has ended.
+    /// Returns the CPU time that the thread has used, or zero if it has ended.
     fn cpu_time(&self) -> Duration {
         // SAFETY: Zeros are a valid time, and the call only writes to it.
         let time = unsafe {
@@ -173,6 +188,7 @@ impl RunThread {
         self.overdue.load(SeqCst) == self.step.load(SeqCst)
     }
 
+    /// Signals the thread repeatedly until its overdue step ends.
     fn interrupt(&self) {
         for _ in (0..=SIGNALS_MAX).take_while(|_| self.is_overdue()) {
             // SAFETY: The handler of the signal ignores it unless its thread is overdue.
