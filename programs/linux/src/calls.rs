@@ -23,7 +23,8 @@ use syscalls::Sysno;
 /// `lacks(ERROR)` stands for a call without which programs are known to work. `succeeds()` stands for a call that has no
 /// effect on a host, and `fails(ERROR)` for one that Linux refuses to an ordinary user, and to root in a container.
 ///
-/// `#[partly(FEATURE, WHAT_HAPPENS)]` says that a call is only partly supported. The list in `README.md` is made from these.
+/// `#[partly(FEATURE, WHAT_HAPPENS)]` says that a call is only partly supported. The list in `README.md` is generated
+/// from these attributes.
 macro_rules! table {
     ($($(#[partly($feature:literal, $effect:literal)])* $name:ident($($argument:ident),*) => $($function:ident)::+ $(($($error:ident)?))?,)*) => {
         /// A call, one of its features, and what happens with that on a host.
@@ -290,7 +291,7 @@ table! {
     setrlimit(resource, new) => attributes::setrlimit,
     #[partly("`RLIMIT_CPU`, `RLIMIT_DATA`, `RLIMIT_MEMLOCK`, `RLIMIT_SIGPENDING`", "They are not enforced.")]
     prlimit64(pid, resource, new, old) => attributes::prlimit,
-    // The C library tries this and `clone3` in each program, and needs neither. A mark would say nothing.
+    // The C library tries `rseq` and `clone3` in every program and needs neither, so they aren't marked as lacking.
     rseq() => fails(NOSYS),
     pidfd_open() => lacks(NOSYS),
     pidfd_send_signal() => lacks(NOSYS),
@@ -394,10 +395,10 @@ table! {
     keyctl() => lacks(NOSYS),
 }
 
-/// The bytes of the instruction `syscall`.
+/// The length of the `syscall` instruction, in bytes.
 pub(crate) const INSTRUCTION_LENGTH: u64 = 2;
 
-/// A system call, as a thread's registers give it.
+/// A system call, decoded from a thread's registers.
 pub(crate) struct SystemCall {
     pub(crate) number: u64,
     known: Option<Sysno>,
@@ -430,20 +431,21 @@ impl SystemCall {
     }
 }
 
+/// Handles a call that isn't in the table.
 fn missing(kernel: &mut Kernel, number: i64, name: &str) -> Stop {
-    // The version of Linux that the host claims to be has no later call either.
+    // The Linux version that the host claims to be doesn't have the newer calls either.
     if libc::SYS_process_madvise < number {
         return kernel.lacks(&format!("`{name}`"), Errno::NOSYS);
     }
     unsupported("a missing system call")
 }
 
-/// An error as the result of a call.
+/// Encodes an error as the return value of a system call.
 pub(crate) fn encode(error: Errno) -> u64 {
     -i64::from(error.raw_os_error()) as u64
 }
 
-/// The name of the error, if a result is one.
+/// The name of the error that a return value encodes, or `None` if the call succeeded.
 pub(crate) fn error_name(result: u64) -> Option<&'static str> {
     syscalls::Errno::from_ret(result as usize).err()?.name()
 }

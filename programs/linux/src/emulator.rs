@@ -14,7 +14,7 @@ pub(crate) fn explanation() -> Option<String> {
     ))
 }
 
-/// The places where an emulator shows through.
+/// The evidence from which an emulator can be recognized.
 #[derive(Default)]
 struct Signs {
     /// `/proc/self/exe`, which emulators replace with the emulated program.

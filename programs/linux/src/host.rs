@@ -1,5 +1,5 @@
-//! Starts a host. It answers `hello`, and connects a kernel to a driver when it receives `start`.
-//! After `reset`, it awaits the next one.
+//! The entry point of a host process. It answers the simulator's `hello`, and connects a new kernel to the driver when
+//! it receives `start`. After `reset`, it waits for the next `start`.
 
 use crate::blocks::describe_code;
 use crate::driver::{Driver, Launch};
@@ -22,9 +22,9 @@ use std::process::ExitCode;
 
 const STARTED: &str = "the turns begin after `start`";
 
-/// Runs the host until the simulator closes its input. It refuses a process with threads, or with another allocator.
+/// Runs the host until the simulator closes its input. It fails in a process with threads, or with another allocator.
 ///
-/// Call it first in `main`: programs replace the memory at low addresses, where a static may have put its blocks.
+/// Call it first in `main`, because programs replace the memory at low addresses, where a static may have allocated.
 pub fn main() -> ExitCode {
     if let Err(error) = heap::share() {
         return match heap::explain_address_limit() {
@@ -37,7 +37,7 @@ pub fn main() -> ExitCode {
         Ok(launch) => launch,
         Err(error) => return fail(&error),
     };
-    // Before `hello`, so that a machine which cannot run programs fails at once and not in each run.
+    // Do this before `hello`, so that a machine that can't run programs fails at once instead of in every run.
     if let Err(error) = confinement::confine() {
         return reject_machine(error);
     }
@@ -62,7 +62,7 @@ struct Host {
     kernel: Option<Kernel>,
 }
 
-/// What the simulator sends up to `start`.
+/// Everything that the simulator sends up to and including `start`.
 struct Preparation {
     start: Start,
     orders: Vec<Order>,
@@ -87,12 +87,12 @@ impl Host {
 
     fn start(&mut self, launch: Launch, preparation: Preparation, lasting: Lasting) {
         let Preparation { mut start, orders, script, simulator_traps } = preparation;
-        // The simulator names a role for a client too.
+        // The simulator also names a role for clients, but only nodes have one.
         if crate::machine::OPERATOR <= start.node {
             start.role.clear();
         }
-        let (machine, stall_points) =
-            (launch.machine(&start), launch.commands.stall_points(launch.commands.role_of_host(start.node)));
+        let machine = launch.machine(&start);
+        let stall_points = launch.commands.stall_points(launch.commands.role_of_host(start.node));
         let kernel = self.kernel.insert(Kernel::new(&start, machine, stall_points, self.driver, lasting));
         if simulator_traps {
             kernel.processor.trap_cpuid();
@@ -100,9 +100,9 @@ impl Host {
         orders.into_iter().for_each(|order| kernel.on_inspect(order));
         kernel.meet_faults_of_start(&start);
         kernel.prepare_memory_limit();
-        match io::locate_inputs(kernel, &launch.commands)
-            .and_then(|()| io::start(kernel, &start, &launch.commands))
-        {
+        let started = io::locate_inputs(kernel, &launch.commands)
+            .and_then(|()| io::start(kernel, &start, &launch.commands));
+        match started {
             Ok(()) => self.driver.start(kernel, &start, launch.commands, script),
             Err(_) if kernel.output.has_ended() => {}
             Err(Stop::Unsupported(text)) => kernel.output.end(Ending::Unsupported(text)),
@@ -111,9 +111,12 @@ impl Host {
     }
 }
 
-/// Only a host that has never started `is_blank`, and can be copied without a kernel.
+/// Answers the simulator's messages until `start` arrives. `is_blank` means that the host has never started, so it can
+/// be checkpointed without a kernel.
 fn await_start(launch: &Launch, connection: &mut Connection, is_blank: bool) -> Preparation {
-    let (mut orders, mut script, mut simulator_traps) = (Vec::new(), None, false);
+    let mut orders = Vec::new();
+    let mut script = None;
+    let mut simulator_traps = false;
     loop {
         connection.receive();
         match connection.parse::<Input>().kind {

@@ -1,4 +1,4 @@
-//! The state of a host, and the loop that runs its threads.
+//! Defines [`Kernel`], which holds all the state of a host, and the main loop that runs its threads and system calls.
 
 use crate::blocks::Blocks;
 use crate::calls;
@@ -34,17 +34,19 @@ use crate::users::Users;
 use seaworthy_wire::host::machine::AwaitedCall;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The virtual nanoseconds that a trap takes, so that a loop which polls ends.
+/// The virtual nanoseconds that a trap takes. Without this cost, a polling loop would never reach its deadline.
 pub(crate) const TRAP_TIME: u64 = 500;
-/// A busy host hears from the simulator after so many nanoseconds, or when its output has so many bytes.
+/// A busy host ends its step after this many nanoseconds, so that it receives new input from the simulator.
 const LONGEST_STEP: u64 = 2_000_000;
+/// It also ends its step once the output has this many bytes.
 const LARGEST_STEP: usize = 4 << 20;
 /// An idle host wakes at a multiple of this, so that timers which are close share a step.
 const TIMER_SLACK: u64 = 1_000_000;
 
+/// The name of the random stream from which programs get their random bytes.
 const PROGRAMS_STREAM: &str = "programs";
 
-/// The protocol's limit, in bytes.
+/// The protocol's limit on the length of a mark, in bytes.
 const LONGEST_MARK: usize = 100;
 
 /// All state of a host. It lives in the shared heap, and belongs to the real process whose turn it is.
@@ -55,12 +57,12 @@ pub(crate) struct Kernel {
     /// The programs' random numbers.
     pub(crate) random: Random,
     pub(crate) scheduler: Scheduler,
-    /// With those that have ended, until their parents have waited for them.
+    /// All processes, including exited ones that their parents haven't waited for yet.
     pub(crate) processes: Table<Process>,
     pub(crate) threads: Table<Thread>,
     pub(crate) last_pid: Pid,
     pub(crate) users: Users,
-    /// How the first process of each job has ended, until its owner asks.
+    /// The exit status of each job's first process, until the job's owner collects it.
     pub(crate) job_exits: BTreeMap<Pid, Exit>,
     pub(crate) memory: Memory,
     pub(crate) linked: LinkedPrograms,
@@ -69,7 +71,7 @@ pub(crate) struct Kernel {
     pub(crate) spin_search: SpinSearch,
     pub(crate) stalls: Stalls,
     pub(crate) blocks: Blocks,
-    /// The job of the command `start`. The other commands only prepare the node, or look at it.
+    /// The job that runs the `start` command. The other commands only prepare or check the node.
     pub(crate) server_job: Pid,
     /// The system call that the simulator is waiting for. Its number counts down.
     pub(crate) awaited_call: Option<AwaitedCall>,
@@ -98,7 +100,7 @@ pub(crate) struct Kernel {
     lacked: BTreeSet<String>,
 }
 
-/// What a host has before a start. All but the connection and the clock's page is empty before the first one.
+/// The state that outlasts a start. Before the first start, only the connection and the clock page are in use.
 pub(crate) struct Lasting {
     pub(crate) connection: Connection,
     clock: &'static ClockPage,
@@ -110,8 +112,14 @@ pub(crate) struct Lasting {
 
 impl Lasting {
     pub(crate) fn new(clock: &'static ClockPage) -> Self {
-        let (connection, linked, io) = Default::default();
-        Self { connection, clock, memory: Memory::new(), linked, processor: None, io }
+        Self {
+            connection: Connection::default(),
+            clock,
+            memory: Memory::new(),
+            linked: LinkedPrograms::default(),
+            processor: None,
+            io: Io::default(),
+        }
     }
 }
 
@@ -163,15 +171,15 @@ impl Kernel {
         }
     }
 
-    /// Once [`run`](Self::run) has returned `None`.
+    /// Ends this start, and returns what the next one keeps. Call it once [`run`](Self::run) has returned `None`.
     pub(crate) fn end(self) -> Lasting {
         let Self { connection, clock, memory, linked, mut processor, io, .. } = self;
-        // The next start may give their inodes to other files.
+        // The sites are stored by inode, and the next start may give those inodes to other files.
         processor.replaced_sites.clear();
         Lasting { connection, clock: clock.page, memory, linked, processor: Some(processor), io: io.end() }
     }
 
-    /// Replaces all random numbers that the seed of the start has chosen.
+    /// Reseeds every random stream that was derived from the start's seed.
     pub(crate) fn reseed(&mut self, seed: u64) {
         self.random = Random::new(seed, PROGRAMS_STREAM);
         self.scheduler.reseed(seed);
@@ -226,7 +234,7 @@ impl Kernel {
             || self.io.shared_volumes.has_unlocked
     }
 
-    /// Ends the step if no thread can run in it.
+    /// Chooses the next thread to run, or ends the step if none can.
     fn choose_thread(&mut self) {
         loop {
             if self.is_step_over() {
@@ -237,15 +245,14 @@ impl Kernel {
             if self.scheduler.choose() {
                 return;
             }
-            let of_hooks = self.hooks.advance(self);
+            let driver_deadline = self.hooks.advance(self);
             if self.scheduler.is_idle() {
-                let deadline = self.scheduler.next_alarm().into_iter().chain(of_hooks).min();
+                let deadline = self.scheduler.next_alarm().into_iter().chain(driver_deadline).min();
                 let is_overdue = deadline.is_some_and(|time| time <= self.clock.now());
                 let slack = if is_overdue { 1 } else { TIMER_SLACK };
-                // A deadline that the protocol's numbers cannot hold is none.
-                return self.end_step(
-                    deadline.filter(|time| *time < 1 << 62).map(|time| time.next_multiple_of(slack)),
-                );
+                // A deadline that is too large for the protocol counts as no deadline.
+                let deadline = deadline.filter(|time| *time < 1 << 62);
+                return self.end_step(deadline.map(|time| time.next_multiple_of(slack)));
             }
         }
     }
@@ -277,6 +284,7 @@ impl Kernel {
         }
     }
 
+    /// Runs the current thread's own code until it traps, and handles the trap.
     fn run_program(&mut self) {
         self.prepare_breakpoints();
         self.clock.show_processor(self.thread().scheduling.processor());
@@ -324,23 +332,31 @@ impl Kernel {
         self.enforce_memory_limit();
     }
 
+    /// Tries the current thread's system call. If the call has to wait, the thread is parked and tries again when
+    /// woken.
     fn attempt_call(&mut self) {
-        let (tid, registers) = (self.tid(), self.thread().context.registers);
+        let tid = self.tid();
+        let registers = self.thread().context.registers;
         let call = calls::SystemCall::of(&registers);
         let description = self.describe_call(&call);
-        (self.io.has_used_changeable_path, self.io.has_used_disk) = (false, false);
+        self.io.has_used_changeable_path = false;
+        self.io.has_used_disk = false;
         self.io.shared_volumes.is_used_by_call = false;
         self.users.is_in_call = true;
         let outcome = call.perform(self);
         self.users.is_in_call = false;
+        // A result of `None` restarts the call after a signal handler.
         let result = match outcome {
             Ok(value) => Some(value),
             Err(Stop::Error(error)) => Some(calls::encode(error)),
             Err(Stop::Unsupported(what)) => return self.give_up(&format!("{what} (`{}`)", call.name())),
             Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Finish || !self.is_interrupted() => {
-                wait.deadline.inspect(|deadline| self.note_timer(*deadline));
+                if let Some(deadline) = wait.deadline {
+                    self.note_timer(deadline);
+                }
                 let attempt = self.attempt_mut();
-                (attempt.is_first, attempt.after_pause) = (false, OnPause::GoOn);
+                attempt.is_first = false;
+                attempt.after_pause = OnPause::GoOn;
                 return self.scheduler.park(wait);
             }
             Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Restart && self.handler_restarts() => None,
@@ -355,7 +371,8 @@ impl Kernel {
         let Some(thread) = self.threads.get_mut(&self.scheduler.current) else { return };
         thread.call = None;
         if std::mem::take(&mut thread.spins) != 0 {
-            // The call may have woken the waiter of a lock, which the loop would take again before its next pause.
+            // The call may have woken a thread that waits for a lock. Let it run before the spinning loop takes the
+            // lock again.
             self.scheduler.release_current();
         }
         match result {
@@ -365,7 +382,7 @@ impl Kernel {
         self.count_for_awaited_call();
         self.check_linker_call(call.number);
         if result.is_none_or(|value| value == calls::encode(Errno::INTR)) {
-            // At once, or another thread could take the signal that has interrupted the call.
+            // Deliver at once, or another thread could take the signal that interrupted the call.
             self.deliver_signals();
         } else {
             self.restore_signal_mask();
@@ -374,7 +391,7 @@ impl Kernel {
         }
     }
 
-    /// Ends the run undecided, because the current thread needs what the text names.
+    /// Ends the run as undecided, because the current thread needs the unsupported feature `what`.
     pub(crate) fn give_up(&mut self, what: &str) {
         let program = String::from_utf8_lossy(&self.process().program);
         let text = format!("{what}, in {program}\n{}", self.stack());

@@ -7,18 +7,19 @@
 use crate::process::scheduler::Channel;
 pub(crate) use rustix::io::Errno;
 
-/// The value for the program, or why there is none.
+/// The value that a call returns to the program, or the reason why there is none.
 pub(crate) type Outcome = Result<u64>;
 
 pub(crate) type Result<T> = std::result::Result<T, Stop>;
 
-/// Why a call has no value.
+/// Why a call doesn't return a value.
 #[derive(Debug)]
 pub(crate) enum Stop {
     /// The program gets this error.
     Error(Errno),
+    /// The call has to wait, and is attempted again afterwards.
     Wait(Wait),
-    /// The host lacks what the text names. The run ends undecided.
+    /// The host lacks the feature that the text names, so the run ends as undecided.
     Unsupported(String),
 }
 
@@ -26,7 +27,7 @@ pub(crate) fn unsupported(what: impl Into<String>) -> Stop {
     Stop::Unsupported(what.into())
 }
 
-/// When a call runs again. It may also do so for no reason.
+/// The conditions under which a blocked call is attempted again. It may also be woken spuriously.
 #[derive(Debug, Default)]
 pub(crate) struct Wait {
     pub(crate) channels: Vec<Channel>,
@@ -47,10 +48,10 @@ pub(crate) enum OnPause {
     Shorten,
 }
 
-/// What the handler of a signal does to a waiting call.
+/// How a signal handler affects a waiting call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum OnSignal {
-    /// The call begins anew after a handler with `SA_RESTART`, and otherwise fails with `EINTR`.
+    /// The call restarts after a handler with `SA_RESTART`, and otherwise fails with `EINTR`.
     #[default]
     Restart,
     /// The call fails with `EINTR`.
@@ -81,7 +82,7 @@ impl Wait {
         Self { on_signal: OnSignal::Fail, ..self }
     }
 
-    /// Not even a signal without a handler restarts the call.
+    /// Makes the call fail with `EINTR` after a pause too, and not only after a signal handler.
     pub(crate) fn failing_after_pause(self) -> Self {
         Self { on_pause: OnPause::Fail, ..self.never_restarted() }
     }
@@ -115,6 +116,6 @@ pub(crate) struct PendingCall {
     pub(crate) is_first: bool,
     /// What the call wants to remember between its attempts. It is 0 at first.
     pub(crate) progress: u64,
-    /// What a pause during the last wait asks of this attempt.
+    /// How a pause during the last wait affects this attempt.
     pub(crate) after_pause: OnPause,
 }

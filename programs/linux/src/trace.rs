@@ -40,7 +40,7 @@ impl Trace {
 }
 
 impl Kernel {
-    /// The call with its arguments, if calls are traced. It must be taken before the call changes the memory.
+    /// Formats a call with its arguments, if calls are traced. It must run before the call changes any memory.
     pub(crate) fn describe_call(&self, call: &SystemCall) -> Option<String> {
         if let Trace::Off = self.trace {
             return None;
@@ -58,7 +58,7 @@ impl Kernel {
         Some(format!("{}({})", call.name(), Vec::from_iter(arguments).join(", ")))
     }
 
-    /// `result` is `None` if the call will begin anew.
+    /// Traces a finished call. `result` is `None` if the call will be restarted.
     pub(crate) fn trace_call(&mut self, tid: Pid, description: Option<String>, result: Option<u64>) {
         let Some(call) = description else { return };
         let result = match result.map(|value| (value, calls::error_name(value))) {
@@ -70,7 +70,7 @@ impl Kernel {
         self.trace_line(tid, || format!("{call} = {result}"));
     }
 
-    /// Each line ends with a part of the fingerprint, which shows where two runs begin to differ.
+    /// Writes a line to the trace. Each line ends with part of the fingerprint, which shows where two runs diverge.
     pub(crate) fn trace_line(&mut self, tid: Pid, text: impl FnOnce() -> String) {
         let hash = self.memory.fingerprint.0 as u16;
         let line = || format!("[{tid}] {} #{hash:04x}", text());

@@ -1,4 +1,5 @@
-//! The files that hosts and the sweep share: the marked copies of a program, and the description of its code.
+//! Manages the files that hosts share with the sweep: the marked copies of a program, which have a breakpoint at every
+//! block, and the description of the program's code.
 
 use super::programs::id_of;
 use crate::code::{Code, is_trap_of_program};
@@ -12,6 +13,7 @@ use std::os::fd::AsFd;
 use std::path::Path;
 use std::rc::Rc;
 
+/// Opens the marked copy of a program, and writes it first if no other host has done so.
 pub(super) fn open(copies: &MarkedCopies, file: &MappedFile, program: ProgramId) -> io::Result<MarkedCopy> {
     let path = marked_copy(&copies.folder, program, copies.is_after_fault);
     if rustix::fs::statvfs(&copies.folder)?.f_flag.contains(StatVfsMountFlags::NOEXEC) {
@@ -23,7 +25,9 @@ pub(super) fn open(copies: &MarkedCopies, file: &MappedFile, program: ProgramId)
     Ok(MarkedCopy { real: Rc::new(File::open(path)?.into()), program })
 }
 
-/// Hosts of other runs may try the same. A copy gets its name when it is whole, and is never replaced.
+/// Writes two marked copies: one for starts after a fault, and one for all other starts.
+///
+/// Hosts of other runs may be doing the same, so a copy gets its name only when it is complete, and is never replaced.
 fn write_both(folder: &Path, file: &MappedFile, program: ProgramId) -> io::Result<()> {
     let bytes = FileView::of(file.real.as_fd())?;
     let code = Code::parse(&bytes).ok_or(io::ErrorKind::InvalidData)?;
@@ -39,9 +43,11 @@ fn write_both(folder: &Path, file: &MappedFile, program: ProgramId) -> io::Resul
             .and_then(|()| fs::hard_link(&unfinished, marked_copy(folder, program, is_after_fault)));
         // A partial copy would keep the disk full.
         let removed = fs::remove_file(&unfinished);
-        linked.or_else(
-            |error| if error.kind() == io::ErrorKind::AlreadyExists { Ok(()) } else { Err(error) },
-        )?;
+        if let Err(error) = linked
+            && error.kind() != io::ErrorKind::AlreadyExists
+        {
+            return Err(error);
+        }
         removed?;
     }
     Ok(())
@@ -51,6 +57,7 @@ fn dependencies(folder: &Path) -> io::Result<Vec<String>> {
     Ok(serde_json::from_slice(&fs::read(dependencies_file(folder))?)?)
 }
 
+/// Writes the functions and source lines of each of a program's blocks to the file `result`, for the sweep to read.
 pub(crate) fn describe_code(DescribeCode { path, program, result, folder }: &DescribeCode) -> io::Result<()> {
     let bytes = FileView::of(File::open(path)?.as_fd())?;
     let code = Code::parse(&bytes).filter(|_| id_of(&bytes) == *program);

@@ -19,12 +19,13 @@ use std::rc::Rc;
 pub(crate) struct Blocks {
     /// `None` unless the sweep observes blocks.
     copies: Option<MarkedCopies>,
-    /// By their inodes: the programs that were loaded, each with the file to map. A shell has no kind.
+    /// The kind and the marked copy of each loaded program, by inode. The kind is `None` for a shell.
     programs: BTreeMap<u64, (Option<ProgramKind>, Option<Rc<MappedFile>>)>,
-    /// The inodes and names that are reported.
+    /// The inode and name of each program or library whose start has been reported.
     started: BTreeSet<(u64, String)>,
     /// The reports collected in this step.
     reports: Vec<BlockReport>,
+    /// The blocks that each program reached in this step.
     reached: BTreeMap<ProgramId, Vec<Block>>,
 }
 
@@ -45,7 +46,7 @@ impl Kernel {
     ///
     /// A program is marked whichever command runs it, because all its starts may share a snapshot.
     pub(crate) fn file_with_marks(&mut self, file: &Rc<MappedFile>, path: &[u8]) -> Rc<MappedFile> {
-        let is_of_server = self.process().job == self.server_job;
+        let is_server = self.process().job == self.server_job;
         let Blocks { copies: Some(copies), programs, started, reports, .. } = &mut self.blocks else {
             return Rc::clone(file);
         };
@@ -64,8 +65,9 @@ impl Kernel {
             }
         });
         let name = programs::name_of(path);
-        if let Some(kind) =
-            kind.as_ref().filter(|_| is_of_server && started.insert((file.inode, name.clone())))
+        if let Some(kind) = kind.as_ref()
+            && is_server
+            && started.insert((file.inode, name.clone()))
         {
             reports.push(BlockReport::Started(name, kind.clone()));
         }
@@ -88,7 +90,8 @@ impl Kernel {
         }
     }
 
-    /// Returns whether the breakpoint at which the current thread has trapped marks a block. The thread then stands at its start.
+    /// Handles a breakpoint trap of the current thread, and returns whether the breakpoint marked a block. If it did,
+    /// the thread is moved back to the start of the block.
     pub(crate) fn on_marked_block(&mut self) -> bool {
         let address = self.thread().context.registers.rip - 1;
         let Some((program, block)) = self.memory.unmark(address) else { return false };

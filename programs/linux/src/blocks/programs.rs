@@ -8,8 +8,8 @@ use seaworthy_wire::blocks::{ProgramId, ProgramKind};
 use std::os::fd::{AsFd, AsRawFd};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The names of interpreters, without a version, and texts of which their files contain at least one. The name alone is not enough,
-/// because a user's server may be called `node1`.
+/// Each entry has an interpreter's names, without a version, and strings of which its executable contains at least one.
+/// The name alone is not enough, because a user's server may be called `node1`.
 const INTERPRETERS: [(&[&str], &[&str]); 12] = [
     (&["python"], &["Py_BytesMain", "Py_Main", "Py_Initialize", "PYTHONHOME"]),
     (&["pypy"], &["pypy_main_startup"]),
@@ -25,7 +25,7 @@ const INTERPRETERS: [(&[&str], &[&str]); 12] = [
     (&["beam.smp"], &["erts_"]),
 ];
 
-/// A program in one of these is a tool such as `sleep`, unless it may be a server.
+/// A program in one of these folders counts as a tool, like `sleep`, unless it may be a server.
 const SYSTEM_FOLDERS: [&str; 4] = ["/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/"];
 
 /// Nearly every node runs one of these, so a report does not mention them.
@@ -35,21 +35,21 @@ const SHELLS: [&str; 3] = ["sh", "dash", "bash"];
 const RUNTIME_LIBRARIES: &str =
     "ld- libc. libc- libc++ libdl. libgcc_s. libm. libnss_ libpthread. libresolv. librt. libstdc++. libutil.";
 
-/// `None` for a program that is not worth mentioning.
+/// Classifies a program. Returns `None` if reports shouldn't mention it.
 pub(super) fn kind_of(file: &MappedFile) -> Option<ProgramKind> {
     let name = name_of(&file.path);
     if is_interpreter(file, &name) {
         return Some(ProgramKind::Interpreter);
     }
-    let is_of_system = SYSTEM_FOLDERS.iter().any(|folder| file.path.starts_with(folder.as_bytes()));
-    if name == "busybox" || is_of_system && SHELLS.contains(&&*name) {
+    let is_in_system_folder = SYSTEM_FOLDERS.iter().any(|folder| file.path.starts_with(folder.as_bytes()));
+    if name == "busybox" || is_in_system_folder && SHELLS.contains(&&*name) {
         return None;
     } else if !file.is_input {
         return Some(ProgramKind::Unmarked("a command wrote to its file during the run".into()));
     }
     let program = search_cache::remembered(file, &[], || {
         let bytes = FileView::of(file.real.as_fd()).ok()?;
-        (!is_of_system || may_serve(&Code::parse(&bytes)?)).then(|| id_of(&bytes))
+        (!is_in_system_folder || may_serve(&Code::parse(&bytes)?)).then(|| id_of(&bytes))
     });
     let Some(program) = program else { return Some(ProgramKind::Tool) };
     let path = std::fs::read_link(format!("/proc/self/fd/{}", file.real.as_raw_fd())).unwrap_or_default();
@@ -67,7 +67,7 @@ fn is_interpreter(file: &MappedFile, name: &str) -> bool {
     };
     let has_sign =
         |bytes: &[u8]| signs.iter().any(|sign| memchr::memmem::find(bytes, sign.as_bytes()).is_some());
-    // Any number will do that no other search asks about this file.
+    // The cache key is arbitrary. It only has to differ from the keys of other searches in this file.
     search_cache::remembered(file, &[u64::MAX], || {
         FileView::of(file.real.as_fd()).is_ok_and(|bytes| has_sign(&bytes))
     })
@@ -81,7 +81,8 @@ pub(super) fn name_of(path: &[u8]) -> String {
     String::from_utf8_lossy(path.rsplit(|byte| *byte == b'/').next().unwrap_or_default()).into_owned()
 }
 
-/// A static program, or one in Go, does not show which calls it makes.
+/// Whether a program may open a listening socket. A static or Go program always may, because it has no imports that
+/// show which calls it makes.
 fn may_serve(code: &Code<'_>) -> bool {
     code.is_go()
         || code.imports().next().is_none()

@@ -10,13 +10,14 @@ use std::ops::Range;
 /// The stubs through which a program calls its libraries.
 const STUB_SECTIONS: [&str; 3] = [".plt", ".plt.got", ".plt.sec"];
 
-/// Whether the second of these bytes may end a breakpoint of the program itself: `int3`, or `int 3`.
+/// Whether the second of these bytes may be the end of a breakpoint that the program itself contains: `int3` or `int
+/// 3`.
 pub(crate) fn is_trap_of_program(bytes: [u8; 2]) -> bool {
     matches!(bytes, [_, 0xcc] | [0xcd, 3])
 }
 
 impl Code<'_> {
-    /// The offsets of the blocks in the file. Of a program in Go, only those in its own packages and in `dependencies`.
+    /// The file offsets of all blocks. For a Go program, this covers only its own packages and `dependencies`.
     pub(crate) fn block_offsets(&self, dependencies: &[String]) -> Vec<u32> {
         let functions = match self.go_table() {
             Some(table) => Vec::from_iter(
@@ -34,7 +35,7 @@ impl Code<'_> {
         self.offset_of(block.start)?.try_into().ok()
     }
 
-    /// All functions of a program that is not in Go, in order. No two overlap.
+    /// All functions of a non-Go program, in address order and without overlaps.
     pub(super) fn native_functions(&self) -> Vec<Range<Address>> {
         let stubs = Vec::from_iter(STUB_SECTIONS.iter().filter_map(|name| self.section(name)));
         let is_stub = |address| {
@@ -46,10 +47,11 @@ impl Code<'_> {
         functions
     }
 
-    /// In order, and without the padding between them.
+    /// The blocks of a function, in address order and without the padding between them.
     pub(super) fn blocks_in(&self, function: &Range<Address>) -> Vec<Range<Address>> {
         let mut instructions = Vec::from_iter(decode(self, function.clone()));
-        // The rest may have a table, in which a breakpoint would change what the program computes.
+        // The function may contain a data table, where a breakpoint would change what the program computes. In that
+        // case, only its first instruction is safe.
         if !is_all_code(&instructions, function) {
             instructions.truncate(usize::from(instructions.first().is_some_and(|it| !it.is_invalid())));
         }
@@ -77,11 +79,12 @@ impl Code<'_> {
             if is_skipped {
                 continue;
             }
-            // Whatever follows a jump begins a block. That finds most targets of jump tables without reading these.
-            let goes_on =
+            // Whatever follows a jump begins a block. This finds most targets of jump tables without reading the
+            // tables.
+            let falls_through =
                 matches!(before, FlowControl::Next | FlowControl::Interrupt | FlowControl::XbeginXabortXend);
             match blocks.last_mut() {
-                Some(block) if goes_on && !is_target(instruction) => block.end = instruction.next_ip(),
+                Some(block) if falls_through && !is_target(instruction) => block.end = instruction.next_ip(),
                 _ => blocks.push(instruction.ip()..instruction.next_ip()),
             }
             before = instruction.flow_control();

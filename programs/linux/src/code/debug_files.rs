@@ -1,4 +1,4 @@
-//! Finds the debug information of a program: in its own file, or in a separate one, where gdb looks too.
+//! Finds the debug information of a program, either in its own file or in the separate files that gdb would search.
 
 use super::{Code, Section};
 use elf::abi::ELFCOMPRESS_ZLIB;
@@ -11,15 +11,16 @@ use std::path::{Path, PathBuf};
 /// the root of an image or of unpacked packages.
 const DEBUG_FOLDER: &str = "usr/lib/debug";
 
-/// The bytes of a note before the id of a build.
+/// The length of the ELF note header that precedes a build id.
 const NOTE_HEADER: usize = 16;
 
 pub(super) type DebugSections<'a> = gimli::DwarfSections<Cow<'a, [u8]>>;
 
 impl<'a> Code<'a> {
-    /// The bytes of the separate file of the program at `path`.
+    /// Reads the separate debug file of the program at `path`.
     pub(super) fn debug_file(&self, path: &Path) -> Option<Vec<u8>> {
-        let (folder, id) = (path.parent()?, self.build_id());
+        let folder = path.parent()?;
+        let id = self.build_id();
         let named = self.linked_file(".gnu_debuglink").into_iter().flat_map(|(name, _)| {
             let below = Path::new("/").join(DEBUG_FOLDER).join(folder.strip_prefix("/").unwrap_or(folder));
             [folder.join(name), folder.join(".debug").join(name), below.join(name)]
@@ -27,14 +28,14 @@ impl<'a> Code<'a> {
         first_with_id(id, id.into_iter().flat_map(|id| paths_by_id(path, id)).chain(named))
     }
 
-    /// The bytes of the file that has what the debug files of one package have in common. `path` is that of the program.
+    /// Reads the file with the debug information that a package's programs share. `path` is the program's path.
     pub(super) fn shared_debug_file(&self, path: &Path) -> Option<Vec<u8>> {
         let (name, id) = self.linked_file(".gnu_debugaltlink")?;
         let named = path.ancestors().map(|root| root.join(name.strip_prefix("/").unwrap_or(name)));
         first_with_id(Some(id), named.chain(paths_by_id(path, id)))
     }
 
-    /// `None` if it has no table of lines that can be read.
+    /// The debug sections, or `None` if the file has no readable line table.
     pub(super) fn line_sections(&self) -> Option<DebugSections<'a>> {
         self.unpacked_section(".debug_line").map(|_| self.debug_sections())
     }
@@ -63,7 +64,7 @@ impl<'a> Code<'a> {
         self.section(".note.gnu.build-id")?.1.get(NOTE_HEADER..)
     }
 
-    /// The path with which a section begins, and the bytes after it.
+    /// Splits a section that links to another file into that file's path and the bytes that follow it.
     fn linked_file(&self, section: &str) -> Option<(&'a Path, &'a [u8])> {
         let (_, bytes) = self.section(section)?;
         let name = CStr::from_bytes_until_nul(bytes).ok()?.to_bytes();
@@ -82,7 +83,7 @@ fn paths_by_id(program: &Path, id: &[u8]) -> impl Iterator<Item = PathBuf> {
     program.ancestors().skip(1).map(move |root| root.join(&name))
 }
 
-/// A file of another build would give wrong lines.
+/// Reads the first of `paths` that has the build id `id`. A file from another build would give wrong lines.
 fn first_with_id(id: Option<&[u8]>, paths: impl Iterator<Item = PathBuf>) -> Option<Vec<u8>> {
     let mut files = paths.filter(|path| path.is_file()).filter_map(|path| std::fs::read(path).ok());
     files.find(|bytes| Code::parse(bytes).is_some_and(|code| code.build_id() == id))

@@ -5,7 +5,8 @@ use gimli::{Abbreviations, AttributeValue, DebugInfoOffset, DebuggingInformation
 use std::cell::OnceCell;
 use std::sync::Arc;
 
-/// An inlined copy refers to an abstract function, and that to its declaration. Only a damaged file has a much longer chain.
+/// How many references to follow. An inlined copy refers to an abstract function, which refers to its declaration, so
+/// only a damaged file has a much longer chain.
 const REFERENCES_MAX: usize = 8;
 
 /// Identifies a function's declaration, which all its copies share, whether or not they are inlined.
@@ -17,12 +18,12 @@ pub(super) enum Declaration {
     Entry(usize),
 }
 
-/// A unit's header, and its abbreviations once they have been needed.
+/// A unit's header, and its abbreviations, which are parsed on first use.
 type LazyUnit<'a> = (UnitHeader<Section<'a>>, OnceCell<Option<Arc<Abbreviations>>>);
 
 pub(super) struct Declarations<'a> {
     dwarf: &'a Dwarf<Section<'a>>,
-    /// In order. The abbreviations of a unit are parsed when they are first needed.
+    /// The compilation units, ordered by offset.
     units: Vec<LazyUnit<'a>>,
 }
 

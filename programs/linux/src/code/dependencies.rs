@@ -1,4 +1,5 @@
-//! The dependencies that a system file asks us to count as a program's own code.
+//! Matches source files and Go packages against the dependencies that a system file asks to count as a program's own
+//! code.
 
 use super::lines::{is_generated, is_own_source};
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,7 +53,7 @@ impl Dependencies {
         let is_own = is_own_source(file);
         let is_requested = self.note_matches(|name| {
             let name = parts_of(name);
-            // The name of code that counts anyway is needless, but it is no mistake.
+            // Naming code that counts anyway is unnecessary, but it isn't reported as a mistake.
             if is_own {
                 (0..parts.len()).any(|start| begins_with(&parts[start..], &name))
             } else {
@@ -63,14 +64,15 @@ impl Dependencies {
         is_own || is_requested
     }
 
-    /// Without debug information, all dependencies count anyway. Only a function's name can show that a crate is among them.
+    /// Records which names match a function's crate. Without debug information, all dependencies count anyway, and only
+    /// the function names show which crates a program contains.
     pub(super) fn note_function(&mut self, function: &str) {
         if let Some((scope, _)) = function.trim_start_matches('<').split_once("::") {
             self.note_matches(|name| name.replace('-', "_") == scope);
         }
     }
 
-    /// Returns whether any name matches.
+    /// Records the names that match, and returns whether there are any.
     fn note_matches(&mut self, matches: impl Fn(&str) -> bool) -> bool {
         let found = Vec::from_iter(self.names.iter().filter(|name| matches(name)));
         self.matched.extend(found.iter().copied().cloned());
@@ -82,6 +84,8 @@ fn parts_of(path: &str) -> Vec<&str> {
     path.split('/').filter(|part| !["", "."].contains(part)).collect()
 }
 
+/// Whether a source file belongs to the package `name`. Both are split into path components.
+///
 /// The name must cover the package's own folder or the folder of all packages. Otherwise `time` would match `tokio/src/time`, and
 /// `raft` would match everything that a project in `/home/me/raft` has vendored.
 fn is_in_package(file: &[&str], name: &[&str]) -> bool {

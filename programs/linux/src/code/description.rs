@@ -1,4 +1,4 @@
-//! Names the functions and the lines from which each block of a program comes.
+//! Maps each block of a program to the functions and source lines that it was compiled from.
 
 use super::debug_files::borrowed;
 use super::declarations::{Declaration, Declarations};
@@ -16,13 +16,14 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Without debug information, a function whose name begins so belongs to a runtime or a standard library. Rust's standard library
-/// uses the last few crates for its backtraces and hash maps.
+/// Name prefixes that identify runtime and standard library functions when there is no debug information. Rust's
+/// standard library uses the last few crates for its backtraces and hash maps.
 const STANDARD_NAMES: &str = "_ std:: core:: alloc:: addr2line:: adler2:: gimli:: hashbrown:: miniz_oxide:: panic_unwind:: rustc_demangle::";
 
-/// The functions that a linker adds to each program in C.
+/// The functions that the linker adds to every C program.
 const STARTUP_NAMES: [&str; 3] = ["deregister_tm_clones", "register_tm_clones", "frame_dummy"];
 
+/// Builds the [`ProgramCode`] of one program.
 #[derive(Default)]
 struct Description {
     code: ProgramCode,
@@ -44,17 +45,17 @@ enum Identity {
     FirstLine(u32),
 }
 
-/// What a program that is not in Go says about its sources.
+/// The DWARF information and symbols of a non-Go program.
 struct DebugInformation<'a> {
     context: addr2line::Context<Section<'a>>,
     declarations: Declarations<'a>,
     symbols: &'a BTreeMap<Address, &'a str>,
-    /// The name and the signature for each mangled name so far.
+    /// A cache of the demangled name and the signature for each mangled name.
     names: BTreeMap<String, [String; 2]>,
 }
 
 impl Code<'_> {
-    /// `path` is the real one of the program. The `dependencies` count as its own code.
+    /// Describes the program whose real path is `path`. The `dependencies` count as its own code.
     pub(crate) fn describe(&self, path: &Path, dependencies: &[String]) -> ProgramCode {
         let mut description =
             Description { dependencies: Dependencies::new(dependencies), ..Description::default() };
@@ -109,7 +110,7 @@ impl Description {
                 );
             }
         }
-        // Only its standard library may have debug information.
+        // No block was found if only the standard library has debug information, so fall back to the symbols.
         if self.code.blocks.is_empty() {
             self.omissions = Omissions::default();
             self.add_symbols(code, &symbols);
@@ -126,10 +127,11 @@ impl Description {
                 continue;
             }
             self.dependencies.note_function(&name);
-            let is_ambiguous = name.ends_with("{{closure}}") || Some(&1) < counts.get(symbol);
-            let identity = match is_ambiguous {
-                true => Identity::Address(range.start),
-                false => Identity::Name(signature(without_suffix(symbol))),
+            let is_duplicate = counts.get(symbol).is_some_and(|count| 1 < *count);
+            let identity = if name.ends_with("{{closure}}") || is_duplicate {
+                Identity::Address(range.start)
+            } else {
+                Identity::Name(signature(without_suffix(symbol)))
             };
             let function = self.function("", identity, &name, 0, range.end - range.start);
             let blocks = code.blocks_in(&range);
@@ -161,8 +163,8 @@ impl Description {
         }
     }
 
-    /// The functions and lines of a block in the function whose symbol is `outer_name`. An inlined instruction counts for its own
-    /// function, and for each line that has called that.
+    /// The function numbers and lines of a block in the function whose symbol is `outer_name`. An inlined instruction
+    /// counts for its own function, and for each line in its chain of callers.
     fn lines_of(
         &mut self,
         block: &Range<Address>,
@@ -207,7 +209,7 @@ impl Description {
     }
 
     fn add_go(&mut self, code: &Code<'_>, functions: &[OwnFunction<'_>]) {
-        // Before Go 1.20, only its name connects an inlined copy with the function itself.
+        // Before Go 1.20, only the name connects an inlined copy with the original function.
         let mut start_lines = BTreeMap::new();
         for OwnFunction { function, .. } in functions.iter().filter(|it| it.is_own) {
             let Some(first) = function.rows().find(|row| row.call.is_none()) else { continue };
@@ -264,7 +266,7 @@ impl Description {
         lines
     }
 
-    /// Adds so many bytes to a function. Returns its number.
+    /// Adds `bytes` to the size of a function, which is registered first if it is new. Returns the function's number.
     fn function(&mut self, file: &str, identity: Identity, name: &str, line: u32, bytes: u64) -> u32 {
         let functions = &mut self.code.functions;
         let number = *self.numbers.entry((file.to_owned(), identity)).or_insert_with(|| {
@@ -277,6 +279,7 @@ impl Description {
         number
     }
 
+    /// Records an omission if a function couldn't be divided into blocks because it may contain data.
     fn note_if_undivided(
         &mut self,
         code: &Code<'_>,
@@ -299,14 +302,14 @@ impl Description {
 }
 
 impl DebugInformation<'_> {
-    /// The source of the function at an address, and not that of a function which is inlined there.
+    /// The source file of the function at an address, ignoring any function that is inlined there.
     fn outermost_file(&self, address: Address) -> Option<&str> {
         let mut frames = self.context.find_frames(address).skip_all_loads().ok()?;
         std::iter::from_fn(|| frames.next().ok()?).last()?.location?.file
     }
 }
 
-/// A compiler adds a suffix such as `.cold` to each part or variant that it makes of a function in C or C++.
+/// Strips a suffix such as `.cold`, which a C or C++ compiler adds to each part or variant of a function.
 fn without_suffix(symbol: &str) -> &str {
     if rustc_demangle::try_demangle(symbol).is_ok() {
         symbol

@@ -1,4 +1,5 @@
-//! Lists the functions in a part of a file, without reading about all the others.
+//! Finds the functions in an address range of a program without parsing all the others, and lists the program's
+//! imports.
 
 use super::{Code, Section};
 use crate::memory::Address;
@@ -6,23 +7,23 @@ use elf::abi::{R_X86_64_GLOB_DAT, R_X86_64_JUMP_SLOT, R_X86_64_RELATIVE, STT_FUN
 use gimli::{CieOrFde, EhFrame, FrameDescriptionEntry, UnwindSection};
 use std::ops::Range;
 
-/// More symbols would take too long to sort. A program of that size has `.eh_frame`.
-const MOST_SYMBOLS: usize = 20_000;
+/// A larger symbol table would take too long to sort, and a program of that size has `.eh_frame` anyway.
+const SYMBOLS_MAX: usize = 20_000;
 
-/// The functions that no index of their file finds, in order.
+/// The functions that can't be looked up through an index in their file, in address order.
 pub(crate) struct Unindexed(Vec<Range<Address>>);
 
 impl<'a> Code<'a> {
     pub(crate) fn unindexed(&self) -> Unindexed {
         let is_indexed = self.frames().is_some_and(|(.., index)| index.is_some());
-        Unindexed(self.listed_functions(MOST_SYMBOLS, !is_indexed))
+        Unindexed(self.listed_functions(SYMBOLS_MAX, !is_indexed))
     }
 
-    /// The functions in the symbol table, if it has at most `most_symbols`, and optionally the ones in `.eh_frame`.
+    /// The functions in the symbol table, if it has at most `symbols_max`, and optionally the ones in `.eh_frame`.
     /// They are in order, and may contain duplicates.
-    pub(super) fn listed_functions(&self, most_symbols: usize, reads_frames: bool) -> Vec<Range<Address>> {
+    pub(super) fn listed_functions(&self, symbols_max: usize, reads_frames: bool) -> Vec<Range<Address>> {
         let symbols = self.file.symbol_table().ok().flatten().map(|(symbols, _)| symbols);
-        let symbols = symbols.filter(|symbols| symbols.len() <= most_symbols).into_iter().flatten();
+        let symbols = symbols.filter(|symbols| symbols.len() <= symbols_max).into_iter().flatten();
         let named = symbols.filter(|symbol| symbol.st_symtype() == STT_FUNC);
         let mut all = Vec::from_iter(named.map(|one| one.st_value..one.st_value.saturating_add(one.st_size)));
         if let Some((frames, bases, _)) = self.frames().filter(|_| reads_frames) {
@@ -38,7 +39,7 @@ impl<'a> Code<'a> {
         all
     }
 
-    /// The functions that overlap `part`. One may come twice.
+    /// The functions that overlap `part`. The result may contain duplicates.
     pub(crate) fn functions_in(&self, part: &Range<Address>, unindexed: &Unindexed) -> Vec<Range<Address>> {
         let listed = |address| {
             let count = unindexed.0.partition_point(|function| function.start <= address);
@@ -53,7 +54,7 @@ impl<'a> Code<'a> {
         };
         let of_go = |address| Some(self.go_table()?.function_from(address)?.range);
         let sources: [&dyn Fn(Address) -> Option<Range<Address>>; 3] = [&listed, &described, &of_go];
-        // Each source gives the last function that begins at an address or before it.
+        // Each source returns the last function that begins at or before an address, so walk backwards from the end.
         let found = sources.into_iter().flat_map(|source| {
             let before = move |end: Address| source(end.checked_sub(1)?).filter(|found| found.start < end);
             std::iter::successors(before(part.end), move |next| {
@@ -68,7 +69,7 @@ impl<'a> Code<'a> {
         self.go_table().and_then(|table| table.function_at(address)).is_some_and(|found| found.is_standard())
     }
 
-    /// The words into which the dynamic linker stores the address of a function, each with its name.
+    /// The addresses at which the dynamic linker stores imported functions, each with the function's name.
     pub(crate) fn imports(&self) -> impl Iterator<Item = (Address, &'a str)> {
         let symbols = self.file.dynamic_symbol_table().ok().flatten();
         let tables = [".rela.plt", ".rela.dyn"].into_iter().filter_map(|name| self.section(name));
@@ -86,7 +87,8 @@ impl<'a> Code<'a> {
     }
 }
 
-/// Empty for the return from a signal handler: its description begins one byte early, within another instruction.
+/// The address range of a frame entry. It is empty for a signal trampoline, whose entry begins one byte early, inside
+/// another instruction.
 fn instructions_of(entry: &FrameDescriptionEntry<Section<'_>>) -> Range<Address> {
     let start = entry.initial_address();
     start..if entry.is_signal_trampoline() { start } else { entry.end_address() }

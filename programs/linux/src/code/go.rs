@@ -1,35 +1,36 @@
-//! The table of functions that the runtime of Go 1.16 or later needs. A stripped program has it too.
+//! Parses the function table (`pclntab`) of a program built with Go 1.16 or later. Go's runtime needs this table, so
+//! even a stripped program has it.
 
 use super::{Code, SourceLine};
 use crate::memory::Address;
 use std::iter::Peekable;
 use std::ops::Range;
 
-/// The first byte of a table names the version of Go that has introduced its layout.
+// The first byte of a table identifies the Go version that introduced its layout.
 const GO_1_16: u8 = 0xfa;
 const GO_1_18: u8 = 0xf0;
 const GO_1_20: u8 = 0xf1;
-/// The rest of the first word, on x86-64.
+/// The remaining bytes of the table's first word, on x86-64.
 const SIGNATURE: [u8; 7] = [0xff, 0xff, 0xff, 0, 0, 1, 8];
 
-// The numbers of some fields of a function. Each has 32 bits.
+// Indexes of the 32-bit fields in a function's record.
 const NAME: usize = 0;
 const FILES: usize = 4;
 const LINES: usize = 5;
 const TABLE_COUNT: usize = 6;
 const UNIT: usize = 7;
-/// Since Go 1.20.
+/// This field exists since Go 1.20.
 const START_LINE: usize = 8;
-/// Among the further tables of a function, this one has -1 for the instructions that are not inlined.
+/// The index of the `pcdata` table that maps instructions to inlined calls. It holds -1 where nothing is inlined.
 const INLINING: usize = 2;
-/// Among the further data of a function, this is the list of its inlined calls.
+/// The index of the `funcdata` entry that lists a function's inlined calls.
 const INLINED_CALLS: usize = 3;
-/// The words of the module's description among which each version of Go has the address of that data.
+/// The words of `moduledata` that may hold the address of `funcdata`. The exact word depends on the Go version.
 const DATA_WORDS: Range<usize> = 32..48;
-/// So many functions with inlined calls show which of these words it is.
+/// How many functions with inlined calls are checked to find the right one of these words.
 const SAMPLE_SIZE: usize = 20;
 
-/// The first parts of the paths in the standard library, and of the functions that the compiler generates.
+/// The first path components of the standard library's packages, and of the functions that the compiler generates.
 const STANDARD: &str = "archive bufio bytes cmp compress container context crypto database debug embed encoding errors \
     expvar flag fmt go hash html image index internal io iter log maps math mime net os path plugin reflect regexp runtime \
     slices sort strconv strings sync syscall text time type unicode unique vendor weak";
@@ -37,16 +38,16 @@ const STANDARD: &str = "archive bufio bytes cmp compress container context crypt
 pub(super) struct GoTable<'a> {
     address: Address,
     version: u8,
-    /// The addresses of the functions count from here.
+    /// The address to which function addresses are relative.
     base: Address,
     count: usize,
     names: &'a [u8],
-    /// For each unit of compilation, the places of its files in `files`.
+    /// For each compilation unit, the offsets of its file names in `files`.
     units: &'a [u8],
     files: &'a [u8],
     /// The tables that give a value for each instruction.
     values: &'a [u8],
-    /// The address of each function and the place of its fields, and then these fields.
+    /// An index of each function's address and record offset, followed by the records.
     functions: &'a [u8],
 }
 
@@ -65,7 +66,7 @@ pub(super) struct GoRow<'a> {
     pub(super) call: Option<usize>,
 }
 
-/// The part of a program that has the further data of its functions.
+/// The part of a program that contains the `funcdata` of its functions.
 #[derive(Clone, Copy)]
 pub(super) struct FunctionData<'a> {
     address: Address,
@@ -75,9 +76,9 @@ pub(super) struct FunctionData<'a> {
 /// A copy of a function within another.
 pub(super) struct InlinedCall<'a> {
     pub(super) name: &'a str,
-    /// The line of its `func`, since Go 1.20.
+    /// The line of its `func` keyword, which is known since Go 1.20.
     pub(super) start_line: Option<u32>,
-    /// An instruction that has the line of the call.
+    /// The address of an instruction that belongs to the calling line.
     pub(super) caller: Address,
 }
 
@@ -91,13 +92,17 @@ impl<'a> GoTable<'a> {
         let bytes = &section[start..];
         let (base, first) = match (bytes[0], number(bytes, 8, 3)?) {
             (GO_1_16, _) => (0, 3),
-            // Since Go 1.26, only the description of the module has the base.
+            // Since Go 1.26, only `moduledata` contains the base.
             (GO_1_20, 0) => (number(code.section(".go.module")?.1, 8, 22).filter(|base| *base != 0)?, 4),
             (GO_1_18 | GO_1_20, base @ 1..) => (base, 4),
             _ => return None,
         };
         let part = |index: usize| bytes.get(number(bytes, 8, first + index)? as usize..);
-        let (names, units, files, values, functions) = (part(0)?, part(1)?, part(2)?, part(3)?, part(4)?);
+        let names = part(0)?;
+        let units = part(1)?;
+        let files = part(2)?;
+        let values = part(3)?;
+        let functions = part(4)?;
         let count = (number(bytes, 8, 1)? as usize).min(functions.len());
         let address = address + start as u64;
         Some(Self { address, version: bytes[0], base, count, names, units, files, values, functions })
@@ -110,7 +115,7 @@ impl<'a> GoTable<'a> {
         }
         let sample = self.all_functions().filter(|function| function.inlined_numbers().next().is_some());
         let sample = Vec::from_iter(sample.take(SAMPLE_SIZE));
-        // The description of the module begins with the address of this table.
+        // `moduledata` begins with the address of this table.
         let pointer = self.address.to_le_bytes();
         let sections = [".go.module", ".noptrdata"].into_iter().filter_map(|name| code.section(name));
         let modules = sections
@@ -143,7 +148,7 @@ impl<'a> GoTable<'a> {
         })
     }
 
-    /// The last one first.
+    /// All functions, from the highest address to the lowest.
     pub(super) fn all_functions(&self) -> impl Iterator<Item = GoFunction<'_>> {
         let before =
             |end: Address| self.function_from(end.checked_sub(1)?).filter(|found| found.range.start < end);
@@ -172,41 +177,45 @@ impl<'a> GoFunction<'a> {
         self.name().is_none_or(is_standard)
     }
 
-    /// An inlined instruction counts for the line that calls its function.
+    /// The source line at an address. An inlined instruction counts for the line that calls its function.
     pub(super) fn line_at(&self, address: Address) -> Option<SourceLine> {
         let before = self.inlining().take_while(|(range, _)| range.start <= address);
         let own = before.filter(|(_, call)| *call < 0).last();
         let address = own.map_or(address, |(range, _)| address.min(range.end.saturating_sub(1)));
         let value = |field| self.values(field).find(|(range, _)| address < range.end)?.1.try_into().ok();
-        let (function, file) = (self.name()?.to_owned(), self.file(value(FILES)?)?.to_owned());
+        let function = self.name()?.to_owned();
+        let file = self.file(value(FILES)?)?.to_owned();
         Some(SourceLine { function, file, line: value(LINES)? })
     }
 
-    /// All its instructions, in order.
+    /// The rows that cover the function's instructions, in address order.
     pub(super) fn rows(&self) -> impl Iterator<Item = GoRow<'a>> {
-        let (mut files, mut lines) = (self.values(FILES).peekable(), self.values(LINES).peekable());
-        let (mut inlining, mut start) = (self.inlining().peekable(), self.range.start);
+        let mut files = self.values(FILES).peekable();
+        let mut lines = self.values(LINES).peekable();
+        let mut inlining = self.inlining().peekable();
+        let mut start = self.range.start;
         std::iter::from_fn(move || {
-            let (file, line) = (value_at(&mut files, start)?, value_at(&mut lines, start)?);
-            let call = value_at(&mut inlining, start).unwrap_or((Address::MAX, -1));
-            let range = start..file.0.min(line.0).min(call.0);
+            let (file_end, file) = value_at(&mut files, start)?;
+            let (line_end, line) = value_at(&mut lines, start)?;
+            let (call_end, call) = value_at(&mut inlining, start).unwrap_or((Address::MAX, -1));
+            let range = start..file_end.min(line_end).min(call_end);
             start = range.end;
-            let file = self.file(file.1.try_into().ok()?)?;
-            Some(GoRow { range, file, line: line.1.try_into().ok()?, call: call.1.try_into().ok() })
+            let file = self.file(file.try_into().ok()?)?;
+            Some(GoRow { range, file, line: line.try_into().ok()?, call: call.try_into().ok() })
         })
     }
 
-    /// The line of its `func`, since Go 1.20.
+    /// The line of the function's `func` keyword, which is known since Go 1.20.
     pub(super) fn start_line(&self) -> Option<u32> {
         self.field(START_LINE).filter(|_| self.table.version == GO_1_20).map(|line| line as u32)
     }
 
-    /// The numbers of the inlined calls that have instructions. One may come several times.
+    /// The numbers of the inlined calls that have instructions. The result may contain duplicates.
     pub(super) fn inlined_numbers(&self) -> impl Iterator<Item = usize> {
         self.inlining().filter_map(|(_, call)| call.try_into().ok())
     }
 
-    /// `None` unless `data` has a valid entry for this call.
+    /// The inlined call with this index, or `None` if `data` has no valid entry for it.
     pub(super) fn inlined_call(&self, data: FunctionData<'_>, index: usize) -> Option<InlinedCall<'a>> {
         let first = self.first_table() + self.field(TABLE_COUNT)?;
         let list = match self.table.version {
@@ -216,7 +225,7 @@ impl<'a> GoFunction<'a> {
             }
             _ => self.field(first + INLINED_CALLS)?,
         };
-        // The number of fields in an entry, and the one with the name. The caller follows that.
+        // The layout of an entry: its number of fields, and the index of the name. The caller follows the name.
         let (size, name) = if self.table.version == GO_1_20 { (4, 1) } else { (5, 3) };
         let field = |field: usize| number(data.bytes.get(list..)?, 4, index * size + field);
         let name_offset = field(name)? as usize;
@@ -234,13 +243,11 @@ impl<'a> GoFunction<'a> {
     }
 
     fn inlining(&self) -> impl Iterator<Item = (Range<Address>, i64)> {
-        (Some(INLINING) < self.field(TABLE_COUNT))
-            .then(|| self.values(self.first_table() + INLINING))
-            .into_iter()
-            .flatten()
+        let has_table = self.field(TABLE_COUNT).is_some_and(|count| INLINING < count);
+        has_table.then(|| self.values(self.first_table() + INLINING)).into_iter().flatten()
     }
 
-    /// The number of the field that points to the first further table.
+    /// The index of the field that points to the first `pcdata` table.
     fn first_table(&self) -> usize {
         UNIT + if self.table.version == GO_1_20 { 3 } else { 2 }
     }
@@ -249,14 +256,16 @@ impl<'a> GoFunction<'a> {
         number(self.fields, 4, index).map(|value| value as usize)
     }
 
-    /// The instructions with their values, in the table to which a field points.
+    /// Decodes the table to which a field points, as address ranges with their values.
     fn values(&self, field: usize) -> impl Iterator<Item = (Range<Address>, i64)> {
         let bytes = self.field(field).filter(|at| *at != 0).and_then(|at| self.table.values.get(at..));
         let mut bytes = gimli::EndianSlice::new(bytes.unwrap_or_default(), gimli::LittleEndian);
-        let (mut end, mut value) = (self.range.start, -1_i64);
+        let mut end = self.range.start;
+        let mut value = -1_i64;
         std::iter::from_fn(move || {
             let mut next = || gimli::leb128::read::unsigned(&mut bytes).ok();
-            let (start, change) = (end, next().filter(|change| *change != 0 || end == self.range.start)?);
+            let start = end;
+            let change = next().filter(|change| *change != 0 || end == self.range.start)?;
             // The lowest bit is the sign.
             value = value.wrapping_add((change >> 1) as i64 ^ -((change & 1) as i64));
             end = start.checked_add(next()?)?;
@@ -265,7 +274,8 @@ impl<'a> GoFunction<'a> {
     }
 }
 
-/// The value of a table at an address, and the address at which it ends. Later calls must have higher addresses.
+/// Advances a table to an address, and returns where the entry there ends and its value. Addresses must not decrease
+/// from one call to the next.
 fn value_at(
     table: &mut Peekable<impl Iterator<Item = (Range<Address>, i64)>>,
     address: Address,
@@ -281,7 +291,7 @@ pub(super) fn is_standard(function: &str) -> bool {
     package.is_none_or(|(first, _)| STANDARD.split(' ').any(|name| name == first))
 }
 
-/// An item of an array of numbers that have `width` bytes.
+/// Reads item `index` of an array of little-endian numbers that are `width` bytes wide.
 fn number(bytes: &[u8], width: usize, index: usize) -> Option<u64> {
     let item = bytes.get(index.checked_mul(width)?..)?.get(..width)?;
     Some(item.iter().rev().fold(0, |value, byte| value << 8 | u64::from(*byte)))

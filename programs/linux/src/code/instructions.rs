@@ -1,4 +1,4 @@
-//! Decodes the instructions of a function.
+//! Decodes the x86-64 instructions of a function, and checks that the function contains no data.
 
 use super::Code;
 use crate::memory::Address;
@@ -12,7 +12,8 @@ pub(crate) fn decode<'a>(
     Decoder::with_ip(64, code.bytes_in(&range), range.start, DecoderOptions::NONE).into_iter()
 }
 
-/// Whether each instruction is valid, jumps only to the start of another one, and takes no bytes of the function as data.
+/// Whether a function appears to contain only code: every instruction is valid, every jump within the function lands on
+/// the start of an instruction, and no instruction reads the function's bytes as data.
 pub(crate) fn is_all_code(instructions: &[Instruction], function: &Range<Address>) -> bool {
     let is_start = |address| instructions.binary_search_by_key(&address, Instruction::ip).is_ok();
     let is_inside = |address: &Address| function.start < *address && *address < function.end;

@@ -33,7 +33,7 @@ use std::ops::Range;
 
 type Section<'a> = EndianSlice<'a, gimli::LittleEndian>;
 
-/// An executable or a library. Its addresses are those of the file, without the base at which it is loaded.
+/// A parsed executable or library. Its addresses are the ones in the file, and don't include the load address.
 pub(crate) struct Code<'a> {
     file: ElfBytes<'a, LittleEndian>,
     /// The file's code segments, with their bytes.
@@ -43,10 +43,10 @@ pub(crate) struct Code<'a> {
 
 /// How to find the caller of a function, at one of its instructions.
 pub(crate) struct UnwindRule {
-    /// The caller's stack pointer is `offset` above `rbp`, or else above `rsp`.
+    /// The caller's stack pointer is `rbp + offset` if this is set, and `rsp + offset` otherwise.
     pub(crate) uses_rbp: bool,
     pub(crate) offset: i64,
-    /// Where the caller's `rbp` is saved, from the caller's stack pointer.
+    /// Where the caller's `rbp` is saved, relative to the caller's stack pointer.
     pub(crate) saved_rbp: Option<i64>,
     pub(crate) is_outermost: bool,
 }
@@ -88,7 +88,7 @@ impl<'a> Code<'a> {
         })
     }
 
-    /// The number of bytes of the file that a start maps, in whole pages.
+    /// How many bytes of the file the loader maps, rounded up to whole pages.
     pub(crate) fn loaded_length(&self) -> u64 {
         let loaded = self.file.segments().into_iter().flatten().filter(|segment| segment.p_type == PT_LOAD);
         let end = loaded.map(|segment| segment.p_offset.saturating_add(segment.p_filesz)).max();
@@ -99,7 +99,7 @@ impl<'a> Code<'a> {
         self.section(".go.buildinfo").is_some()
     }
 
-    /// The address of a page of code. Its segment may begin after its first byte.
+    /// The address of the code page at a file offset. The segment may begin in the middle of that page.
     pub(crate) fn page_address(&self, offset: u64) -> Option<Address> {
         let (segment, _) = self.segments.iter().find(|(segment, _)| {
             segment.p_offset < offset + PAGE && offset < segment.p_offset + segment.p_filesz
@@ -121,7 +121,7 @@ impl<'a> Code<'a> {
         described.or_else(|| self.symbol_at(address).map(|(range, _)| range))
     }
 
-    /// The name of the function at an address, as its source has it.
+    /// The demangled name of the function at an address.
     pub(crate) fn name_at(&self, address: Address) -> Option<String> {
         self.symbol_at(address).map(|(_, name)| demangle(name))
     }
@@ -149,7 +149,8 @@ impl<'a> Code<'a> {
             Some(RegisterRule::Offset(offset)) => Some(offset),
             _ => None,
         };
-        let (uses_rbp, is_outermost) = (register == X86_64::RBP, saved(X86_64::RA).is_none());
+        let uses_rbp = register == X86_64::RBP;
+        let is_outermost = saved(X86_64::RA).is_none();
         Some(UnwindRule { uses_rbp, offset, saved_rbp: saved(X86_64::RBP), is_outermost })
     }
 
@@ -169,8 +170,8 @@ impl<'a> Code<'a> {
     /// The section `.eh_frame`, and its index. A static program has no index.
     fn frames(&self) -> Option<(EhFrame<Section<'a>>, BaseAddresses, Option<ParsedEhFrameHdr<Section<'a>>>)> {
         let (start, bytes) = self.section(".eh_frame")?;
-        let (frames, bases) =
-            (EhFrame::new(bytes, gimli::LittleEndian), BaseAddresses::default().set_eh_frame(start));
+        let frames = EhFrame::new(bytes, gimli::LittleEndian);
+        let bases = BaseAddresses::default().set_eh_frame(start);
         let Some((start, bytes)) = self.section(".eh_frame_hdr") else { return Some((frames, bases, None)) };
         let bases = bases.set_eh_frame_hdr(start);
         let index = EhFrameHdr::new(bytes, gimli::LittleEndian).parse(&bases, 8).ok()?;
@@ -199,10 +200,10 @@ fn signature(name: &str) -> String {
 }
 
 fn demangle_with(name: &str, cpp_options: cpp_demangle::DemangleOptions) -> String {
-    let of_rust = rustc_demangle::try_demangle(name).ok().map(|name| format!("{name:#}"));
-    let of_cpp = || {
+    let as_rust = rustc_demangle::try_demangle(name).ok().map(|name| format!("{name:#}"));
+    let as_cpp = || {
         let symbol = cpp_demangle::Symbol::new(name.strip_prefix("_Z").and(Some(name))?).ok()?;
         symbol.demangle_with_options(&cpp_options).ok()
     };
-    of_rust.or_else(of_cpp).unwrap_or_else(|| name.to_owned())
+    as_rust.or_else(as_cpp).unwrap_or_else(|| name.to_owned())
 }

@@ -19,13 +19,14 @@ impl Omissions {
         *sizes.entry(name.to_owned()).or_default() += function.end - function.start;
     }
 
+    /// One entry per reason, with the largest functions as examples.
     pub(super) fn summary(self) -> Vec<LeftOut> {
-        let of_reason = |(reason, (functions, sizes)): (Omission, (u64, BTreeMap<String, u64>))| {
+        let summarize = |(reason, (functions, sizes)): (Omission, (u64, BTreeMap<String, u64>))| {
             let mut names = Vec::from_iter(sizes.into_iter().filter(|(name, _)| !name.is_empty()));
             names.sort_by_key(|(_, bytes)| Reverse(*bytes));
             let examples = names.into_iter().take(EXAMPLES_MAX).map(|(name, _)| name).collect();
             LeftOut { reason, functions, examples }
         };
-        self.0.into_iter().map(of_reason).collect()
+        self.0.into_iter().map(summarize).collect()
     }
 }

@@ -1,4 +1,4 @@
-//! Tells the packages of a program in Go from those of its dependencies.
+//! Separates a Go program's own packages from its dependencies, so that coverage counts only its own code.
 
 use super::Code;
 use super::dependencies::Dependencies;
@@ -8,7 +8,7 @@ use super::omissions::Omissions;
 use seaworthy_wire::blocks::Omission;
 use std::collections::BTreeMap;
 
-/// On these hosts, the second part of a path names its owner. On any other, the first does.
+/// On these hosts, the first two components of an import path identify the owner. Elsewhere, the domain alone does.
 const SHARED_HOSTS: [&str; 5] = ["github.com", "gitlab.com", "bitbucket.org", "codeberg.org", "gitee.com"];
 
 /// The version of a module that was built from a local folder.
@@ -23,11 +23,11 @@ struct OwnPaths<'a> {
     replaced: Vec<&'a str>,
 }
 
-/// A function that contains the program's own code: in itself, or in the functions that are inlined into it.
+/// A function that is the program's own, or into which the program's own code is inlined.
 pub(super) struct OwnFunction<'t> {
     pub(super) function: GoFunction<'t>,
     pub(super) is_own: bool,
-    /// By their numbers, the inlined calls, and whether each function is the program's own.
+    /// The inlined calls by number, each with whether the called function is the program's own.
     pub(super) calls: BTreeMap<usize, (InlinedCall<'t>, bool)>,
 }
 
@@ -136,6 +136,8 @@ impl Ownership<'_> {
 }
 
 impl<'a> OwnPaths<'a> {
+    /// Parses the output of `go version -m`.
+    ///
     /// After `go build main.go`, the main package has no real path, and its module is listed among the dependencies.
     fn of(build_information: &'a str) -> Self {
         let mut own = Self::default();
@@ -153,7 +155,8 @@ impl<'a> OwnPaths<'a> {
         own
     }
 
-    /// For a function outside the standard library. Without a known owner, each package counts.
+    /// Whether a function outside the standard library is the program's own. If no owner is known, every package
+    /// counts.
     fn includes(&self, function: &str) -> bool {
         let package = package_of(function);
         // The path of a dependency begins with a domain.
@@ -172,7 +175,7 @@ impl<'a> OwnPaths<'a> {
     }
 }
 
-/// A function's name escapes the dots in the last part of its path.
+/// The import path of a function's package. The function's name escapes the dots in the last path component.
 fn import_path_of(function: &str) -> String {
     package_of(function).replace("%2e", ".")
 }

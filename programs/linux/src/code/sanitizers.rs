@@ -1,4 +1,5 @@
-//! Names the sanitizers that cannot run, because they need the addresses of the host itself.
+//! Recognizes the sanitizers that can't run on a host because they need the host's own address range, so that the
+//! report can name the cause.
 
 use crate::kernel::Kernel;
 use crate::outcome::{Stop, unsupported};
@@ -6,12 +7,12 @@ use crate::real::pages::FileView;
 use memchr::memmem;
 use std::os::fd::AsFd;
 
-/// Each with the variable of its options, which only its own runtime contains.
+/// Each unsupported sanitizer, with the name of its options variable. Only the sanitizer's runtime contains that name.
 const UNSUPPORTED: [(&str, &str); 2] =
     [("ThreadSanitizer", "TSAN_OPTIONS"), ("MemorySanitizer", "MSAN_OPTIONS")];
 
 impl Kernel {
-    /// Gives a refused mapping its cause, if the current program has such a sanitizer.
+    /// Replaces the reason for an unsupported mapping with the sanitizer's name, if the current program uses one.
     pub(crate) fn blame_sanitizer(&self, stop: Stop) -> Stop {
         if !matches!(stop, Stop::Unsupported(_)) {
             return stop;
@@ -26,7 +27,7 @@ impl Kernel {
     }
 }
 
-/// What a program needs, if it has printed that its sanitizer cannot start.
+/// Describes the unsupported feature, if a program's output says that its sanitizer can't start.
 pub(crate) fn refusal(printed: &[String]) -> Option<String> {
     let has_refused = |name: &str| {
         let starts = [format!("FATAL: {name}"), format!("{name}: CHECK failed")];

@@ -1,4 +1,4 @@
-//! Says where a thread is, with the names of its functions.
+//! Unwinds the current thread's stack, and describes where the thread is by function names and source lines.
 
 use crate::code::{Code, SourceLine, UnwindRule};
 use crate::kernel::Kernel;
@@ -10,25 +10,25 @@ use seaworthy_printed::signature::Frame;
 use seaworthy_terms::CodePlace;
 use std::os::fd::AsFd;
 
-const MOST_FRAMES: usize = 24;
-/// The place of a stall names the innermost function with a source line, if that is among so many.
+const FRAMES_MAX: usize = 24;
+/// How many frames are searched for a source line when describing the place of a stall.
 const FRAMES_TO_SEARCH: usize = 8;
 /// How many functions the place of a stall names if none of the searched frames has a source line.
 const FRAMES_TO_NAME: usize = 3;
-/// All threads pass the same functions of these libraries, so a place there would say nothing.
+/// All threads pass through the same functions of these libraries, so a place in them would identify nothing.
 const STANDARD_LIBRARIES: [&str; 4] = ["/libc.so", "/libc-", "/libpthread", "/libstdc++"];
-/// For code without a description: Go, and what a JIT compiler has made.
+/// The rule for code without unwind information, such as Go code and the output of a JIT compiler.
 const FRAME_POINTER: UnwindRule =
     UnwindRule { uses_rbp: true, offset: 16, saved_rbp: Some(-16), is_outermost: false };
 
 impl Kernel {
-    /// The current thread's function and program, in a line.
+    /// A one-line description of the current thread's function and program.
     pub(crate) fn place(&self) -> String {
         let (function, _) = self.look_up(self.thread().context.registers.rip);
         format!("{function} of {}", String::from_utf8_lossy(&self.process().program))
     }
 
-    /// The current thread's function in a line, with its source line or with its callers.
+    /// A one-line description of the current thread's function, with the nearest source line or else with its callers.
     pub(crate) fn source_place(&self) -> String {
         let mut functions = Vec::new();
         let mut next = Some(self.thread().context.registers);
@@ -47,7 +47,8 @@ impl Kernel {
         functions.join(", within ")
     }
 
-    /// The current thread's place for a rule of `stall`: in its innermost function with a source line, or else with a name.
+    /// The current thread's place as a `stall` rule names it: the innermost function with a source line, or else the
+    /// innermost function with a name.
     pub(crate) fn code_place(&self) -> Option<CodePlace> {
         let first = self.thread().context.registers;
         let frames = std::iter::successors(Some((first, first.rip)), |(registers, address)| {
@@ -68,7 +69,7 @@ impl Kernel {
         places.find(|place| place.line.is_some()).or(innermost)
     }
 
-    /// The current thread's functions from the innermost on, one in each line.
+    /// The current thread's backtrace, with one function per line, innermost first.
     pub(crate) fn stack(&self) -> String {
         let lines_of = |address: Address| match &self.source_lines(address)[..] {
             [] => vec![format!("    at {}", self.look_up(address).0)],
@@ -89,7 +90,8 @@ impl Kernel {
         for address in part.unwrap_or_default() {
             let name =
                 self.in_file(address, |code, address, path| is_own(path).then(|| code.name_at(address)));
-            let (Some(name), lines) = (name, self.source_lines(address)) else { continue };
+            let lines = self.source_lines(address);
+            let Some(name) = name else { continue };
             if lines.is_empty() {
                 frames.push(Frame { function: name.unwrap_or_else(|| self.look_up(address).0), line: None });
             }
@@ -100,11 +102,13 @@ impl Kernel {
         frames
     }
 
-    /// An address in each function of the current thread, from the innermost on. The handler of a signal has a list of its own.
+    /// An address in each frame of the current thread, innermost first. Each signal handler's frames form a separate
+    /// list.
     fn call_addresses(&self) -> Vec<Vec<Address>> {
-        let (mut parts, mut part) = (Vec::new(), Vec::new());
+        let mut parts = Vec::new();
+        let mut part = Vec::new();
         let mut next = Some((self.thread().context.registers, false));
-        for _ in 0..MOST_FRAMES {
+        for _ in 0..FRAMES_MAX {
             let Some((registers, is_after_call)) = next else { break };
             if let Some(interrupted) = frame::interrupted_registers(self, &registers) {
                 parts.push(std::mem::take(&mut part));
@@ -125,17 +129,20 @@ impl Kernel {
         self.in_file(address, |code, address, _| code.lines_at(address)).unwrap_or_default()
     }
 
-    /// Only `rip`, `rsp` and `rbp` of the result are the caller's.
+    /// Unwinds one frame. Only `rip`, `rsp` and `rbp` of the result are valid for the caller.
     fn caller(&self, registers: &Registers, rule: &UnwindRule) -> Option<Registers> {
-        let rsp = if rule.uses_rbp { registers.rbp } else { registers.rsp }.wrapping_add_signed(rule.offset);
+        let base = if rule.uses_rbp { registers.rbp } else { registers.rsp };
+        let rsp = base.wrapping_add_signed(rule.offset);
         let word = |offset| self.memory.peek::<u64>(rsp.wrapping_add_signed(offset)).ok();
-        let (rip, rbp) = (word(-8)?, rule.saved_rbp.map_or(Some(registers.rbp), word)?);
+        let rip = word(-8)?;
+        let rbp = rule.saved_rbp.map_or(Some(registers.rbp), word)?;
         let is_code =
             self.memory.mapping_at(rip).is_some_and(|(_, mapping)| mapping.protection & libc::PROT_EXEC != 0);
         (is_code && !rule.is_outermost).then_some(Registers { rip, rsp, rbp, ..*registers })
     }
 
-    /// Names an address of code. Without a name, the text has what `addr2line` needs.
+    /// Describes a code address and finds its unwind rule. If the function has no name, the text still contains the
+    /// file and offset that `addr2line` needs.
     fn look_up(&self, address: Address) -> (String, Option<UnwindRule>) {
         let in_file = self.in_file(address, |code, address, path| {
             let file = String::from_utf8_lossy(path.rsplit(|byte| *byte == b'/').next()?);
@@ -152,7 +159,7 @@ impl Kernel {
         })
     }
 
-    /// Gives `read` the file that is mapped at an address, the address within that file, and its path.
+    /// Calls `read` with the file that is mapped at an address, the address within that file, and the file's path.
     fn in_file<T>(
         &self,
         address: Address,

@@ -1,4 +1,4 @@
-//! One attempt at an operation, and the reply for each way in which it can end.
+//! Tracks one attempt at a client operation, and replies to the simulator with its answer, refusal or unknown outcome.
 
 use super::assertions::truth;
 use super::requests::{Expected, Outcome, Question};
@@ -15,21 +15,21 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// The exit code with which a command says that its operation has had no effect. It is the number of `ECONNREFUSED`.
+/// The exit code with which a command reports that its operation had no effect. It equals `ECONNREFUSED`.
 const REFUSED: u8 = 111;
 
 pub(super) struct Attempt {
     pub(super) request: Request,
     origin: Origin,
-    /// The time until which it waits for an entry or a message.
+    /// The time until which the operation may wait for an entry or a message.
     pub(super) wait_ends: u64,
-    /// The time at which it is given up.
+    /// The time at which the attempt times out.
     pub(super) deadline: u64,
-    /// The packets with data that the host had sent before it.
+    /// How many data packets the host had sent when the attempt began.
     sends: u64,
 }
 
-/// What the driver must know of an operation of a workload. It passes the other fields on as they are.
+/// The fields of a workload's operation that the driver needs. It passes the other fields on unchanged.
 #[derive(Deserialize)]
 struct Command {
     #[serde(rename = "type")]
@@ -39,7 +39,7 @@ struct Command {
     accesses: Option<Vec<Access>>,
 }
 
-/// What gives an operation its meaning.
+/// Where an operation comes from, which decides how its answer is interpreted.
 enum Origin {
     Workload(Command),
     /// The `commands` of a linearizable system.
@@ -62,12 +62,12 @@ impl Attempt {
         Self { request, origin, wait_ends, deadline: wait_ends + timeout, sends: kernel.output.sends() }
     }
 
-    /// `None` unless the file has workloads.
+    /// The operation's type, or `None` if the system file has no workloads.
     pub(super) fn operation(&self) -> Option<OperationType> {
         if let Origin::Workload(command) = &self.origin { Some(command.operation) } else { None }
     }
 
-    /// `None` unless it is a transaction.
+    /// The accesses of a transaction, or `None` for any other operation.
     pub(super) fn accesses(&self) -> Option<&[Access]> {
         if let Origin::Workload(command) = &self.origin { command.accesses.as_deref() } else { None }
     }
@@ -76,7 +76,7 @@ impl Attempt {
         self.request.command["type"].as_str().unwrap_or_default()
     }
 
-    /// The fields of its command. A number becomes text, as a server stores it, unless it is a time or a position.
+    /// The fields of the command. Numbers become text, as a server stores them, except for times and positions.
     pub(super) fn fields(&self) -> impl Iterator<Item = (&String, Value)> {
         let fields = self.request.command.as_object().into_iter().flatten();
         fields.map(|(name, value)| {
@@ -93,7 +93,7 @@ impl Attempt {
         })
     }
 
-    /// What a request must know of it. `keys` are those of that request.
+    /// Describes the operation for the request that performs it. `keys` is that request's entry in the system file.
     pub(super) fn question(&self, keys: &requests::Request) -> Question {
         let expected = match (self.operation().map(|it| it.row().answer), &self.origin, self.kind()) {
             (_, Origin::User, _) if keys.equals.is_some() => Expected::Done,
@@ -111,7 +111,7 @@ impl Attempt {
         let mut variables =
             BTreeMap::from_iter(self.fields().map(|(name, value)| (name.to_uppercase(), value)));
         variables.extend([("CLIENT".into(), client.into()), ("SEQUENCE".into(), sequence.into())]);
-        // To Redis, a wait of 0 has no end.
+        // Redis treats a wait of 0 as unlimited.
         if let Some(wait) = variables.get("WAIT_MS").and_then(Value::as_u64).map(|wait| wait.max(1)) {
             variables.insert("WAIT_SECONDS".into(), format!("{}.{:03}", wait / 1_000, wait % 1_000).into());
         }
@@ -119,7 +119,7 @@ impl Attempt {
         Question { node: to, expected, only_reads: self.only_reads(), variables, accesses }
     }
 
-    /// Replies for a request that has ended.
+    /// Replies to the simulator with the outcome of a finished request.
     pub(super) fn conclude(&self, kernel: &mut Kernel, outcome: Outcome) {
         match outcome {
             Outcome::Answer(answer) => self.answer(kernel, answer, None),
@@ -133,13 +133,14 @@ impl Attempt {
         }
     }
 
-    /// The simulator converts and checks the answers of a workload.
+    /// Replies with an answer. A workload's answers are mostly left as they are, because the simulator converts and
+    /// checks them.
     pub(super) fn answer(&self, kernel: &mut Kernel, answer: Value, versions: Option<Value>) {
         let answer = match (&self.origin, self.kind(), answer) {
             (Origin::Workload(Command { operation: OperationType::Cas, .. }), _, answer)
             | (Origin::Register, "cas", answer) => {
-                let Some(truth) = truth(&answer.as_str().map_or_else(|| answer.to_string(), str::to_owned))
-                else {
+                let text = answer.as_str().map_or_else(|| answer.to_string(), str::to_owned);
+                let Some(truth) = truth(&text) else {
                     let mistake = format!("its answer must be true, false, 1 or 0, and is {answer}");
                     return self.blame(kernel, &mistake);
                 };
@@ -172,14 +173,14 @@ impl Attempt {
         let how =
             exit.map_or_else(|| "no answer within `client_timeout`".to_owned(), |exit| exit.to_string());
         kernel.output.print(format!("{} has failed: {how}\n", self.name()).as_bytes());
-        // No node has heard of the operation, and no process is left that could tell one.
+        // The operation had no effect if no data left the host, and no process remains that could still send it.
         let was_never_sent = kernel.output.sends() == self.sends && is_alone && !job.has_processes(kernel);
         self.end_without_answer(kernel, was_never_sent || matches!(exit, Some(Exit::Code(REFUSED))));
     }
 
     fn only_reads(&self) -> bool {
         match self.operation() {
-            // It may have taken entries from its subscription.
+            // A `receive` may have consumed entries from its subscription.
             Some(OperationType::Receive) => false,
             Some(operation) => operation.row().only_reads,
             None => self.kind() == "read",
@@ -206,7 +207,8 @@ impl Attempt {
     }
 }
 
-/// Any other text stays as it is, so that the checker reports a value that no client has written.
+/// Converts the text that a read returned to a register value. Text that isn't a plain integer stays as it is, so that
+/// the checker reports a value that no client wrote.
 fn register_value(text: String) -> Value {
     match text.parse::<i64>() {
         _ if text.is_empty() => Value::Null,

@@ -1,4 +1,5 @@
-//! The assertions and marks that programs state. A program writes them as lines to `/proc/seaworthy`, which a real machine lacks.
+//! Parses the assertions and marks that programs write as lines to `/proc/seaworthy`, a file that exists only on a
+//! host.
 
 use crate::kernel::Kernel;
 use crate::simulator::output::Ending;
@@ -6,7 +7,7 @@ use seaworthy_terms::{NAME_RULE, is_name};
 use seaworthy_wire::host::Call;
 use serde::Deserialize;
 
-/// The bytes of a text that reach the report.
+/// How many bytes of an assertion's text reach the report.
 const TEXT_MAX: usize = 1_000;
 
 #[derive(Debug, PartialEq, Deserialize)]
@@ -25,7 +26,8 @@ enum Statement<'a> {
 }
 
 impl Assertion {
-    /// The simulator hears of each result once. A false assertion that is switched off may repeat without end.
+    /// Reports the result to the simulator, but only the first time, because a disabled assertion may keep failing
+    /// forever.
     pub(super) fn state(&self, kernel: &mut Kernel) {
         let Self { name, holds, text } = self;
         if kernel.output.note_result(name, *holds) {
@@ -35,7 +37,8 @@ impl Assertion {
     }
 }
 
-/// Takes a line of `/proc/seaworthy`. One without a line break is no mistake if it is not valid: a kill may have cut it.
+/// Handles a line that was written to `/proc/seaworthy`. An invalid line without a line break is ignored, because a
+/// kill may have cut it short.
 pub(super) fn on_statement(kernel: &mut Kernel, line: &[u8]) {
     let text = String::from_utf8_lossy(line.trim_ascii());
     if super::test_commands::take_line(kernel, &text) {
@@ -60,9 +63,10 @@ fn parse(line: &str) -> Result<Statement<'_>, &'static str> {
         ("mark", name) => (name.trim(), Statement::Mark(name.trim())),
         ("always", rest) => {
             let (holds, rest) = rest.trim_start().split_once(' ').ok_or(FORMS)?;
-            // The line has lost the space before an empty text.
+            // If the text is empty, trimming has removed the space after the colon.
             let (name, text) = rest.split_once(": ").unwrap_or((rest.trim_end_matches(':'), ""));
-            let (name, holds) = (name.trim(), truth(holds).ok_or(FORMS)?);
+            let name = name.trim();
+            let holds = truth(holds).ok_or(FORMS)?;
             (name, Statement::Always(Assertion { name: name.into(), holds, text: text.into() }))
         }
         _ => return Err(FORMS),
@@ -70,7 +74,7 @@ fn parse(line: &str) -> Result<Statement<'_>, &'static str> {
     if is_name(name) { Ok(statement) } else { Err(NAME_RULE) }
 }
 
-/// A truth value, as the common languages print it.
+/// Parses a boolean as the common languages print it.
 pub(super) fn truth(text: &str) -> Option<bool> {
     match text {
         "true" | "True" | "1" => Some(true),

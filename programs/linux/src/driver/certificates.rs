@@ -1,10 +1,11 @@
-//! Notices that a program complains about the dates of a certificate. The likely cause is the date of its host.
+//! Detects log messages about expired or not yet valid certificates, because the likely cause is the host's simulated
+//! date.
 
 use crate::kernel::Kernel;
 use memchr::memmem;
 use seaworthy_terms::{CERTIFICATE_OUT_OF_DATE, CERTIFICATE_REFUSED};
 
-/// As OpenSSL, GnuTLS, Go, Java, Node.js, .NET, Erlang and rustls put it, in lower case and with only letters.
+/// The messages of OpenSSL, GnuTLS, Go, Java, Node.js, .NET, Erlang and rustls, reduced to their lowercase letters.
 const COMPLAINTS: [&str; 11] = [
     "certificatehasexpired",
     "certificateisexpired",
@@ -19,11 +20,11 @@ const COMPLAINTS: [&str; 11] = [
     "certpathvalidatorexceptionvaliditycheckfailed",
 ];
 
-/// Complaints that need not name their reason, in the same form.
+/// Messages about a rejected certificate that may not give the reason, reduced in the same way.
 const REFUSALS: [&str; 3] =
     ["certificateverifyfailed", "certificateverificationfailed", "alertbadcertificate"];
 
-/// Looks at one write to a log.
+/// Searches one write to a log, and records a mark if it contains one of these messages.
 pub(super) fn on_logged(kernel: &mut Kernel, bytes: &[u8]) {
     if ["cert", "Cert", "CERT"].iter().all(|part| memmem::find(bytes, part.as_bytes()).is_none()) {
         return;

@@ -4,7 +4,8 @@ use crate::kernel::Kernel;
 use seaworthy_printed::phrases::{Excerpt, PHRASE_BYTES_MAX, may_report_finding, may_report_mistake};
 use std::collections::VecDeque;
 
-/// At least this much output is sent before and after each phrase. Python prints a stack before its message, and the others after it.
+/// At least this much output is sent before and after each matching phrase. Python prints the stack before its message,
+/// and other languages print it afterwards.
 const CONTEXT_BYTES: usize = 32 << 10;
 
 /// Only the sources that wrote most recently keep their context, because a script can start any number of processes.
@@ -13,15 +14,16 @@ const SOURCES_MAX: usize = 64;
 /// A sanitizer begins a new write for its headline, so the marker is within this many bytes.
 const HEADLINE_BYTES: usize = 512;
 
-/// Stands for a process's stderr, wherever that leads.
+/// The target id for a process's stderr, wherever it is redirected.
 pub(super) const ANY_STDERR: u64 = u64::MAX;
 
-/// The most recent writer comes first.
+/// The recent output of each source, with the most recent writer first.
 #[derive(Default)]
 pub(super) struct Excerpts(VecDeque<Source>);
 
 #[derive(Default)]
 struct Source {
+    /// The process id, and the id of the stream or file that the process writes to.
     id: (u64, u64),
     unsent: Vec<u8>,
     /// How many more bytes belong to the context of the last phrase.
@@ -41,8 +43,8 @@ impl Excerpts {
         }
     }
 
-    /// The current process has written to something that is no log. It is followed from the first finding of a sanitizer on, if
-    /// `may_hold_findings` agrees.
+    /// Handles a write by the current process to something that isn't a log. Such a target is treated as a log from the
+    /// first sanitizer finding onwards, if `may_hold_findings` returns true.
     pub(super) fn on_other_write(
         &mut self,
         kernel: &mut Kernel,
@@ -51,12 +53,13 @@ impl Excerpts {
         may_hold_findings: impl Fn() -> bool,
     ) {
         let is_followed = self.0.iter().any(|source| source.id == (kernel.pid() as u64, target));
-        if is_followed || may_report_finding(&bytes[..bytes.len().min(HEADLINE_BYTES)]) && may_hold_findings()
-        {
+        let headline = &bytes[..bytes.len().min(HEADLINE_BYTES)];
+        if is_followed || may_report_finding(headline) && may_hold_findings() {
             self.on_write(kernel, target, bytes);
         }
     }
 
+    /// Finds or creates a source, and moves it to the front.
     fn source(&mut self, id: (u64, u64)) -> &mut Source {
         let known = self.0.iter().position(|source| source.id == id).and_then(|at| self.0.remove(at));
         self.0.truncate(SOURCES_MAX - 1);
@@ -66,6 +69,7 @@ impl Excerpts {
 }
 
 impl Source {
+    /// Buffers output, and returns an excerpt if the output contains a phrase or closely follows one.
     fn add(&mut self, bytes: &[u8]) -> Option<Excerpt> {
         // A phrase can be split between two writes.
         let unsearched = self.unsent.len().saturating_sub(PHRASE_BYTES_MAX);

@@ -1,23 +1,24 @@
-//! The lines that a node must never print, or write to a log file. Each kind of line is an assertion.
+//! Searches a node's output and log files for the lines that the system file forbids. Each pattern is an assertion.
 
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
 use seaworthy_wire::commands::Commands;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Of a line that is still open, at least so many bytes are kept.
+/// At least this many bytes of an unfinished line are kept.
 const KEPT_LENGTH: usize = 16 << 10;
 
-/// Empty on a host that is no node.
+/// The state of the search. It is empty on hosts that aren't nodes.
 #[derive(Default)]
 pub(super) struct ForbiddenLines {
-    /// By the names of their assertions. Each pattern matches a whole line.
+    /// The pattern of each assertion, by name. A pattern matches a whole line.
     patterns: BTreeMap<String, String>,
-    /// The patterns of their paths.
+    /// The path patterns that identify log files.
     log_files: Vec<String>,
-    /// The ids of files that were no logs at their first write. Empty if there are patterns, which must follow each rename.
+    /// The ids of files that weren't logs when first written. This cache stays empty if there are patterns, because the
+    /// search must then notice renames.
     other_files: BTreeSet<u64>,
-    /// By the id of a file or an output stream.
+    /// The unfinished line of each file or output stream, by id.
     open_lines: BTreeMap<u64, OpenLine>,
     has_seen_line: bool,
 }
@@ -44,9 +45,12 @@ impl ForbiddenLines {
         }
     }
 
-    /// `None` unless the file is a log.
+    /// The file's path, or `None` if the file isn't a log.
     pub(super) fn path_of_log(&mut self, file: u64, path: &dyn Fn() -> Vec<u8>) -> Option<Vec<u8>> {
-        let path = (!self.other_files.contains(&file)).then(path)?;
+        if self.other_files.contains(&file) {
+            return None;
+        }
+        let path = path();
         let is_log = self.log_files.iter().any(|pattern| matches(pattern, &path));
         if !is_log && self.patterns.is_empty() {
             self.other_files.insert(file);
@@ -61,7 +65,7 @@ impl ForbiddenLines {
         }
     }
 
-    /// For the end of a step, because the node may crash before it ends its lines.
+    /// Checks the unfinished lines at the end of a step, because the node may crash before it finishes them.
     pub(super) fn check_open_lines(&mut self, kernel: &mut Kernel) {
         for line in self.open_lines.values_mut().filter(|line| !line.is_checked) {
             line.check(&self.patterns).iter().for_each(|result| result.state(kernel));
@@ -107,13 +111,13 @@ fn is_text(bytes: &[u8]) -> bool {
 }
 
 /// Whether the whole text fits the pattern, in which `*` stands for any bytes.
-pub(super) fn matches(pattern: &str, text: &[u8]) -> bool {
+pub(super) fn matches<'a>(pattern: &str, text: &'a [u8]) -> bool {
     let mut parts = pattern.split('*').map(str::as_bytes);
     let Some(rest) = parts.next().and_then(|first| text.strip_prefix(first)) else { return false };
     let Some(last) = parts.next_back() else { return rest.is_empty() };
-    parts
-        .try_fold(rest, |rest, part| Some(&rest[memchr::memmem::find(rest, part)? + part.len()..]))
-        .is_some_and(|rest| rest.ends_with(last))
+    let skip_past =
+        |rest: &'a [u8], part: &[u8]| Some(&rest[memchr::memmem::find(rest, part)? + part.len()..]);
+    parts.try_fold(rest, skip_past).is_some_and(|rest| rest.ends_with(last))
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! The two ways in which the host's program is started: to answer `hello`, or as one start of a host.
+//! Reads the environment variables with which the host's process was launched. The process either answers the
+//! simulator's `hello`, or runs one start of a host.
 
 use crate::machine::Machine;
 use crate::machine::host_names::HostNames;
@@ -11,7 +12,7 @@ use serde_json::Value;
 use std::env;
 
 pub(crate) struct Launch {
-    /// `null` in the process of a start.
+    /// The answer to `hello`, or `null` if this process runs a start.
     pub(crate) hello: Value,
     pub(crate) commands: Commands,
 }
@@ -30,8 +31,8 @@ impl Launch {
     }
 
     pub(crate) fn machine(&self, start: &Start) -> Machine {
-        let (mut machine, Commands { processors, date, max_descriptors, .. }) =
-            (Machine::new(start), &self.commands);
+        let mut machine = Machine::new(start);
+        let Commands { processors, date, max_descriptors, .. } = &self.commands;
         machine.processors = processors.unwrap_or(machine.processors);
         let container = self.commands.container_of(&start.role);
         machine.has_writable_root = container.is_writable();
@@ -45,6 +46,7 @@ impl Launch {
     }
 }
 
+/// Parses a variable that contains either JSON or the absolute path of a JSON file.
 fn read_variable<T: DeserializeOwned>(name: &str) -> Result<Option<T>, String> {
     let json = match env::var(name) {
         Ok(path) if path.starts_with('/') => std::fs::read_to_string(&path)
@@ -55,11 +57,12 @@ fn read_variable<T: DeserializeOwned>(name: &str) -> Result<Option<T>, String> {
     serde_json::from_str(&json).map(Some).map_err(|error| format!("{name} is not valid: {error}"))
 }
 
-/// The shell command that runs this very program, even if a later build replaces its file. The simulator keeps this process alive.
+/// The shell command that runs this same executable, even if a later build replaces its file. The path stays valid
+/// because the simulator keeps this process alive.
 fn host_command() -> String {
     let assignment = |name| Some(format!("{name}={} ", quoted(&env::var(name).ok()?)));
     let variables = String::from_iter([TRACE_VARIABLE, COMMANDS_VARIABLE].into_iter().filter_map(assignment));
-    // They only show in the list of processes.
+    // The arguments are passed only so that they appear in the process list.
     let arguments = String::from_iter(
         env::args_os().skip(1).map(|argument| format!(" {}", quoted(&argument.to_string_lossy()))),
     );

@@ -1,7 +1,7 @@
-//! A client that is one program, which answers each line of JSON with one line.
+//! Runs a client that is one long-lived program, which answers each line of JSON with another line.
 //!
-//! It gets one operation at a time. If it exits or takes too long, the next operation starts it again. So the program can be a plain
-//! loop, without threads and timeouts.
+//! The program receives one operation at a time. If it exits or times out, the next operation restarts it, so it can be
+//! a plain loop without threads or timeouts.
 
 use super::answer::Attempt;
 use super::assertions::Assertion;
@@ -26,7 +26,7 @@ pub(super) struct LineClient {
     current: Option<Attempt>,
     /// The simulator has given up on each earlier request, so only the newest one waits.
     waiting: Option<Request>,
-    /// The messages that are not confirmed, each with whether the program that has taken it still runs.
+    /// The unconfirmed messages, each with whether the program that took it is still running.
     receipts: BTreeMap<String, bool>,
 }
 
@@ -34,11 +34,11 @@ struct Program {
     job: Job,
     stdin: DriverPipe,
     stdout: DriverPipe,
-    /// The beginning of its next line.
+    /// Output that doesn't form a complete line yet.
     unread: Vec<u8>,
-    /// Whether the program has received a `subscribe`, and likewise a `take` in the next field. The state that these
-    /// leave behind ends with the program.
+    /// Whether the program has received a `subscribe`. The subscription ends with the program.
     has_subscribed: bool,
+    /// Whether the program has received a `take`. What it knows about taken messages ends with the program.
     has_taken: bool,
 }
 
@@ -80,6 +80,7 @@ impl LineClient {
         }
     }
 
+    /// Handles the program's output and exit, and begins the waiting operation. Returns the next deadline.
     pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
         if let Some(mut program) = self.program.take() {
             program.unread.extend(program.stdout.take(kernel));
@@ -88,9 +89,9 @@ impl LineClient {
                 self.take_line(kernel, &line);
             }
             let exit = program.job.exit(kernel);
-            if exit.is_none()
-                && self.current.as_ref().is_none_or(|attempt| kernel.clock.now() < attempt.deadline)
-            {
+            let is_overdue =
+                self.current.as_ref().is_some_and(|attempt| attempt.deadline <= kernel.clock.now());
+            if exit.is_none() && !is_overdue {
                 self.program = Some(program);
             } else {
                 if let Some(attempt) = self.current.take() {
@@ -108,10 +109,8 @@ impl LineClient {
 
     fn begin(&mut self, kernel: &mut Kernel, request: Request) {
         let attempt = Attempt::new(kernel, request, &self.commands, self.timeout);
-        let (has_subscribed, has_taken) = self
-            .program
-            .as_ref()
-            .map_or((false, false), |program| (program.has_subscribed, program.has_taken));
+        let has_subscribed = self.program.as_ref().is_some_and(|program| program.has_subscribed);
+        let has_taken = self.program.as_ref().is_some_and(|program| program.has_taken);
         match attempt.operation() {
             Some(OperationType::Receive) if !has_subscribed => return attempt.answer_ended(kernel),
             Some(OperationType::Confirm) => {
@@ -124,15 +123,12 @@ impl LineClient {
         }
         let Request { to, client, sequence, .. } = attempt.request;
         let program = self.program.get_or_insert_with(|| {
-            let [stdin, stdout] = [(); 2].map(|()| DriverPipe::new(kernel));
+            let stdin = DriverPipe::new(kernel);
+            let stdout = DriverPipe::new(kernel);
             let stdio = [Stdio::Pipe(stdin.clone()), Stdio::Pipe(stdout.clone()), Stdio::Log];
             let script = self.commands.client.as_ref().expect("the file has a client");
-            let job = self.shell.run(
-                kernel,
-                script,
-                Variables::from([("CLIENT".into(), client.to_string())]),
-                stdio,
-            );
+            let variables = Variables::from([("CLIENT".into(), client.to_string())]);
+            let job = self.shell.run(kernel, script, variables, stdio);
             Program { job, stdin, stdout, unread: Vec::new(), has_subscribed: false, has_taken: false }
         });
         program.has_subscribed |= attempt.operation() == Some(OperationType::Subscribe);
@@ -179,7 +175,7 @@ impl LineClient {
     }
 }
 
-/// Tells `"answer":null` from no answer.
+/// Deserializes a field so that `"answer":null` differs from a missing answer.
 fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
     Value::deserialize(deserializer).map(Some)
 }

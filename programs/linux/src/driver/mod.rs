@@ -46,16 +46,16 @@ use user_command::UserCommand;
 
 #[derive(Default)]
 pub(crate) struct Driver {
-    /// `None` before the start, and while it acts.
+    /// `None` before the start, and while [`Self::act`] has taken it out.
     user: Cell<Option<User>>,
     forbidden_lines: RefCell<ForbiddenLines>,
-    /// `None` on a host that is no node.
+    /// `None` on hosts that aren't nodes.
     new_lines: RefCell<Option<NewLines>>,
     excerpts: RefCell<Excerpts>,
     sdk_messages: RefCell<sdk_messages::SdkMessages>,
 }
 
-/// The user of a host.
+/// What the driver runs on this host.
 enum User {
     Node(Box<Node>),
     Operations(Box<Operations>),
@@ -66,7 +66,7 @@ enum User {
 }
 
 impl Driver {
-    /// With a `script` of the user, a node starts no server.
+    /// Starts the commands for this host. If the user passes a `script`, it runs instead of the node's server.
     pub(crate) fn start(
         &self,
         kernel: &mut Kernel,
@@ -76,8 +76,8 @@ impl Driver {
     ) {
         let shell = Shell::new(kernel, start, &commands);
         let setting = |name: &str| start.settings[name].as_u64().unwrap_or(0) * 1_000;
-        let of_client = commands.client_timeout.map(|microseconds| microseconds * 1_000);
-        let timeout = of_client.unwrap_or(SECOND.max(2 * setting("election_timeout_max")));
+        let client_timeout = commands.client_timeout.map(|microseconds| microseconds * 1_000);
+        let timeout = client_timeout.unwrap_or(SECOND.max(2 * setting("election_timeout_max")));
         let user = match (start.node, &commands.client) {
             _ if let Some(script) = &script => {
                 User::Command(Box::new(UserCommand::start(kernel, &shell, script)))
@@ -96,15 +96,18 @@ impl Driver {
         self.user.set(Some(user));
     }
 
-    /// Forgets all about the last start.
+    /// Discards all state from the previous start.
     pub(crate) fn reset(&self) {
         let Self { user, forbidden_lines, new_lines, excerpts, sdk_messages } = self;
         drop((user.take(), forbidden_lines.take(), new_lines.take(), excerpts.take(), sdk_messages.take()));
     }
 
-    /// `None` if the host has ended.
+    /// Calls `action` with the host's user. Returns `None` if the host has ended.
     fn act<T>(&self, kernel: &mut Kernel, action: impl FnOnce(&mut User, &mut Kernel) -> T) -> Option<T> {
-        let mut user = (!kernel.output.has_ended()).then(|| self.user.take())??;
+        if kernel.output.has_ended() {
+            return None;
+        }
+        let mut user = self.user.take()?;
         let result = action(&mut user, kernel);
         self.user.set(Some(user));
         Some(result)
@@ -214,8 +217,8 @@ impl Hooks for Driver {
         } else if self.new_lines.borrow().is_some() {
             // With the option `log_path`, a sanitizer writes to a file whose name ends with the id of the process.
             let pid = kernel.pid();
-            let is_of_sanitizer = || path().ends_with(format!(".{pid}").as_bytes());
-            self.excerpts.borrow_mut().on_other_write(kernel, file, bytes, is_of_sanitizer);
+            let is_sanitizer_log = || path().ends_with(format!(".{pid}").as_bytes());
+            self.excerpts.borrow_mut().on_other_write(kernel, file, bytes, is_sanitizer_log);
         }
     }
 

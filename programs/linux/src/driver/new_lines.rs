@@ -1,4 +1,5 @@
-//! Reports the lines of a node's log whose shapes are new. A run that is not recorded sends no others.
+//! Reports each line of a node's log whose shape hasn't appeared before. Unless the run is recorded, the simulator
+//! receives only these lines.
 //!
 //! Lines with random words always have a new shape, so there are caps. Errors have caps of their own, which a flood of ordinary lines
 //! cannot use up, and the simulator is told when a cap drops a line.
@@ -8,25 +9,25 @@ use seaworthy_printed::log_lines::{LineClass, NewLine, Shape};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The rest of a longer line is dropped.
-const LONGEST_LINE: usize = 4 << 10;
-/// For each class of lines, in one start of the node.
-const MOST_LINES: usize = 4_096;
+const LINE_BYTES_MAX: usize = 4 << 10;
+/// The most lines of each class that one start of a node reports.
+const LINES_MAX: usize = 4_096;
 /// Once a family has this many shapes, a line must have an unusual word to be reported.
-const MOST_PER_FAMILY: usize = 128;
+const SHAPES_PER_FAMILY_MAX: usize = 128;
 /// If one position in a family has had this many different words, it holds data, and no word there is unusual.
-const MOST_PER_POSITION: usize = 64;
+const WORDS_PER_POSITION_MAX: usize = 64;
 
 #[derive(Default)]
 pub(super) struct NewLines {
-    /// By the id of a file or an output stream.
+    /// The unfinished line of each file or output stream, by id.
     open_lines: BTreeMap<u64, Vec<u8>>,
     /// The shapes that were reported.
     shapes: BTreeSet<Shape>,
     families: BTreeMap<(LineClass, u64), Family>,
     reported: BTreeMap<LineClass, usize>,
-    /// The classes of which a cap has dropped a line.
+    /// The classes in which a cap has dropped a line.
     dropped: BTreeSet<LineClass>,
-    /// The file or stream of the last line, if that was reported.
+    /// The file or stream of the previous line, if that line was reported.
     last_source: Option<u64>,
 }
 
@@ -39,7 +40,7 @@ struct Family {
 }
 
 impl NewLines {
-    /// `file` is the path of a log file.
+    /// Handles a write to an output stream or a log file. `file` is the path, if it is a file.
     pub(super) fn on_write(&mut self, kernel: &mut Kernel, source: u64, file: Option<&[u8]>, bytes: &[u8]) {
         let dropped_before = self.dropped.len();
         for text in self.add(source, bytes) {
@@ -51,12 +52,13 @@ impl NewLines {
         }
     }
 
+    /// Appends to the source's unfinished line, and returns the completed lines that should be reported.
     fn add(&mut self, source: u64, mut bytes: &[u8]) -> Vec<String> {
         let mut line = self.open_lines.remove(&source).unwrap_or_default();
         let mut new = Vec::new();
         while !bytes.is_empty() {
             let end = memchr::memchr(b'\n', bytes);
-            line.extend_from_slice(&bytes[..end.unwrap_or(bytes.len()).min(LONGEST_LINE - line.len())]);
+            line.extend_from_slice(&bytes[..end.unwrap_or(bytes.len()).min(LINE_BYTES_MAX - line.len())]);
             let Some(end) = end else {
                 self.open_lines.insert(source, line);
                 break;
@@ -69,7 +71,8 @@ impl NewLines {
     }
 
     fn end_line(&mut self, source: u64, line: &[u8]) -> Option<String> {
-        // Only the place below it tells a function in a Go stack from a message.
+        // In a Go stack trace, only the indented line that follows distinguishes a function from a message, so that
+        // line is reported too.
         let continues = self.last_source.take() == Some(source) && line.starts_with(b"\t");
         // A file with the name of a log may hold a database.
         if line.is_empty() || line.iter().any(|byte| byte.is_ascii_control() && !b"\t\r\x1b".contains(byte)) {
@@ -81,7 +84,7 @@ impl NewLines {
         }
         let class = LineClass::of(line);
         let reported = self.reported.entry(class).or_default();
-        let has_room = *reported < MOST_LINES
+        let has_room = *reported < LINES_MAX
             && (continues || self.families.entry((class, shape.punctuation)).or_default().admits(line));
         if !has_room {
             self.dropped.insert(class);
@@ -103,9 +106,9 @@ impl Family {
                 self.words.push(BTreeSet::new());
             }
             let known = &mut self.words[position];
-            has_unusual_word |= known.len() < MOST_PER_POSITION && known.insert(word);
+            has_unusual_word |= known.len() < WORDS_PER_POSITION_MAX && known.insert(word);
         }
         self.shapes += 1;
-        self.shapes <= MOST_PER_FAMILY || has_unusual_word
+        self.shapes <= SHAPES_PER_FAMILY_MAX || has_unusual_word
     }
 }

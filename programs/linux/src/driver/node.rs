@@ -1,4 +1,4 @@
-//! The life of a node: the install of a blank disk, its server, and its end.
+//! Drives a node through its phases: running `install` on a blank disk, running the server, and stopping.
 
 use super::post_start::PostStart;
 use super::shell::{Job, LOGGED, Shell, Variables};
@@ -17,8 +17,8 @@ use seaworthy_wire::process_end::FINISHED;
 use seaworthy_wire::test_commands::TestOrder;
 use serde_json::json;
 
-/// A failure waits so many nanoseconds at most for the end of its node, which a shell or a parent may pass on.
-const PASSING_TIME: u64 = 10_000_000;
+/// How long a process failure is held back, in nanoseconds, in case a shell or parent passes it on and the node ends.
+const FAILURE_GRACE_PERIOD: u64 = 10_000_000;
 
 pub(super) struct Node {
     pub(super) shell: Shell,
@@ -40,7 +40,7 @@ pub(super) struct Node {
     /// Whether the node still has to announce that it is ready, because it has no command that checks.
     owes_readiness: bool,
     phase: Phase,
-    /// The command of the phase.
+    /// The command that the current phase runs.
     job: Job,
     deadlock: Deadlock,
 }
@@ -165,26 +165,24 @@ impl Node {
         }
         let is_watched = matches!(self.phase, Phase::Running | Phase::Finished);
         let next_hook =
-            (is_watched && !kernel.output.has_ended()).then(|| self.advance_post_start(kernel)).flatten();
+            if is_watched && !kernel.output.has_ended() { self.advance_post_start(kernel) } else { None };
         report_failures(kernel);
         if !self.post_start.is_over() {
             self.watches.report(kernel);
             return next_hook;
         }
-        // A program may end with 0 in its first step. The end of a job is a later milestone.
+        // A program may exit with 0 in its first step, and still counts as started. A job has a later milestone
+        // instead.
         let has_started = self.phase == Phase::Running || self.phase == Phase::Finished && !self.is_job;
         if has_started && std::mem::take(&mut self.owes_readiness) {
             kernel.output.push("marks", &READY);
         }
-        // The command of a watch could wake the program.
-        if self.tests_itself
-            && self.phase == Phase::Running
-            && self.watches.is_empty()
-            && self.tests.is_empty()
-        {
+        // A watch or test command could wake the program, so a deadlock is certain only without them.
+        let runs_alone = self.watches.is_empty() && self.tests.is_empty();
+        if self.tests_itself && self.phase == Phase::Running && runs_alone {
             self.look_for_deadlock(kernel);
         }
-        let deadline = is_watched.then(|| self.watches.advance(kernel, &self.shell)).flatten();
+        let deadline = if is_watched { self.watches.advance(kernel, &self.shell) } else { None };
         self.watches.report(kernel);
         deadline
     }
@@ -215,7 +213,8 @@ impl Node {
         }
     }
 
-    /// The shell may end long before its server: if that is a daemon, or if SIGTERM has ended the shell at once.
+    /// Handles the exit of the phase's command. A shell may exit long before its server does, if the server is a daemon
+    /// or if SIGTERM killed the shell at once.
     fn after_exit(&mut self, kernel: &mut Kernel, exit: Exit) {
         match (self.phase, exit) {
             (Phase::Installing, Exit::Code(0)) if self.job.has_processes(kernel) => {
@@ -223,17 +222,18 @@ impl Node {
             }
             (Phase::Installing, Exit::Code(0)) => {
                 io::finish_install(kernel);
-                (self.phase, self.job) =
-                    (Phase::Running, run_server(kernel, &self.shell, self.start.as_ref()));
+                self.job = run_server(kernel, &self.shell, self.start.as_ref());
+                self.phase = Phase::Running;
             }
             (Phase::Running, Exit::Code(0)) if self.tests_itself || self.is_job => self.finish(kernel),
             (Phase::Finished, _) => {}
-            // With a list of words, it ends with its first process, as a container does.
+            // A script lasts until all its processes are gone. A list of arguments ends with its first process, as a
+            // container does.
             (Phase::Running, Exit::Code(0)) | (Phase::Stopping, _)
                 if matches!(self.start, Some(CommandLine::Script(_))) && self.job.has_processes(kernel) => {}
             (Phase::Running, Exit::Code(0)) if self.stays_ended => self.finish(kernel),
             (Phase::Installing, _) => self.end(kernel, exit, " (in `install`)"),
-            // The signal kills a shell at once, so the result of the stop is that of the server below it.
+            // The signal kills a shell at once, so use the exit code of the server that the shell started.
             (Phase::Stopping, Exit::Signal(signal))
                 if signal == self.stop_signal && matches!(self.start, Some(CommandLine::Script(_))) =>
             {
@@ -273,9 +273,10 @@ impl Node {
     }
 }
 
-/// Failures in the same output as the exit of the node are its cause. Others are those of single processes.
+/// Sends the pending process failures. The simulator treats failures in the same output as the node's exit as its
+/// cause, and all others as failures of single processes.
 fn report_failures(kernel: &mut Kernel) {
-    let is_old = |(time, _): &(u64, _)| *time + PASSING_TIME < kernel.clock.now();
+    let is_old = |(time, _): &(u64, _)| *time + FAILURE_GRACE_PERIOD < kernel.clock.now();
     let first = kernel.failures.unreported.first();
     if kernel.output.has_ended() || first.is_some_and(|first| kernel.scheduler.is_idle() || is_old(first)) {
         for (_, failure) in std::mem::take(&mut kernel.failures.unreported) {
@@ -286,7 +287,8 @@ fn report_failures(kernel: &mut Kernel) {
 
 fn run_server(kernel: &mut Kernel, shell: &Shell, line: Option<&CommandLine>) -> Job {
     let job = line.map_or(Job::IDLE, |line| shell.run_server(kernel, line, LOGGED));
-    (kernel.server_job, kernel.failures.job) = (job.pid, job.pid);
+    kernel.server_job = job.pid;
+    kernel.failures.job = job.pid;
     job
 }
 

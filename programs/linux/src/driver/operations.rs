@@ -1,4 +1,4 @@
-//! A client that runs a command or sends a request for each operation.
+//! Runs a client that performs each operation by running a shell command or by sending a built-in request.
 
 use super::answer::Attempt;
 use super::requests::{Action, Exchange, Links};
@@ -14,10 +14,10 @@ use seaworthy_wire::commands::Commands;
 use seaworthy_wire::requests::as_text;
 use std::collections::BTreeMap;
 
-/// Lets a shell pass on an unquoted `$VALUE` as one word, with its spaces and wildcards.
+/// A script prefix that makes the shell treat an unquoted `$VALUE` as one word, including its spaces and wildcards.
 const AS_ONE_WORD: &str = "set -f; IFS=; ";
 
-/// Linux starts no program with a longer `NAME=VALUE`.
+/// Linux refuses to start a program with a longer `NAME=VALUE` in its environment.
 const VARIABLE_MAX: usize = (128 << 10) - 1;
 
 pub(super) struct Operations {
@@ -91,12 +91,14 @@ impl Operations {
             Some(accesses) => Variables::from([("ACCESSES".into(), lines(accesses))]),
             None => fields.map(|(name, value)| (name.to_uppercase(), as_text(value))).collect(),
         };
-        if variables.iter().any(|(name, value)| {
+        let is_unfit = |(name, value): (&String, &String)| {
             name.contains(['=', '\0']) || value.contains('\0') || VARIABLE_MAX <= name.len() + value.len()
-        }) {
+        };
+        if variables.iter().any(is_unfit) {
             return Err("a variable cannot hold one of its fields; use a `client`");
         }
-        // Otherwise the shell stays as it is, so that a command can loop over `$IPS`, and split an access into its words.
+        // Word splitting is disabled only if a value needs it, so that a command can normally loop over `$IPS`, and can
+        // always split an access into words.
         let is_plain = attempt.accesses().is_some()
             || variables.values().all(|value| !value.contains([' ', '\t', '\n', '*', '?', '[', '\\']));
         let Request { to, client, sequence, .. } = attempt.request;
@@ -108,6 +110,7 @@ impl Operations {
         Ok((format!("{}{script}", if is_plain { "" } else { AS_ONE_WORD }), variables))
     }
 
+    /// Replies for the operations that have finished or timed out. Returns the next deadline.
     pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
         self.links.close_stale(kernel);
         self.exchanges.retain_mut(|(attempt, exchange)| {
@@ -138,15 +141,11 @@ impl Operations {
             job.signal(kernel, libc::SIGKILL);
             false
         });
-        let of_subscription =
+        let subscription_deadline =
             self.subscription.as_mut().and_then(|subscription| subscription.advance(kernel, &self.shell));
-        let of_requests = self.exchanges.iter().map(|(attempt, _)| attempt.deadline);
-        self.running
-            .iter()
-            .map(|operation| operation.attempt.deadline)
-            .chain(of_requests)
-            .chain(of_subscription)
-            .min()
+        let request_deadlines = self.exchanges.iter().map(|(attempt, _)| attempt.deadline);
+        let command_deadlines = self.running.iter().map(|operation| operation.attempt.deadline);
+        command_deadlines.chain(request_deadlines).chain(subscription_deadline).min()
     }
 }
 
@@ -161,7 +160,7 @@ fn lines(accesses: &[Access]) -> String {
     Vec::from_iter(accesses.iter().map(line)).join("\n")
 }
 
-/// A transaction prints a line for each of its reads.
+/// Answers a transaction from its output, which must contain one line per read.
 fn answer_reads(kernel: &mut Kernel, attempt: &Attempt, accesses: &[Access], printed: &str) {
     let reads = accesses.iter().filter(|access| matches!(access, Access::Read { .. })).count();
     let lines = Vec::from_iter(printed.lines());

@@ -1,4 +1,6 @@
-//! The commands of the operator. They run side by side, and as long as they need. Only a change of the members has a timeout.
+//! Runs the operator's commands: `operator_commands`, membership changes and `after_faults`.
+//!
+//! They run concurrently and may take as long as they need. Only a membership change has a timeout.
 
 use super::requests::{Action, Exchange, Expected, Links, Outcome, Question};
 use super::shell::{Job, Shell};
@@ -12,8 +14,8 @@ use seaworthy_wire::commands::Commands;
 use seaworthy_wire::host::Call;
 use std::collections::BTreeMap;
 
-/// The time between two attempts at `after_faults`. A node has just been started again, and may not listen yet.
-const PAUSE: u64 = SECOND / 4;
+/// The delay between attempts at `after_faults`, which can fail because a restarted node isn't listening yet.
+const RETRY_DELAY: u64 = SECOND / 4;
 
 pub(super) struct Operator {
     commands: Commands,
@@ -25,7 +27,7 @@ pub(super) struct Operator {
     exchanges: Vec<(String, u64, Exchange)>,
     links: Links,
     /// The nodes for which `after_faults` has failed, each with the time of the next attempt.
-    repetitions: Vec<(u64, u64)>,
+    retries: Vec<(u64, u64)>,
 }
 
 /// One step of a join or a removal.
@@ -35,7 +37,7 @@ pub(crate) struct MemberChange {
     pub(crate) node: u64,
     /// The member to ask.
     pub(crate) to: u64,
-    /// Without `node`.
+    /// The members other than `node`.
     pub(crate) members: Vec<HostId>,
 }
 
@@ -49,7 +51,7 @@ struct Task {
 enum Purpose {
     /// The name of one of `operator_commands`.
     Command(String),
-    /// The request, and the time at which it is given up.
+    /// A membership change and its deadline.
     Change(MemberChange, u64),
     AfterFaults {
         node: u64,
@@ -73,7 +75,7 @@ impl Operator {
             running: Vec::new(),
             exchanges: Vec::new(),
             links,
-            repetitions: Vec::new(),
+            retries: Vec::new(),
         }
     }
 
@@ -85,12 +87,8 @@ impl Operator {
                 return self.exchanges.push((name.to_owned(), to, exchange));
             }
         };
-        let job = self.shell.run_line(
-            kernel,
-            script,
-            self.shell.of_node(to),
-            [Stdio::Null, Stdio::Log, Stdio::Log],
-        );
+        let stdio = [Stdio::Null, Stdio::Log, Stdio::Log];
+        let job = self.shell.run_line(kernel, script, self.shell.of_node(to), stdio);
         self.running.push(Task {
             what: format!("{name} at n{to}"),
             job,
@@ -111,7 +109,8 @@ impl Operator {
 
     pub(super) fn change_members(&mut self, kernel: &mut Kernel, change: MemberChange) {
         let MemberChange { id, step, node, to, ref members } = change;
-        // Another attempt has done the earlier step. One that still runs could undo this step.
+        // Another attempt has already completed the earlier step. Kill any that still run, since they could undo this
+        // one.
         self.running.retain(|task| {
             let is_earlier = matches!(&task.purpose, Purpose::Change(other, _) if (other.step, other.node) != (step, node));
             if is_earlier {
@@ -131,7 +130,7 @@ impl Operator {
             return kernel.output.call(&Call::MembersChanged { id, done: true });
         };
         let mut variables = self.shell.of_node(to);
-        variables.extend(self.shell.of_members(members));
+        variables.extend(self.shell.member_variables(members));
         variables.extend(
             self.shell.of_node(node).into_iter().map(|(name, value)| (format!("NODE_{name}"), value)),
         );
@@ -158,19 +157,18 @@ impl Operator {
                     kernel.output.end(Ending::Error(format!("{name} at n{to} cannot be performed: {cause}")))
                 }
             }
-            kernel
-                .output
-                .call(&Call::Operated { command: name.clone(), done: matches!(outcome, Outcome::Answer(_)) });
+            let done = matches!(outcome, Outcome::Answer(_));
+            kernel.output.call(&Call::Operated { command: name.clone(), done });
             false
         });
-        // They are rare, so a kept connection would often be stale.
+        // Operator requests are rare, so a kept connection would often be stale.
         self.links.close_all(kernel);
     }
 
     pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
         self.advance_requests(kernel);
         let now = kernel.clock.now();
-        for (node, _) in Vec::from_iter(self.repetitions.extract_if(.., |(_, due)| *due <= now)) {
+        for (node, _) in Vec::from_iter(self.retries.extract_if(.., |(_, due)| *due <= now)) {
             self.after_faults(kernel, node);
         }
         self.running.retain_mut(|Task { what, job, purpose }| {
@@ -194,7 +192,7 @@ impl Operator {
                     kernel.output.call(&Call::Operated { command: command.clone(), done })
                 }
                 Purpose::Change(MemberChange { id, .. }, _) => {
-                    // A process that is left could repeat this step after a later one.
+                    // A leftover process could repeat this step after a later one.
                     job.signal(kernel, libc::SIGKILL);
                     kernel.output.call(&Call::MembersChanged { id, done });
                 }
@@ -202,11 +200,11 @@ impl Operator {
                     kernel.output.print(format!("{what} has succeeded\n").as_bytes());
                     kernel.output.call(&Call::AfterFaultsDone { node: host_with_number(node) });
                 }
-                Purpose::AfterFaults { node } => self.repetitions.push((node, now + PAUSE)),
+                Purpose::AfterFaults { node } => self.retries.push((node, now + RETRY_DELAY)),
             }
             false
         });
         let deadlines = self.running.iter().filter_map(|task| task.purpose.deadline());
-        deadlines.chain(self.repetitions.iter().map(|(_, due)| *due)).min()
+        deadlines.chain(self.retries.iter().map(|(_, due)| *due)).min()
     }
 }

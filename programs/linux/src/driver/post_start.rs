@@ -1,4 +1,4 @@
-//! The commands of a role's `post_start`, which run one after the other beside its server.
+//! Runs the commands of a role's `post_start` one after another, alongside its server.
 
 use super::shell::{Job, LOGGED, Shell};
 use crate::io;
@@ -11,20 +11,21 @@ use seaworthy_wire::host::machine::MachineChange;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// The nanoseconds before each command. An engine needs about as long to begin one, in which a small server has begun to listen.
+/// The delay before each command, in nanoseconds. A container engine takes about this long to start one, which gives a
+/// small server time to begin listening.
 const DELAY: u64 = 100_000_000;
 
 #[derive(Default)]
 pub(super) struct PostStart {
     /// The hooks that haven't succeeded yet.
     hooks: VecDeque<Hook>,
-    /// When the first of them begins.
+    /// When the first hook starts.
     due: Option<u64>,
     job: Option<Job>,
 }
 
 impl PostStart {
-    /// Compose runs the commands for a new container. The engine does not repeat them when it restarts that.
+    /// As in Compose, the commands run only for a new container, and not when a container restarts.
     pub(super) fn new(start: &Start, role: Option<&Role>) -> Self {
         let is_owed = start.host.machine.as_ref().is_some_and(|machine| !machine.has_run_post_start);
         let hooks = role.filter(|_| is_owed).into_iter().flat_map(|role| role.service.post_start.clone());
@@ -35,13 +36,15 @@ impl PostStart {
         self.hooks.is_empty()
     }
 
-    /// Returns when it must be called again. The error is the end of a command that has failed.
+    /// Runs the next command when it is due, and returns the time of the next call. Fails with the exit status of a
+    /// command that failed.
     pub(super) fn advance(&mut self, kernel: &mut Kernel, shell: &Shell) -> Result<Option<u64>, Exit> {
         match self.job.as_mut().map(|job| job.exit(kernel)) {
             None => {}
             Some(None) => return Ok(None),
             Some(Some(Exit::Code(0))) => {
-                (self.job, self.due) = (None, None);
+                self.job = None;
+                self.due = None;
                 self.hooks.pop_front();
                 if self.is_over() {
                     kernel.report(MachineChange::RanPostStart);
@@ -49,7 +52,8 @@ impl PostStart {
             }
             Some(Some(exit)) => return Err(exit),
         }
-        let (Some(hook), now) = (self.hooks.front(), kernel.clock.now()) else { return Ok(None) };
+        let Some(hook) = self.hooks.front() else { return Ok(None) };
+        let now = kernel.clock.now();
         if *self.due.get_or_insert(now + DELAY) <= now {
             self.job = run(kernel, shell, hook);
             return Ok(None);
@@ -57,7 +61,7 @@ impl PostStart {
         Ok(self.due)
     }
 
-    /// The container has ended, and with it the command that runs.
+    /// Drops the remaining hooks and kills the running one, because the container has ended.
     pub(super) fn cancel(&mut self, kernel: &mut Kernel) {
         if let Some(job) = std::mem::take(self).job {
             job.signal(kernel, libc::SIGKILL);
@@ -65,7 +69,7 @@ impl PostStart {
     }
 }
 
-/// `None` if the host ends, because the user is unknown.
+/// Starts a hook. Returns `None` if its user is unknown, which ends the host.
 fn run(kernel: &mut Kernel, shell: &Shell, hook: &Hook) -> Option<Job> {
     let mut shell = shell.clone();
     if let Some(folder) = &hook.working_dir {
@@ -74,9 +78,9 @@ fn run(kernel: &mut Kernel, shell: &Shell, hook: &Hook) -> Option<Job> {
     if let Some(name) = &hook.user {
         let (user, home) = io::account_of(kernel, name).ok()?;
         shell.replace_home(home);
-        kernel.users.of_command = Some(Rc::new(user));
+        kernel.users.command_override = Some(Rc::new(user));
     }
     let job = shell.run_line(kernel, &hook.command, hook.variables.clone(), LOGGED);
-    kernel.users.of_command = None;
+    kernel.users.command_override = None;
     Some(job)
 }

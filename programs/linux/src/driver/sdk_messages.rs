@@ -1,4 +1,5 @@
-//! Turns the messages of Antithesis's SDKs into assertions and marks. `docs/suites.md#antithesis-sdks` has their meanings.
+//! Turns messages from the Antithesis SDKs into assertions and marks. `docs/suites.md#antithesis-sdks` explains what
+//! they mean.
 
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
@@ -11,7 +12,8 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Go without cgo states this as false at each start. It is about the hosted service, and no bug of the program.
+/// The Go SDK reports this assertion as false at every start without cgo. It concerns the hosted service, and isn't a
+/// bug in the program.
 const CGO_NOTICE: &str = "Go application under test compiled with CGO enabled";
 
 /// The most bytes of a message that are logged or quoted in an error. The trace shortens long lines further.
@@ -19,7 +21,7 @@ const SHOWN_MAX: usize = 4_000;
 
 #[derive(Default)]
 pub(super) struct SdkMessages {
-    /// What the simulator knows. Each process declares all its assertions again.
+    /// The declarations that the simulator has received. Every new process declares all its assertions again.
     declared: BTreeSet<SdkNotice>,
 }
 
@@ -48,13 +50,14 @@ enum AssertType {
 }
 
 impl SdkMessages {
-    /// Takes a message of the library, or a line of a file. Unless it `is_whole`, a kill may have cut it.
+    /// Handles a message from the SDK's library, or a line from its output file. If it isn't `is_whole`, a kill may
+    /// have cut it short.
     pub(super) fn on_message(&mut self, kernel: &mut Kernel, bytes: &[u8], is_whole: bool) {
         let text = String::from_utf8_lossy(bytes.trim_ascii());
         // .NET may begin a file with a byte order mark.
         let text = text.trim_start_matches('\u{feff}');
-        let Err(mistake) = self.take_objects(kernel, &with_numbers_of_json(text)) else { return };
-        // To go on would lose an assertion.
+        let Err(mistake) = self.take_objects(kernel, &quote_non_finite_numbers(text)) else { return };
+        // Ignoring such a message would lose an assertion.
         if is_whole && ["antithesis_assert", "antithesis_setup"].iter().any(|key| text.contains(key)) {
             kernel.output.end(Ending::Error(format!(
                 "a message for Antithesis is not valid: {mistake}; it must be one line of JSON, and is {}",
@@ -65,7 +68,7 @@ impl SdkMessages {
         }
     }
 
-    /// Processes that share a description may write two objects before a line break.
+    /// Handles each JSON object in a line. There can be several if processes share an open file.
     fn take_objects(&mut self, kernel: &mut Kernel, text: &str) -> serde_json::Result<()> {
         for object in serde_json::Deserializer::from_str(text).into_iter::<BTreeMap<String, &RawValue>>() {
             for (key, value) in object? {
@@ -73,7 +76,7 @@ impl SdkMessages {
                     "antithesis_assert" => self.on_assert(kernel, &serde_json::from_str(value.get())?)?,
                     "antithesis_sdk" => self.declare(kernel, language(&serde_json::from_str(value.get())?)),
                     "antithesis_setup" => on_setup(kernel, &serde_json::from_str(value.get())?),
-                    // Its assertion comes in a message of its own.
+                    // The assertion that the guidance belongs to arrives in a separate message.
                     "antithesis_guidance" => {}
                     _ => kernel.output.log(shown(&format!("event {key}: {value}"))),
                 }
@@ -125,9 +128,9 @@ impl SdkMessages {
 }
 
 impl Assert<'_> {
-    /// Such as `at bank.py:4 in transfer with {"total": 299}`.
+    /// Describes a failed assertion, such as `at bank.py:4 in transfer with {"total": 299}`.
     fn place_and_details(&self) -> String {
-        // Java without its instrumentor gives each key as its own value.
+        // Without its instrumentor, the Java SDK uses each key as its own value.
         let named = |key: &str| self.location[key].as_str().filter(|text| !["", key].contains(text));
         let line = self.location["begin_line"].as_u64().filter(|line| *line != 0);
         let line = line.map_or_else(String::new, |line| format!(":{line}"));
@@ -147,8 +150,8 @@ fn on_setup(kernel: &mut Kernel, fields: &BTreeMap<String, &RawValue>) {
 }
 
 fn language(sdk: &Value) -> SdkNotice {
-    let [name, version] =
-        [&sdk["language"]["name"], &sdk["sdk_version"]].map(|text| text.as_str().unwrap_or("unknown"));
+    let name = sdk["language"]["name"].as_str().unwrap_or("unknown");
+    let version = sdk["sdk_version"].as_str().unwrap_or("unknown");
     SdkNotice::Language(name_of_message(&format!("{name} SDK {version}")))
 }
 
@@ -156,10 +159,12 @@ fn shown(text: &str) -> &str {
     &text[..text.floor_char_boundary(SHOWN_MAX)]
 }
 
-/// Puts the numbers in quotes that Python and C++ print, and that JSON lacks.
-fn with_numbers_of_json(text: &str) -> String {
+/// Quotes values such as `NaN` and `inf`, which Python and C++ print but JSON doesn't allow.
+fn quote_non_finite_numbers(text: &str) -> String {
     const NUMBERS: [&str; 7] = ["NaN", "Infinity", "-Infinity", "nan", "-nan", "inf", "-inf"];
-    let (mut json, mut rest, mut is_in_string) = (String::new(), text.chars(), false);
+    let mut json = String::new();
+    let mut rest = text.chars();
+    let mut is_in_string = false;
     loop {
         if !is_in_string && let Some(number) = NUMBERS.iter().find(|it| rest.as_str().starts_with(**it)) {
             json.extend(["\"", number, "\""]);

@@ -1,4 +1,4 @@
-//! Starts the commands of a system file, each with the variables of its host.
+//! Starts the commands of a system file as jobs, and builds their environment variables.
 
 use crate::io::{self, DriverPipe, Stdio};
 use crate::kernel::Kernel;
@@ -35,16 +35,16 @@ pub(super) struct Shell {
     /// The system file's variables, which may refer to the given ones.
     declared: Variables,
     /// The role's variables, which may refer to all the others.
-    of_role: Variables,
-    /// The names of those that the role removes.
+    role_variables: Variables,
+    /// The names of the variables that the role removes.
     unset: Vec<String>,
     names: HostNames,
     /// Whether the host is a container without an init process.
     lacks_init: bool,
-    has_home_of_image: bool,
+    image_sets_home: bool,
 }
 
-/// A command that has been started, with all processes that descend from it.
+/// A started command, together with all its descendant processes.
 pub(super) struct Job {
     /// The process id of the job's shell.
     pub(super) pid: Pid,
@@ -59,19 +59,20 @@ impl Shell {
             .clone()
             .unwrap_or_else(|| crate::machine::shown_folder::path_of(&commands.folder, &kernel.machine.root));
         let service = commands.role_of_host(start.node).map(|role| &role.service);
-        let (of_role, unset) =
+        let (role_variables, unset) =
             service.map(|it| (it.variables.clone(), it.unset_variables.clone())).unwrap_or_default();
-        let (declared, names) = (commands.variables.clone(), kernel.machine.names.clone());
+        let declared = commands.variables.clone();
+        let names = kernel.machine.names.clone();
         let lacks_init = container.unpacked.is_some() && container.init != Some(true);
         let mut shell = Self {
             folder,
             given: Variables::new(),
             declared,
-            of_role,
+            role_variables,
             unset,
             names,
             lacks_init,
-            has_home_of_image: false,
+            image_sets_home: false,
         };
         let mut given = variables([
             ("PATH", PATH.to_owned()),
@@ -97,7 +98,7 @@ impl Shell {
             );
             given.extend(variables([("ROLE", start.role.clone()), ("FAULT_POINTS", fires.join(" "))]));
             if commands.members.is_some() {
-                given.extend(shell.of_members(&start.host.members));
+                given.extend(shell.member_variables(&start.host.members));
                 given.insert("JOINS".into(), start.host.joins.to_string());
             }
         }
@@ -105,15 +106,15 @@ impl Shell {
             given.remove("TZ");
             let pairs = image.config.env.iter().flatten().filter_map(|pair| pair.split_once('='));
             let pairs = pairs.map(|(name, value)| (name.to_owned(), value.to_owned()));
-            let of_image = Variables::from_iter(pairs.filter(|(name, _)| !shell.unset.contains(name)));
-            shell.has_home_of_image = of_image.contains_key("HOME");
-            given.extend(of_image);
+            let image_variables = Variables::from_iter(pairs.filter(|(name, _)| !shell.unset.contains(name)));
+            shell.image_sets_home = image_variables.contains_key("HOME");
+            given.extend(image_variables);
         }
         for (name, values) in &commands.settings {
             let value = start.host.settings.get(name).or(values.first().map(|default| &default.0));
             given.extend(value.map(|value| (name.clone(), value.clone())));
         }
-        // With the values of an image, assertions would be lost.
+        // These override the image's values, which would send assertions to a place where they are lost.
         given.extend(variables([
             ("ANTITHESIS_OUTPUT_DIR", crate::io::SDK_FOLDER.to_owned()),
             ("ANTITHESIS_SDK_LOCAL_OUTPUT", format!("{}/sdk.jsonl", crate::io::SDK_FOLDER)),
@@ -130,23 +131,24 @@ impl Shell {
 
     /// Gives commands another user's home directory, unless the image sets `HOME`.
     pub(super) fn replace_home(&mut self, home: String) {
-        if !self.has_home_of_image {
+        if !self.image_sets_home {
             self.given.insert("HOME".into(), home);
         }
     }
 
-    /// Adds the variables of the file, and then makes the changes of the role.
+    /// Adds the system file's variables, and then applies the role's changes.
     fn with_declared(&self, mut all: Variables) -> Variables {
         all.extend(Vec::from_iter(
             self.declared.iter().map(|(name, value)| (name.clone(), expand(value, &all))),
         ));
         let with_dollars =
             |value: &str| Vec::from_iter(value.split("$$").map(|part| expand(part, &all))).join("$");
-        let of_role =
-            Vec::from_iter(self.of_role.iter().map(|(name, value)| (name.clone(), with_dollars(value))));
-        // The runtime of a container sets `HOME` if it is missing.
+        let role_variables = Vec::from_iter(
+            self.role_variables.iter().map(|(name, value)| (name.clone(), with_dollars(value))),
+        );
+        // `HOME` can't be unset, because a container runtime sets it if it is missing.
         all.retain(|name, _| name == "HOME" || !self.unset.contains(name));
-        all.extend(of_role);
+        all.extend(role_variables);
         all
     }
 
@@ -155,7 +157,7 @@ impl Shell {
         variables([("ID", id.to_string()), ("IP", self.address(id))])
     }
 
-    pub(super) fn of_members(&self, members: &[HostId]) -> Variables {
+    pub(super) fn member_variables(&self, members: &[HostId]) -> Variables {
         let members = &Vec::from_iter(members.iter().map(|member| member.number()));
         variables([
             ("MEMBER_IDS", list(members, |id| id.to_string())),
@@ -177,7 +179,7 @@ impl Shell {
         self.run_line(kernel, &CommandLine::Script(script.to_owned()), further, stdio)
     }
 
-    /// Starts a command, with these further variables. If its program does not start, the host ends.
+    /// Starts a command with `further` variables added. If the program fails to start, the host ends.
     pub(super) fn run_line(
         &self,
         kernel: &mut Kernel,
@@ -242,7 +244,7 @@ impl Shell {
         }
     }
 
-    /// The path that a command means by this one.
+    /// Resolves a path relative to the commands' working directory.
     pub(super) fn absolute(&self, path: &str) -> String {
         if path.starts_with('/') { path.to_owned() } else { format!("{}/{path}", self.folder) }
     }
@@ -256,18 +258,17 @@ impl Shell {
         Some(expand(declared, &all))
     }
 
-    /// The shell's complaint with its remedy, if the exit code says that a command could not be run.
+    /// If the exit code means that a command couldn't be run, returns the shell's error message with a suggested fix.
     pub(super) fn missing_command(&self, kernel: &Kernel, exit: Exit) -> Option<String> {
         matches!(exit, Exit::Code(code) if NOT_RUN.contains(&code)).then(|| {
             let all = self.with_declared(self.given.clone());
             let path = path_in(&all);
-            let (printed, started) =
-                (kernel.output.last_lines(), kernel.failures.script_with_crlf.as_deref());
+            let printed = kernel.output.last_lines();
+            let started = kernel.failures.script_with_crlf.as_deref();
             // `env` adds a line of advice to its complaint.
             let mut last = printed.lines().rev().take(2);
-            if let Some((cause, script)) =
-                last.find_map(|line| Some((line, script_with_crlf(line, started)?)))
-            {
+            let with_script = |line| Some((line, script_with_crlf(line, started)?));
+            if let Some((cause, script)) = last.find_map(with_script) {
                 return format!("{cause} ({script} has the line ends of Windows, CRLF; save it with LF)");
             }
             let cause = printed.lines().last().unwrap_or_default();
@@ -280,7 +281,7 @@ impl Job {
     /// A job that has no processes, and never ends.
     pub(super) const IDLE: Self = Self { pid: 0, exit: None };
 
-    /// How its shell has ended; `None` while that runs.
+    /// The exit status of the job's shell, or `None` while it is running.
     pub(super) fn exit(&mut self, kernel: &mut Kernel) -> Option<Exit> {
         self.exit = self.exit.or_else(|| kernel.job_exits.remove(&self.pid));
         self.exit
@@ -295,7 +296,8 @@ impl Job {
     }
 }
 
-/// The script whose carriage returns explain the complaint of a shell or of `env`. `started` is the last one that has one after `#!`.
+/// The script whose CRLF line endings explain an error from a shell or from `env`. `started` is the most recent script
+/// with a carriage return in its `#!` line.
 fn script_with_crlf<'a>(complaint: &str, started: Option<&'a str>) -> Option<&'a str> {
     let shows_return = ["\r", "\\r"].iter().any(|form| complaint.contains(form));
     let is_named = |path: &&str| path.rsplit('/').next().is_some_and(|name| complaint.contains(name));
@@ -310,7 +312,7 @@ fn list(nodes: &[u64], text: impl Fn(u64) -> String) -> String {
     Vec::from_iter(nodes.iter().copied().map(text)).join(" ")
 }
 
-/// All that a command has written to a pipe, without the line breaks at its end.
+/// Takes everything that a command has written to a pipe, without trailing line breaks.
 pub(super) fn printed(kernel: &mut Kernel, pipe: &DriverPipe) -> String {
     String::from_utf8_lossy(&pipe.take(kernel)).trim_end_matches(['\r', '\n']).to_owned()
 }
@@ -319,7 +321,7 @@ fn variables<const N: usize>(pairs: [(&str, String); N]) -> Variables {
     pairs.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
-/// Replaces `$NAME` and `${NAME}` for these names. Any other dollar sign stays.
+/// Replaces `$NAME` and `${NAME}` with the values of `known` variables. Any other dollar sign stays.
 fn expand(text: &str, known: &Variables) -> String {
     let mut parts = text.split('$');
     let mut expanded = parts.next().unwrap_or_default().to_owned();

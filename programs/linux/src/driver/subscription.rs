@@ -1,6 +1,7 @@
-//! The command `subscribe` of `operations`. It runs on, and prints a line for each entry of the log.
+//! Runs the `subscribe` command from `operations`, which keeps running and prints a line for each log entry.
 //!
-//! Only a `receive` reads from its pipe, which is small. So a subscriber that waits holds the command back, and then the server.
+//! The command's pipe is small, and only a `receive` reads from it. A slow subscriber therefore applies backpressure to
+//! the command, and through it to the server.
 
 use super::answer::Attempt;
 use super::shell::{Job, Shell};
@@ -8,31 +9,40 @@ use crate::io::DriverPipe;
 use crate::kernel::Kernel;
 use serde_json::{Value, json};
 
-/// With so many entries, a `receive` answers although more are coming.
+/// A `receive` answers once it has this many entries, even if more are coming.
 const ENTRIES_MAX: usize = 100;
 
 pub(super) struct Subscription {
     job: Job,
     stdout: DriverPipe,
-    /// The beginning of its next line.
+    /// Output that doesn't form a complete line yet.
     unread: Vec<u8>,
     /// The `subscribe` or `receive` that waits for entries.
     waiting: Option<Attempt>,
-    /// What `waiting` will get.
+    /// The entries collected for the answer to `waiting`.
     entries: Vec<Value>,
+    /// The position from the command's `trimmed POSITION` line.
     trimmed: Option<u64>,
     has_ended: bool,
 }
 
 impl Subscription {
-    /// `job` writes to `stdout`.
+    /// Tracks a `job` that writes to `stdout`.
     pub(super) fn new(job: Job, stdout: DriverPipe, subscribe: Attempt) -> Self {
-        let (unread, entries) = (Vec::new(), Vec::new());
-        Self { job, stdout, unread, waiting: Some(subscribe), entries, trimmed: None, has_ended: false }
+        Self {
+            job,
+            stdout,
+            unread: Vec::new(),
+            waiting: Some(subscribe),
+            entries: Vec::new(),
+            trimmed: None,
+            has_ended: false,
+        }
     }
 
     pub(super) fn receive(&mut self, kernel: &mut Kernel, receive: Attempt) {
-        // The simulator has given up on the earlier one, and so on the subscription.
+        // If an earlier operation is still waiting, the simulator has given up on it, and therefore on the
+        // subscription.
         if self.waiting.is_some() {
             self.end(kernel);
         }
@@ -55,7 +65,7 @@ impl Subscription {
         self.job.has_processes(kernel)
     }
 
-    /// Returns the time at which it must be called again.
+    /// Reads new entries, and answers the waiting operation when it is complete. Returns the time of the next call.
     pub(super) fn advance(&mut self, kernel: &mut Kernel, shell: &Shell) -> Option<u64> {
         let attempt = self.waiting.take()?;
         let bytes = self.stdout.take(kernel);
@@ -66,7 +76,7 @@ impl Subscription {
             return None;
         }
         let now = kernel.clock.now();
-        // The command may have waited for room in its pipe.
+        // The command may have been blocked on the full pipe, so keep reading until no more bytes arrive.
         let is_complete = ENTRIES_MAX <= self.entries.len() || !self.entries.is_empty() && bytes.is_empty();
         if !is_complete && self.trimmed.is_none() && exit.is_none() && now < attempt.wait_ends {
             let deadline = if self.entries.is_empty() { attempt.wait_ends } else { now };
@@ -78,7 +88,7 @@ impl Subscription {
             answer["trimmed"] = position.into();
             self.end(kernel);
         } else if let Some(exit) = exit {
-            // A line without its end may have lost a part of its value.
+            // An unfinished line is dropped, because its value may be incomplete.
             let cut = if self.unread.is_empty() { "" } else { "; its last line has no line break" };
             kernel.output.print(format!("the subscription has ended: {exit}{cut}\n").as_bytes());
             answer["ended"] = true.into();

@@ -11,18 +11,18 @@ use seaworthy_wire::host::Call;
 use seaworthy_wire::test_commands::{SUITE_OUTPUT_BYTES_MAX, TestOrder, TestReport};
 use std::time::Duration;
 
-/// The end of a command's output in which the simulator looks for the cause of its failure.
+/// How much of the end of a command's output the simulator searches for the cause of a failure.
 const OUTPUT_BYTES_MAX: usize = 16 << 10;
 
-/// The most bytes of a wrong request that an error quotes.
+/// How many bytes of an invalid request an error quotes.
 const QUOTED_BYTES_MAX: usize = 400;
 
-/// A longer request to stop the faults counts as this one, which outlasts each run.
+/// The longest time for which a program can stop the faults. It outlasts any run.
 const QUIET_TIME_MAX: Duration = Duration::from_secs(365 * 86_400);
 
 #[derive(Default)]
 pub(super) struct TestCommands {
-    /// Absolute; `None` if the node has no files that are commands.
+    /// The absolute path of the folder with the commands, or `None` if the node has none.
     folder: Option<String>,
     suite: Option<CommandLine>,
     running: Vec<RunningCommand>,
@@ -36,7 +36,7 @@ struct RunningCommand {
     pipe: DriverPipe,
     last_output: Vec<u8>,
     is_suite: bool,
-    /// A command that has ended can leave processes, which still print.
+    /// Whether the command has exited. It may leave processes behind that still print.
     has_ended: bool,
 }
 
@@ -88,17 +88,18 @@ impl TestCommands {
                 });
             }
             TestOrder::Kill { id } => {
-                self.running
-                    .iter()
-                    .filter(|it| it.id == id)
-                    .for_each(|it| it.job.signal(kernel, libc::SIGKILL));
+                for command in self.running.iter().filter(|command| command.id == id) {
+                    command.job.signal(kernel, libc::SIGKILL);
+                }
             }
             TestOrder::CheckHealth => unreachable!("the node passes it to its watches"),
         }
     }
 
     pub(super) fn advance(&mut self, kernel: &mut Kernel, shell: &Shell) {
-        std::mem::take(&mut self.orders).into_iter().for_each(|order| self.obey(kernel, shell, order));
+        for order in std::mem::take(&mut self.orders) {
+            self.obey(kernel, shell, order);
+        }
         for (job, text) in std::mem::take(&mut kernel.failures.crashes_of_other_jobs) {
             if let Some(command) = self.running.iter().find(|it| it.job.pid == job) {
                 report(kernel, TestReport::Crashed { id: command.id, text });
@@ -124,8 +125,8 @@ impl RunningCommand {
         }
         let code = exit.shell_code();
         let bytes_max = if code == 0 || self.is_suite { SUITE_OUTPUT_BYTES_MAX } else { OUTPUT_BYTES_MAX };
-        let text =
-            String::from_utf8_lossy(&self.last_output[self.last_output.len().saturating_sub(bytes_max)..]);
+        let start = self.last_output.len().saturating_sub(bytes_max);
+        let text = String::from_utf8_lossy(&self.last_output[start..]);
         let output = match text.trim().split_once('\n') {
             Some((_, whole_lines)) if bytes_max <= self.last_output.len() => whole_lines,
             _ => text.trim(),
@@ -134,22 +135,20 @@ impl RunningCommand {
     }
 }
 
-/// Faults and test commands may begin.
+/// Tells the simulator that faults and test commands may begin.
 pub(super) fn complete_setup(kernel: &mut Kernel) {
     report(kernel, TestReport::Ready);
 }
 
-/// Takes a line of `/proc/seaworthy`. Returns whether it was `ready` or `stop_faults SECONDS`.
+/// Handles a `ready` or `stop_faults SECONDS` line from `/proc/seaworthy`. Returns false for any other line.
 pub(super) fn take_line(kernel: &mut Kernel, line: &str) -> bool {
     match line.split_once(' ').unwrap_or((line, "")) {
         ("ready", "") => complete_setup(kernel),
         ("stop_faults", seconds) => {
             match seconds.trim().parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()) {
                 Some(time) => {
-                    report(
-                        kernel,
-                        TestReport::StopFaults { microseconds: time.min(QUIET_TIME_MAX).as_micros() as u64 },
-                    );
+                    let microseconds = time.min(QUIET_TIME_MAX).as_micros() as u64;
+                    report(kernel, TestReport::StopFaults { microseconds });
                 }
                 None => kernel.output.end(Ending::Error(format!(
                     "a program has asked to stop the faults for {:?}, which is no number of seconds",

@@ -8,16 +8,16 @@ use seaworthy_terms::TestKind;
 use seaworthy_terms::{NAME_RULE, is_name};
 use seaworthy_wire::commands::Commands;
 
-/// Where an image has its templates.
+/// The default folder for an image's test templates, which are subfolders of commands.
 const USUAL_FOLDER: &str = "/opt/antithesis/test/v1";
 
 /// A file with any other extension is data, documentation or source code.
 const PROGRAM_EXTENSIONS: &str = "sh bash zsh py pl rb js mjs cjs ts php lua exs exe bin test";
 
-/// How the names end that editors and `patch` give to their copies.
+/// The name suffixes of the backup copies that editors and `patch` make.
 const COPY_SUFFIXES: [&str; 7] = ["~", "#", ".bak", ".orig", ".rej", ".swp", ".save"];
 
-/// Files without an extension that are no programs, even if a mount or an archive has made them executable.
+/// Files without an extension that aren't programs, even if a mount or an archive made them executable.
 const DOCUMENTS: &str =
     "readme license licence copying notice changelog makefile dockerfile containerfile gemfile";
 
@@ -25,13 +25,13 @@ const DOCUMENTS: &str =
 const PREFIX_PARTS: [&str; 8] = ["first", "paral", "serial_", "singl", "driver", "anyt", "eventu", "final"];
 
 pub(super) struct TestFolder {
-    /// Absolute.
+    /// The folder's absolute path.
     pub(super) path: String,
     pub(super) commands: Vec<String>,
 }
 
 impl TestFolder {
-    /// `None` if the role has no commands.
+    /// Lists a role's test commands. Returns `None` if it has none.
     pub(super) fn of_role(
         kernel: &mut Kernel,
         commands: &Commands,
@@ -59,14 +59,14 @@ impl TestFolder {
         }
     }
 
-    /// `template` is empty, or ends with a slash.
+    /// Adds the commands in a subfolder. `template` is empty for the top folder, and otherwise ends with a slash.
     fn add(&mut self, kernel: &mut Kernel, template: &str) -> Result<(), String> {
         let entries = self.entries(kernel, template);
         let commands = Vec::from_iter(entries.iter().filter(|entry| is_command(entry)).map(|(file, _)| file));
         for (file, kind) in &entries {
             let name = format!("{template}{file}");
             let path = format!("{}/{name}", self.path);
-            // A command may run a script of its own name, and a subfolder without commands may hold any tools.
+            // A command may run a script with the same stem, and a subfolder without commands may hold arbitrary tools.
             let is_part_of_command = commands.iter().any(|command| stem(command) == stem(file));
             let is_among_tools = !template.is_empty() && commands.is_empty() && !resembles_command(file);
             match (kind, TestKind::of_file(file)) {
@@ -102,7 +102,7 @@ impl TestFolder {
         Ok(())
     }
 
-    /// The entries of a subfolder, without those whose names show that they are no commands.
+    /// The entries of a subfolder, except for helpers, hidden files and backup copies.
     fn entries(&self, kernel: &mut Kernel, subfolder: &str) -> Vec<(String, EntryKind)> {
         let mut entries = io::list_folder(kernel, &format!("{}/{subfolder}", self.path)).unwrap_or_default();
         entries.retain(|(name, _)| {

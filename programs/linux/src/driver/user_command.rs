@@ -1,4 +1,4 @@
-//! The command of `replay --exec` on a node. Its streams lead to the user.
+//! Runs the command of `replay --exec` on a node, and connects its standard streams to the user.
 
 use super::shell::{Job, Shell, Variables};
 use crate::io::{DriverPipe, Stdio};
@@ -7,27 +7,28 @@ use crate::process::scheduler::Channel;
 use seaworthy_wire::inspection::{InputNeed, Observed};
 
 pub(super) struct UserCommand {
-    /// `None` once its end is reported.
+    /// `None` once the command's exit has been reported.
     job: Option<Job>,
     /// `None` once it is closed.
     stdin: Option<DriverPipe>,
     stdout: DriverPipe,
     stderr: DriverPipe,
-    /// The one that the simulator knows.
+    /// The command's need for input, as last reported to the simulator.
     need: InputNeed,
 }
 
 impl UserCommand {
     pub(super) fn start(kernel: &mut Kernel, shell: &Shell, script: &str) -> Self {
-        let (stdin, stdout, stderr) =
-            (DriverPipe::new(kernel), DriverPipe::small(kernel), DriverPipe::small(kernel));
+        let stdin = DriverPipe::new(kernel);
+        let stdout = DriverPipe::small(kernel);
+        let stderr = DriverPipe::small(kernel);
         let stdio = [&stdin, &stdout, &stderr].map(|pipe| Stdio::Pipe(pipe.clone()));
         // As at a prompt, the script goes on after a command that fails.
         let job = shell.run(kernel, &format!("set +e; {script}"), Variables::new(), stdio);
         Self { job: Some(job), stdin: Some(stdin), stdout, stderr, need: InputNeed::None }
     }
 
-    /// No bytes close the input.
+    /// Writes to the command's stdin. An empty slice closes it.
     pub(super) fn give_input(&mut self, kernel: &mut Kernel, bytes: &[u8]) {
         self.need = InputNeed::None;
         if let Some(stdin) = self.stdin.take_if(|_| bytes.is_empty()) {
@@ -39,10 +40,11 @@ impl UserCommand {
 
     pub(super) fn advance(&mut self, kernel: &mut Kernel) {
         let Some(job) = &mut self.job else { return };
-        let [stdout, stderr] =
-            [&self.stdout, &self.stderr].map(|pipe| Some(pipe.take(kernel)).filter(|it| !it.is_empty()));
+        let mut take = |pipe: &DriverPipe| Some(pipe.take(kernel)).filter(|bytes| !bytes.is_empty());
+        let stdout = take(&self.stdout);
+        let stderr = take(&self.stderr);
         for written in stdout.map(Observed::Stdout).into_iter().chain(stderr.map(Observed::Stderr)) {
-            // It counts, so that endless output ends the step.
+            // This counts towards the step's output limit, so that endless output ends the step.
             kernel.output.push("observed", &written);
         }
         let need = self.stdin.as_ref().map_or(InputNeed::None, |stdin| need_of(kernel, job, stdin));
@@ -56,6 +58,7 @@ impl UserCommand {
     }
 }
 
+/// Whether the command is waiting for input. That is certain if it reads stdin and nothing else could wake it.
 fn need_of(kernel: &Kernel, job: &Job, stdin: &DriverPipe) -> InputNeed {
     let processes = kernel.processes.values().filter(|process| process.job == job.pid);
     let threads = Vec::from_iter(processes.flat_map(|process| process.threads.iter().copied()));

@@ -1,4 +1,6 @@
-//! The commands that look at a node from time to time: whether it is ready, whether it leads, its value, and the properties of the file.
+//! Polls a node with the system file's checks: whether it is ready, whether it leads, its value, and its properties.
+//!
+//! Each check is a *watch*, and one run of its command is a *probe*.
 
 use super::assertions::Assertion;
 use super::requests::{Action, Exchange, Expected, Links, Outcome, Question};
@@ -14,13 +16,13 @@ use seaworthy_wire::commands::{CommandLine, Commands, READY};
 use seaworthy_wire::test_commands::{FailedCheck, TestReport};
 use serde_json::{Value, json};
 
-/// Each look starts processes, which costs more than most servers need in this time.
+/// The shortest polling period. Each probe starts processes, which costs more than most servers' work in this time.
 const PERIOD_MIN: u64 = SECOND / 4;
 
-/// `leads` waits this many periods while it is polled rarely. The trace then still shows who leads, if late.
+/// How many periods `leads` waits between probes while it is polled rarely. The trace still shows the leader, but late.
 const RARE_PERIODS: u64 = 8;
 
-/// The end of the output of `ready` that the simulator gets.
+/// How much of the end of `ready`'s output is sent to the simulator.
 const OUTPUT_BYTES_MAX: usize = 4 << 10;
 
 pub(super) struct Watches {
@@ -36,23 +38,24 @@ pub(super) struct Watches {
 struct Watch {
     action: Action,
     subject: Subject,
-    look: Option<Look>,
-    /// In place of a look, if the action is a request.
+    probe: Option<Probe>,
+    /// The request in progress, which replaces the probe if the action is a request.
     exchange: Option<Exchange>,
-    /// The time of the next look, or at which the current one is given up. `None` before the server has started.
+    /// When the next probe starts, or when the current one times out. It is `None` before the server has started.
     due: Option<u64>,
-    /// When the last look has ended.
+    /// When the last probe ended.
     ended_at: Option<u64>,
     timeout: u64,
-    /// What that may grow to. The first looks of `ready` get less, because one that began too early may hang.
+    /// The limit to which `timeout` may grow. The first probes of `ready` get less, because one that began too early
+    /// may hang.
     timeout_max: u64,
-    /// Only a new complaint goes into the log.
+    /// The previous error output, so that only a different one is logged.
     last_complaint: String,
     /// The last report of how the check of a property ended. Only a change is reported.
     last_report: Option<TestReport>,
 }
 
-/// What is watched, with the last finding.
+/// What a watch checks, with its latest result.
 enum Subject {
     Ready(Readiness),
     Leads(bool),
@@ -66,7 +69,7 @@ enum Readiness {
     Succeeded,
 }
 
-struct Look {
+struct Probe {
     job: Job,
     stdout: DriverPipe,
     stderr: DriverPipe,
@@ -78,10 +81,8 @@ impl Watches {
     pub(super) fn new(commands: &Commands, node: u64, election_timeout: u64, timeout: u64) -> Self {
         let properties = commands.properties.iter().map(|property| {
             let unmet = property.is_eventual().then(|| "its check has not succeeded yet".into());
-            (
-                Action::Command(CommandLine::Script(property.check.clone())),
-                Subject::Property { name: property.name.clone(), unmet },
-            )
+            let action = Action::Command(CommandLine::Script(property.check.clone()));
+            (action, Subject::Property { name: property.name.clone(), unmet })
         });
         let leads = commands
             .leads
@@ -95,25 +96,24 @@ impl Watches {
             .ready_of(commands.role_of_host(node))
             .cloned()
             .map(|script| (Action::Command(script), Subject::Ready(Readiness::Unknown)));
-        let stated =
+        let ready_microseconds =
             commands.role_of_host(node).map_or(commands.ready_timeout, |role| role.service.ready_timeout);
         let watch = |(action, subject)| {
-            let (timeout, timeout_max) = match (&subject, stated) {
+            let (timeout, timeout_max) = match (&subject, ready_microseconds) {
                 (Subject::Ready(_), Some(microseconds)) => (microseconds * 1_000, microseconds * 1_000),
                 (Subject::Ready(_), None) => (timeout, timeout.max(READY_TIMEOUT * 1_000)),
                 _ => (timeout, timeout),
             };
-            let last_complaint = String::new();
             Watch {
                 action,
                 exchange: None,
                 subject,
-                look: None,
+                probe: None,
                 due: None,
                 ended_at: None,
                 timeout,
                 timeout_max,
-                last_complaint,
+                last_complaint: String::new(),
                 last_report: None,
             }
         };
@@ -126,11 +126,12 @@ impl Watches {
         self.leads_period = RARE_PERIODS * self.period;
     }
 
-    /// Begins a look of `leads` at once, unless one is under way or has just ended. The first one keeps its time.
+    /// Makes `leads` due at once, unless a probe is running or has just ended. The first probe keeps its scheduled
+    /// time.
     pub(super) fn poll_leader(&mut self, kernel: &Kernel) {
         let now = kernel.clock.now();
         if let Some(watch) = self.all.iter_mut().find(|watch| matches!(watch.subject, Subject::Leads(_)))
-            && watch.look.is_none()
+            && watch.probe.is_none()
             && watch.exchange.is_none()
             && watch.ended_at.is_some_and(|time| time + self.period / 2 <= now)
         {
@@ -138,14 +139,15 @@ impl Watches {
         }
     }
 
-    /// Begins a new look of `ready` at once, with its whole time.
+    /// Restarts the `ready` check at once, with its full timeout.
     pub(super) fn check_health(&mut self, kernel: &mut Kernel) {
         self.all.extend(self.resting.take());
         for watch in self.all.iter_mut().filter(|watch| matches!(watch.subject, Subject::Ready(_))) {
-            if let Some(look) = watch.look.take() {
-                look.job.signal(kernel, libc::SIGKILL);
+            if let Some(probe) = watch.probe.take() {
+                probe.job.signal(kernel, libc::SIGKILL);
             }
-            (watch.subject, watch.due) = (Subject::Ready(Readiness::Unknown), Some(kernel.clock.now()));
+            watch.subject = Subject::Ready(Readiness::Unknown);
+            watch.due = Some(kernel.clock.now());
             watch.timeout = watch.timeout_max;
         }
     }
@@ -154,19 +156,22 @@ impl Watches {
         self.all.is_empty()
     }
 
+    /// Starts the probes that are due and finishes those that are done. Returns the time of the next call.
     pub(super) fn advance(&mut self, kernel: &mut Kernel, shell: &Shell) -> Option<u64> {
         let now = kernel.clock.now();
         for watch in &mut self.all {
             let period = if let Subject::Leads(_) = watch.subject { self.leads_period } else { self.period };
             let is_due = *watch.due.get_or_insert(now + self.period) <= now;
-            // For the summary of a sweep. A command that only waits takes no time.
-            if watch.look.as_mut().is_some_and(|look| look.has_worked(kernel)) || is_due {
+            // The sweep's summary uses this to account for the time spent on probes. A command that only waits takes
+            // none.
+            if watch.probe.as_mut().is_some_and(|probe| probe.has_worked(kernel)) || is_due {
                 kernel.output.set("probed", true.into());
             }
-            let exit = watch.look.as_mut().and_then(|look| look.job.exit(kernel));
-            if let Some(look) = watch.look.take_if(|_| is_due || exit.is_some()) {
-                watch.finish(kernel, shell, &look, exit);
-                (watch.ended_at, watch.due) = (Some(now), Some(now + period));
+            let exit = watch.probe.as_mut().and_then(|probe| probe.job.exit(kernel));
+            if let Some(probe) = watch.probe.take_if(|_| is_due || exit.is_some()) {
+                watch.finish(kernel, shell, &probe, exit);
+                watch.ended_at = Some(now);
+                watch.due = Some(now + period);
             } else if is_due && watch.exchange.is_none() {
                 watch.begin(kernel, shell);
                 watch.due = Some(now + watch.timeout);
@@ -176,7 +181,9 @@ impl Watches {
                     exchange.advance(kernel, &mut self.links, shell, watch.due <= Some(now))
             {
                 watch.finish_request(kernel, outcome);
-                (watch.exchange, watch.ended_at, watch.due) = (None, Some(now), Some(now + period));
+                watch.exchange = None;
+                watch.ended_at = Some(now);
+                watch.due = Some(now + period);
             }
         }
         let has_succeeded = |watch: &mut Watch| matches!(watch.subject, Subject::Ready(Readiness::Succeeded));
@@ -185,8 +192,8 @@ impl Watches {
     }
 
     pub(super) fn stop(&mut self, kernel: &mut Kernel) {
-        for look in self.all.iter_mut().filter_map(|watch| watch.look.take()) {
-            look.job.signal(kernel, libc::SIGKILL);
+        for probe in self.all.iter_mut().filter_map(|watch| watch.probe.take()) {
+            probe.job.signal(kernel, libc::SIGKILL);
         }
         for mut exchange in self.all.iter_mut().filter_map(|watch| watch.exchange.take()) {
             exchange.end(kernel, &mut self.links);
@@ -194,14 +201,14 @@ impl Watches {
         self.links.close_all(kernel);
     }
 
-    /// Ends all watches for good, with their findings.
+    /// Ends all watches permanently, and discards their results.
     pub(super) fn clear(&mut self, kernel: &mut Kernel) {
         self.stop(kernel);
         self.all.clear();
         self.resting = None;
     }
 
-    /// Each output must repeat these findings.
+    /// Adds the current results to the step's output, because the simulator expects them in every output.
     pub(super) fn report(&self, kernel: &mut Kernel) {
         let mut all_unmet = None;
         for watch in &self.all {
@@ -220,12 +227,12 @@ impl Watches {
     }
 }
 
-/// For `process check`. It is no line of the log, because most nodes rightly do not lead.
+/// Reports the reason for `process check` to show. It isn't logged, because it is normal for most nodes not to lead.
 fn tell_why_not_leader(kernel: &mut Kernel, why: &str) {
     kernel.output.set("why_not_leader", why.into());
 }
 
-impl Look {
+impl Probe {
     fn has_worked(&mut self, kernel: &Kernel) -> bool {
         let own = kernel.processes.values().filter(|process| process.job == self.job.pid);
         let cpu_time = own.map(|process| kernel.cpu_time(process)).sum();
@@ -237,14 +244,11 @@ impl Watch {
     fn begin(&mut self, kernel: &mut Kernel, shell: &Shell) {
         match &self.action {
             Action::Command(script) => {
-                let [stdout, stderr] = [(); 2].map(|()| DriverPipe::new(kernel));
+                let stdout = DriverPipe::new(kernel);
+                let stderr = DriverPipe::new(kernel);
                 let stdio = [Stdio::Null, Stdio::Pipe(stdout.clone()), Stdio::Pipe(stderr.clone())];
-                self.look = Some(Look {
-                    job: shell.run_line(kernel, script, Variables::new(), stdio),
-                    stdout,
-                    stderr,
-                    cpu_time: 0,
-                });
+                let job = shell.run_line(kernel, script, Variables::new(), stdio);
+                self.probe = Some(Probe { job, stdout, stderr, cpu_time: 0 });
             }
             Action::Request(script) => {
                 self.exchange =
@@ -253,13 +257,15 @@ impl Watch {
         }
     }
 
-    /// Only `leads` can be a request.
+    /// Records the outcome of a request, which only `leads` can be.
     fn finish_request(&mut self, kernel: &mut Kernel, outcome: Outcome) {
         self.subject = Subject::Leads(matches!(outcome, Outcome::Answer(Value::Bool(true))));
         match outcome {
             Outcome::Answer(answer) => {
                 self.last_complaint.clear();
-                answer.as_str().inspect(|why| tell_why_not_leader(kernel, why));
+                if let Some(why) = answer.as_str() {
+                    tell_why_not_leader(kernel, why);
+                }
             }
             Outcome::Refused(cause) | Outcome::Unknown(cause) => {
                 tell_why_not_leader(kernel, &cause);
@@ -294,10 +300,11 @@ impl Watch {
         }
     }
 
-    /// `exit` is `None` if the command has taken too long.
-    fn finish(&mut self, kernel: &mut Kernel, shell: &Shell, look: &Look, exit: Option<Exit>) {
-        look.job.signal(kernel, libc::SIGKILL);
-        let (text, complaint) = (printed(kernel, &look.stdout), printed(kernel, &look.stderr));
+    /// Records the result of a probe. `exit` is `None` if the command timed out.
+    fn finish(&mut self, kernel: &mut Kernel, shell: &Shell, probe: &Probe, exit: Option<Exit>) {
+        probe.job.signal(kernel, libc::SIGKILL);
+        let text = printed(kernel, &probe.stdout);
+        let complaint = printed(kernel, &probe.stderr);
         if matches!(self.subject, Subject::Leads(_)) && !matches!(exit, Some(Exit::Code(0))) {
             let end = match exit {
                 Some(Exit::Code(code)) => format!("it exits with {code}"),
@@ -310,7 +317,7 @@ impl Watch {
         self.complain(kernel, complaint.clone());
         self.report_check(kernel, exit);
         if let (Subject::Property { name, .. }, Some(Exit::Code(0 | 1))) = (&self.subject, exit) {
-            // This only says that it was reached. The simulator judges it by `unmet`.
+            // This only marks the property as reached. The simulator judges it by `unmet`.
             Assertion { name: name.clone(), holds: true, text: String::new() }.state(kernel);
         }
         match (&mut self.subject, exit) {

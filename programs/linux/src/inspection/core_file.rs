@@ -1,4 +1,4 @@
-//! Writes the current address space as an ELF core. Pages of zeros are holes in the file.
+//! Writes the current address space as an ELF core file for gdb. Pages of zeros become holes in the file.
 
 use super::loaded_files::real_path;
 use super::registers;
@@ -15,11 +15,12 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-/// Only the shadow memory of a sanitizer is larger.
+/// Larger mappings are left out. Only a sanitizer's shadow memory exceeds this size.
 const LARGEST_MAPPING: u64 = 64 << 30;
-/// The core has the real paths of the libraries here, where no program has memory. gdb could not open those of the host.
+/// The address at which the core stores the libraries' real paths, because gdb can't open the simulated ones. No
+/// program has memory there.
 const REAL_PATHS: Address = PROGRAM_END;
-/// The place of the path in a `link_map`.
+/// The offset of the path pointer in a `link_map`.
 const NAME_OFFSET: u64 = 8;
 const HEADER_SIZE: u64 = 64;
 
@@ -44,7 +45,7 @@ struct Core {
 }
 
 impl Core {
-    /// Returns the offset of its bytes.
+    /// Appends a segment, and returns the file offset of its bytes.
     fn add(&mut self, segment: Segment) -> u64 {
         let offset = self.length.next_multiple_of(PAGE);
         self.segments.push(Segment { offset, ..segment });
@@ -86,9 +87,10 @@ impl Core {
 }
 
 impl Kernel {
-    /// `tid` is the thread that has got the signal. Returns the real path of the program.
+    /// Writes a core in which thread `tid` has received `signal`. Returns the real path of the program.
     pub(super) fn write_core(&self, path: &Path, tid: Pid, signal: i32) -> io::Result<PathBuf> {
-        let (pid, copies) = (self.threads[&tid].pid, path.with_extension("files"));
+        let pid = self.threads[&tid].pid;
+        let copies = path.with_extension("files");
         let is_wanted =
             |(start, it): &(Address, &Mapping)| it.protection != 0 && it.end - start <= LARGEST_MAPPING;
         let mappings = Vec::from_iter(self.memory.mappings().filter(is_wanted));
@@ -111,19 +113,16 @@ impl Kernel {
     }
 
     fn add_mapping(&self, core: &mut Core, start: Address, mapping: &Mapping) -> io::Result<()> {
-        let (size, written) = (mapping.end - start, self.memory.written_pages(&(start..mapping.end)));
+        let size = mapping.end - start;
+        let written = self.memory.written_pages(&(start..mapping.end));
         let is_unchanged = mapping.protection == libc::PROT_READ | libc::PROT_EXEC
             || written.as_ref().is_some_and(Vec::is_empty);
-        let stored_size = match &mapping.file {
-            // gdb reads it from the file. The first page has the id of the build, which gdb compares.
-            Some(file) if file.is_input && is_unchanged => {
-                if mapping.offset == 0 {
-                    PAGE
-                } else {
-                    0
-                }
-            }
-            _ => size,
+        let is_in_input_file = is_unchanged && mapping.file.as_ref().is_some_and(|file| file.is_input);
+        let stored_size = match (is_in_input_file, mapping.offset) {
+            // gdb reads such a mapping from its file, but needs the first page to compare the build id.
+            (true, 0) => PAGE,
+            (true, _) => 0,
+            (false, _) => size,
         };
         let bits = [(libc::PROT_READ, PF_R), (libc::PROT_WRITE, PF_W), (libc::PROT_EXEC, PF_X)];
         let flags = bits.iter().filter(|(bit, _)| mapping.protection & bit != 0).map(|(_, flag)| flag).sum();
@@ -146,6 +145,7 @@ impl Kernel {
         Ok(())
     }
 
+    /// The core's notes, which describe the process, its threads and its files. Thread `first` is listed first.
     fn notes(&self, first: Pid, signal: i32, copies: &Path) -> io::Result<Vec<u8>> {
         let pid = self.threads[&first].pid;
         let process = &self.processes[&pid];
@@ -158,14 +158,18 @@ impl Kernel {
         let mut notes = note(NT_PRPSINFO, &summary);
         for tid in [&first].into_iter().chain(process.threads.iter().filter(|tid| **tid != first)) {
             // Linux's `elf_prstatus`.
-            let (context, mut head) = (&self.threads[tid].context, [0; 28]);
-            (head[0], head[3], head[8]) = (signal, signal, *tid);
+            let context = &self.threads[tid].context;
+            let mut head = [0; 28];
+            head[0] = signal; // `si_signo`
+            head[3] = signal; // `pr_cursig`
+            head[8] = *tid; // `pr_pid`
             let status =
                 [bytes_of(&head), cast_slice(&registers::for_core(context)), bytes_of(&1_u64)].concat();
             notes.extend(note(NT_PRSTATUS, &status));
             notes.extend(note(NT_FPREGSET, &context.floats.to_bytes()[..512]));
         }
-        let (mut words, mut paths) = (vec![0, PAGE], Vec::new());
+        let mut words = vec![0, PAGE];
+        let mut paths = Vec::new();
         for (start, mapping) in self.memory.mappings() {
             if let Some(file) = mapping.file.as_ref().filter(|file| file.is_input) {
                 words[0] += 1;

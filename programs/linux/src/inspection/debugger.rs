@@ -1,6 +1,6 @@
-//! A session of gdb with one process: when that stops, and how the session begins and ends.
+//! Manages a gdb session with one process: how the session begins and ends, and when the process stops.
 //!
-//! The seed alone chooses which thread runs. A thread that gdb wants to hold back therefore runs too, but does not stop.
+//! Only the seed decides which thread runs. A thread that gdb wants to hold back therefore still runs, but never stops.
 
 use super::loaded_files::real_path;
 use super::packets::Packets;
@@ -18,26 +18,26 @@ pub(super) struct Debugger {
     pub(super) packets: Packets,
     pub(super) folder: PathBuf,
     pub(super) pid: Pid,
-    /// The thread that has stopped last, and why.
+    /// The thread that stopped most recently, and why.
     pub(super) stop: (Pid, Cause),
     /// The thread whose registers gdb reads.
     pub(super) selected: Pid,
     pub(super) breakpoints: BTreeSet<Address>,
-    /// The last bytes of each watchpoint, by its address and length.
+    /// The last seen contents of each watchpoint, by address and length.
     pub(super) watchpoints: BTreeMap<(Address, u64), Vec<u8>>,
     /// The threads that may stop; `None` for all.
     pub(super) resumed: Option<BTreeSet<Pid>>,
-    /// The threads that stop after one instruction, each with the address of that until it is done.
+    /// The threads that stop after one instruction, each with that instruction's address until it has run.
     pub(super) stepping: BTreeMap<Pid, Option<Address>>,
 }
 
-/// Why a process stands still.
+/// Why a process has stopped.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cause {
     BetweenSteps,
     /// The process is ending, possibly because of a crash signal.
     End(Option<i32>),
-    // With the others, its current thread is about to run an instruction.
+    // For the remaining causes, the current thread is about to run an instruction.
     Step,
     Breakpoint,
     Watchpoint(Address),
@@ -71,7 +71,7 @@ impl Debugger {
 }
 
 impl Kernel {
-    /// Waits for gdb, and returns when that lets the process go on.
+    /// Waits for gdb to connect, and returns when gdb resumes the process.
     pub(super) fn begin_debugging(&mut self, folder: PathBuf, tid: Pid, cause: Cause) -> io::Result<()> {
         let pid = self.threads[&tid].pid;
         self.path_for_gdb(&*self.executable_of(pid)?, &folder)?;
@@ -99,7 +99,8 @@ impl Kernel {
         self.add_to_sysroot(folder, &real, &real).map(|()| real)
     }
 
-    /// gdb opens the dynamic linker by the path in the program. With that of the real root, it would set breakpoints at wrong places.
+    /// Links `name` in gdb's sysroot to the `real` file. gdb opens the dynamic linker by the path in the program, and
+    /// would set breakpoints in the wrong places if it found the real machine's linker there.
     fn add_to_sysroot(&self, folder: &Path, name: &Path, real: &Path) -> io::Result<()> {
         let mut link = folder.join(SYSROOT);
         link.extend(name.components().filter(|part| matches!(part, Component::Normal(_))));
@@ -110,14 +111,16 @@ impl Kernel {
         std::os::unix::fs::symlink(real, link)
     }
 
-    /// Whether gdb has the current process.
+    /// Whether gdb is attached to the current process.
     pub(super) fn is_debugged(&self) -> bool {
         self.inspection.debugger.as_ref().is_some_and(|debugger| debugger.pid == self.pid())
     }
 
-    /// Serves gdb, if that wants the current thread to stop before its next instruction.
+    /// Stops and serves gdb, if gdb wants the current thread to stop before its next instruction.
     pub(super) fn stop_for_debugger(&mut self) {
-        let (pid, tid, rip) = (self.pid(), self.tid(), self.thread().context.registers.rip);
+        let pid = self.pid();
+        let tid = self.tid();
+        let rip = self.thread().context.registers.rip;
         let Some(debugger) = self.inspection.debugger.as_mut().filter(|it| it.may_stop(pid, tid)) else {
             return;
         };
@@ -125,7 +128,8 @@ impl Kernel {
         for ((address, _), known) in &mut debugger.watchpoints {
             let mut bytes = known.clone();
             if self.memory.peek_into(*address, &mut bytes).is_ok() && bytes != *known {
-                (changed, *known) = (Some(*address), bytes);
+                changed = Some(*address);
+                *known = bytes;
             }
         }
         let cause = match (changed, debugger.stepping.get(&tid)) {
@@ -141,7 +145,8 @@ impl Kernel {
 
     pub(super) fn report_stop(&mut self, cause: Cause) {
         let Some(mut debugger) = self.inspection.debugger.take() else { return };
-        (debugger.stop, debugger.selected) = ((self.tid(), cause), self.tid());
+        debugger.stop = (self.tid(), cause);
+        debugger.selected = self.tid();
         debugger.packets.send(debugger.stop_packet());
         self.serve(debugger);
     }
@@ -173,7 +178,7 @@ impl Kernel {
     }
 }
 
-/// The protocol numbers signals as BSD does.
+/// Converts a signal to gdb's numbering, which follows BSD.
 fn signal_of_gdb(signal: i32) -> i32 {
     const UNKNOWN: i32 = 143;
     match signal {

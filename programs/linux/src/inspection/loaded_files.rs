@@ -1,4 +1,6 @@
-//! The program and the libraries of a process, and where gdb finds their files. Its space must be the current one.
+//! Finds the executable and the libraries that a process has loaded, and the real files from which gdb can read them.
+//!
+//! These functions require the process's address space to be the current one.
 
 use crate::code::Code;
 use crate::kernel::Kernel;
@@ -12,10 +14,10 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::{fs, io};
 
-/// A damaged list may be a circle.
-const MOST_MODULES: usize = 4_096;
+/// A limit on the length of the linker's list, which may be circular if it is damaged.
+const MODULES_MAX: usize = 4_096;
 
-/// An entry in the list of the dynamic linker.
+/// An entry in the dynamic linker's list of loaded files.
 pub(super) struct Module {
     /// The address of its `link_map`.
     pub(super) entry: Address,
@@ -32,17 +34,18 @@ impl Kernel {
         file.ok_or_else(|| io::Error::other("the process has no program in its memory"))
     }
 
-    /// Without the vDSO, which has no sections that gdb could read.
+    /// The process's auxiliary vector, without the vDSO, which has no sections that gdb could read.
     pub(super) fn auxiliary_bytes(&self, pid: Pid) -> Vec<u8> {
         let shown = self.processes[&pid].auxiliary.iter().filter(|[key, _]| *key != libc::AT_SYSINFO_EHDR);
         shown.chain(&[[0; 2]]).flatten().flat_map(|word| word.to_le_bytes()).collect()
     }
 
-    /// The program comes first. Empty for a static one, and before the linker has run.
+    /// The loaded files, starting with the program. The list is empty for a static program, and before the linker has
+    /// run.
     pub(super) fn modules_of(&self, pid: Pid) -> Vec<Module> {
         let read = |entry: Address| Some((entry, self.memory.peek::<[Address; 4]>(entry).ok()?));
         std::iter::successors(self.first_module(pid).and_then(read), |(_, [.., next])| read(*next))
-            .take(MOST_MODULES)
+            .take(MODULES_MAX)
             .map(|(entry, [base, _, dynamic, _])| Module {
                 entry,
                 base,
@@ -54,11 +57,14 @@ impl Kernel {
 
     /// The path by which the program names its dynamic linker, and that file.
     pub(super) fn linker_of(&self, pid: Pid) -> Option<(String, Rc<MappedFile>)> {
-        let path = self.memory.peek_string(self.segment_address(pid, PT_INTERP)?, libc::PATH_MAX as usize);
-        Some((String::from_utf8(path.ok()?).ok()?, self.file_at(self.auxiliary_value(pid, libc::AT_BASE)?)?))
+        let address = self.segment_address(pid, PT_INTERP)?;
+        let path = self.memory.peek_string(address, libc::PATH_MAX as usize).ok()?;
+        let file = self.file_at(self.auxiliary_value(pid, libc::AT_BASE)?)?;
+        Some((String::from_utf8(path).ok()?, file))
     }
 
-    /// Where a thread has the thread-local variables of the module with this `link_map`, which is 0 in a static program.
+    /// The address of a thread's thread-local variables for one module. `entry` is the module's `link_map`, or 0 in a
+    /// static program.
     pub(super) fn local_storage(&self, tid: Pid, entry: Address) -> Option<Address> {
         let thread = self.threads.get(&tid)?;
         let earlier = self.modules_of(thread.pid).into_iter().take_while(|module| module.entry != entry);
@@ -70,20 +76,15 @@ impl Kernel {
         word(table, number * item_size).filter(|block| ![0, u64::MAX].contains(block))
     }
 
-    /// The first instructions of those of these functions that the program has.
+    /// The entry addresses of the named functions, as far as the program contains them.
     pub(super) fn entries_of(&self, pid: Pid, names: &[&str]) -> Option<Vec<Address>> {
         let entry = self.auxiliary_value(pid, libc::AT_ENTRY)?;
         let (start, mapping) = self.memory.mapping_at(entry)?;
         let view = FileView::of(mapping.file.as_ref()?.real.as_fd()).ok()?;
         let code = Code::parse(&view)?;
         let base = entry.wrapping_sub(code.address_of(mapping.offset + entry - start)?);
-        Some(
-            names
-                .iter()
-                .flat_map(|name| code.functions_named(name))
-                .map(|it| base.wrapping_add(it.start))
-                .collect(),
-        )
+        let functions = names.iter().flat_map(|name| code.functions_named(name));
+        Some(functions.map(|function| base.wrapping_add(function.start)).collect())
     }
 
     fn first_module(&self, pid: Pid) -> Option<Address> {
@@ -115,7 +116,8 @@ fn segment(file: &MappedFile, kind: u32) -> Option<ProgramHeader> {
     segments.iter().find(|segment| segment.p_type == kind)
 }
 
-/// The path of a file on the real machine. One that exists only on the host is copied into the folder `copies`.
+/// The path of a file on the real machine. A file that exists only on the host is first copied into the folder
+/// `copies`.
 pub(super) fn real_path(file: &MappedFile, copies: &Path) -> io::Result<PathBuf> {
     if file.is_input {
         return fs::read_link(format!("/proc/self/fd/{}", file.real.as_raw_fd()));

@@ -21,13 +21,13 @@ use libc::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 use seaworthy_wire::inspection::{Activity, Halt, Observed, Order, Purpose, Trigger};
 use std::collections::BTreeMap;
 
-/// The functions in which the stack of a panic is still whole. Newer versions of Rust mangle the name.
+/// The functions at which a panic's stack is still intact. Newer versions of Rust mangle the name.
 const PANIC_FUNCTIONS: [&str; 4] =
     ["rust_panic", "__rustc::rust_panic", "runtime.fatalpanic", "runtime.fatalthrow"];
 
 #[derive(Default)]
 pub(crate) struct Inspection {
-    /// Whether the host has had any order.
+    /// Whether the host has received any inspection order.
     is_on: bool,
     reports_processes: bool,
     pub(crate) reports_logs: bool,
@@ -36,7 +36,7 @@ pub(crate) struct Inspection {
     halts: Vec<Halt>,
     /// The addresses of [`PANIC_FUNCTIONS`] in the processes that halt there.
     panic_entries: BTreeMap<Pid, Vec<Address>>,
-    /// `None` also while it is served.
+    /// The gdb session. It is also `None` while `serve` owns it.
     debugger: Option<Box<Debugger>>,
     /// Whether the simulator waits for the output of an order.
     pub(crate) owes_output: bool,
@@ -62,11 +62,12 @@ impl Kernel {
         }
     }
 
-    /// Halts a process between two steps if that is due, and then answers the order. The halt needs its real process.
+    /// Performs a halt that is due between two steps, and then acknowledges the order. Returns a handover first if the
+    /// halted process lives in another real process.
     pub(crate) fn finish_order(&mut self) -> Option<Handover> {
         let due = self.inspection.halts.iter().enumerate().find_map(|(position, halt)| {
             let Trigger::Now(wanted) = halt.trigger else { return None };
-            let process = self.processes.get(&halt.pid).filter(|_| self.is_meant(halt, halt.pid))?;
+            let process = self.processes.get(&halt.pid).filter(|_| self.applies_to(halt, halt.pid))?;
             let tid = *process.threads.get(&wanted).or(process.threads.first())?;
             let is_loaded = !matches!(self.threads[&tid].preparation, Some(Preparation::Load(_)));
             is_loaded.then_some((position, process.space, tid))
@@ -87,7 +88,7 @@ impl Kernel {
         self.output.push_uncounted("observed", observed);
     }
 
-    /// Comes before the output of each step.
+    /// Reports what was observed in a step. It must be called before the step's output is sent.
     pub(crate) fn inspect_step(&mut self) {
         self.report_activities();
         if self.output.has_ended() {
@@ -101,7 +102,7 @@ impl Kernel {
         }
     }
 
-    /// Runs the code of the current thread. The caller sees nothing of a halt.
+    /// Runs the current thread's code until a trap. Halts are invisible to the caller.
     #[inline]
     pub(crate) fn execute(&mut self, pace: Pace) -> Trap {
         if self.inspection.is_on { self.execute_inspected(pace) } else { self.execute_plainly(pace) }
@@ -145,7 +146,9 @@ impl Kernel {
         if !self.inspection.reports_processes || !self.reports_failures() {
             return;
         }
-        let (pid, thread, number) = (self.pid(), self.tid(), self.thread().context.registers.rax);
+        let pid = self.pid();
+        let thread = self.tid();
+        let number = self.thread().context.registers.rax;
         let program = String::from_utf8_lossy(&self.processes[&pid].program);
         let all = &mut self.inspection.activities;
         let position =
@@ -159,15 +162,11 @@ impl Kernel {
         }
     }
 
-    /// Empty unless the current process is to halt at a panic.
+    /// The addresses of the panic functions, if the current process should halt at a panic.
     fn panic_entries(&mut self) -> Vec<Address> {
         let pid = self.pid();
-        if !self
-            .inspection
-            .halts
-            .iter()
-            .any(|halt| halt.trigger == Trigger::Panic && self.is_meant(halt, pid))
-        {
+        let halts_at_panic = |halt: &Halt| halt.trigger == Trigger::Panic && self.applies_to(halt, pid);
+        if !self.inspection.halts.iter().any(halts_at_panic) {
             return Vec::new();
         }
         if !self.inspection.panic_entries.contains_key(&pid) {
@@ -177,7 +176,7 @@ impl Kernel {
         self.inspection.panic_entries[&pid].clone()
     }
 
-    /// The current process is about to end, and is still whole.
+    /// Called when the current process is about to end, while its memory is still intact.
     pub(crate) fn inspect_end(&mut self, exit: Exit) {
         if !self.inspection.is_on {
             return;
@@ -206,7 +205,7 @@ impl Kernel {
         }
     }
 
-    /// The current process is about to get another program.
+    /// Called when the current process is about to execute another program.
     pub(crate) fn inspect_exec(&mut self) {
         self.inspection.panic_entries.remove(&self.pid());
         if self.is_debugged() {
@@ -217,23 +216,20 @@ impl Kernel {
         }
     }
 
-    fn is_meant(&self, halt: &Halt, pid: Pid) -> bool {
+    fn applies_to(&self, halt: &Halt, pid: Pid) -> bool {
         halt.pid == pid && halt.program == String::from_utf8_lossy(&self.processes[&pid].program)
     }
 
     fn halt_if(&mut self, cause: Cause, is_due: fn(Trigger) -> bool) {
-        while let Some(position) = self
-            .inspection
-            .halts
-            .iter()
-            .position(|halt| is_due(halt.trigger) && self.is_meant(halt, self.pid()))
-        {
+        loop {
+            let is_wanted = |halt: &Halt| is_due(halt.trigger) && self.applies_to(halt, self.pid());
+            let Some(position) = self.inspection.halts.iter().position(is_wanted) else { return };
             let halt = self.inspection.halts.remove(position);
             self.halt(halt.purpose, self.tid(), cause);
         }
     }
 
-    /// The space of the thread must be the current one.
+    /// Starts a gdb session or writes a core. The thread's address space must be the current one.
     fn halt(&mut self, purpose: Purpose, tid: Pid, cause: Cause) {
         match purpose {
             Purpose::Debug(folder) => {

@@ -1,4 +1,5 @@
-//! The packets of gdb's remote protocol, on a socket that neither loses nor damages one.
+//! Sends and receives the packets of gdb's remote protocol. The socket is reliable, so checksums aren't verified and
+//! nothing is resent.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
@@ -16,9 +17,10 @@ impl Packets {
         Self { stream: BufReader::new(stream), acknowledges: true }
     }
 
-    /// `None` if gdb is gone.
+    /// Waits for the next packet. Returns `None` if gdb has disconnected.
     pub(super) fn receive(&mut self) -> Option<String> {
-        let (mut packet, mut checksum) = (Vec::new(), [0; 2]);
+        let mut packet = Vec::new();
+        let mut checksum = [0; 2];
         self.stream.skip_until(b'$').ok()?;
         self.stream.read_until(b'#', &mut packet).ok()?;
         self.stream.read_exact(&mut checksum).ok()?;
@@ -52,7 +54,7 @@ impl Packets {
     }
 }
 
-/// Hexadecimal numbers with commas between them.
+/// Parses exactly `COUNT` comma-separated hexadecimal numbers.
 pub(super) fn numbers<const COUNT: usize>(text: &str) -> Option<[u64; COUNT]> {
     let all: Option<Vec<u64>> = text.split(',').map(|word| u64::from_str_radix(word, 16).ok()).collect();
     all?.try_into().ok()

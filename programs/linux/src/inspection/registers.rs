@@ -1,20 +1,20 @@
-//! The registers of a thread in the layouts of gdb and of a core.
+//! Converts a thread's registers to and from the layouts that gdb's protocol and core files use.
 
 use crate::real::cpu::{Context, Registers};
 use crate::real::floats::Floats;
 use std::ops::Range;
 
-/// The selectors that Linux gives each program.
+// The segment selectors that Linux gives every program.
 const CODE_SEGMENT: u64 = 0x33;
 const STACK_SEGMENT: u64 = 0x2b;
 /// The value of `orig_rax` outside of a system call.
 const NO_CALL: u64 = u64::MAX;
 
-/// Places in the format of `xsave`.
+// Byte ranges in the `xsave` format.
 const MXCSR: Range<usize> = 24..28;
 const X87: Range<usize> = 32..160;
 const XMM: Range<usize> = 160..416;
-/// Places in gdb's packet.
+// Byte ranges in gdb's register packet.
 const FLAGS_OF_GDB: Range<usize> = 136..140;
 const XMM_OF_GDB: Range<usize> = 276..532;
 
@@ -25,9 +25,10 @@ fn in_order_of_gdb(registers: &mut Registers) -> [&mut u64; 17] {
     [rax, rbx, rcx, rdx, rsi, rdi, rbp, rsp, r8, r9, r10, r11, r12, r13, r14, r15, rip]
 }
 
-/// The layout that gdb assumes for x86-64 Linux with SSE.
+/// Encodes the registers in the layout that gdb assumes for x86-64 Linux with SSE.
 pub(super) fn for_gdb(context: &Context) -> Vec<u8> {
-    let (mut registers, floats) = (context.registers, context.floats.to_bytes());
+    let mut registers = context.registers;
+    let floats = context.floats.to_bytes();
     let short = |word: u64| (word as u32).to_le_bytes();
     let mut bytes = in_order_of_gdb(&mut registers).map(|word| word.to_le_bytes()).concat();
     bytes.extend([registers.flags, CODE_SEGMENT, STACK_SEGMENT, 0, 0, 0, 0].map(short).concat());
@@ -40,7 +41,7 @@ pub(super) fn for_gdb(context: &Context) -> Vec<u8> {
     bytes
 }
 
-/// Takes the general registers and those of SSE from that layout.
+/// Sets the general and SSE registers from gdb's layout.
 pub(super) fn set_from_gdb(context: &mut Context, bytes: &[u8]) -> Option<()> {
     let mut floats = context.floats.to_bytes();
     floats[XMM].copy_from_slice(bytes.get(XMM_OF_GDB)?);
@@ -52,7 +53,7 @@ pub(super) fn set_from_gdb(context: &mut Context, bytes: &[u8]) -> Option<()> {
     Some(())
 }
 
-/// Linux's `user_regs_struct`.
+/// Encodes the registers as Linux's `user_regs_struct`.
 pub(super) fn for_core(context: &Context) -> Vec<u64> {
     let Registers { rax, rbx, rcx, rdx, rsi, rdi, rbp, rsp, rip, flags, .. } = context.registers;
     let Registers { r8, r9, r10, r11, r12, r13, r14, r15, .. } = context.registers;

@@ -1,4 +1,4 @@
-//! Answers the requests of gdb while its process stands still.
+//! Answers gdb's remote protocol requests while the debugged process is stopped.
 
 use super::debugger::{Cause, Debugger};
 use super::packets::numbers;
@@ -14,11 +14,11 @@ const FEATURES: &str = "PacketSize=8000;QStartNoAckMode+;swbreak+;vContSupported
                         qXfer:exec-file:read+;qXfer:auxv:read+;qXfer:threads:read+;qXfer:libraries-svr4:read+";
 const TARGET: &str = "<target><architecture>i386:x86-64</architecture><osabi>GNU/Linux</osabi></target>";
 
-/// The bytes of a watchpoint are compared at each trap.
+/// The size limit for a watchpoint, whose bytes are compared at every trap.
 const LARGEST_WATCHPOINT: u64 = 64 << 10;
 
 impl Kernel {
-    /// Returns when the process may go on. If gdb leaves, it goes on without one.
+    /// Answers requests until gdb resumes the process. If gdb disconnects, the process continues without a debugger.
     pub(super) fn serve(&mut self, mut debugger: Box<Debugger>) {
         while let Some(request) = debugger.packets.receive() {
             if let Some(actions) = request.strip_prefix("vCont;") {
@@ -26,7 +26,7 @@ impl Kernel {
                 self.inspection.debugger = Some(debugger);
                 return;
             }
-            // To kill the process would change the run.
+            // Killing the process would change the run, so a kill request only detaches.
             if request.starts_with(['D', 'k']) || request.starts_with("vKill") {
                 return debugger.packets.send("OK");
             }
@@ -38,7 +38,8 @@ impl Kernel {
         }
     }
 
-    /// A signal in an action is ignored: the kernel delivers those of the run by itself.
+    /// Applies the actions of a `vCont` request. Their signals are ignored, because the kernel delivers the run's
+    /// signals itself.
     fn resume(&self, debugger: &mut Debugger, actions: &str) {
         debugger.resumed = Some(BTreeSet::new());
         debugger.stepping.clear();
@@ -55,16 +56,15 @@ impl Kernel {
         }
     }
 
-    /// `None` is an error. An empty answer says that the request is unknown.
+    /// Answers one request. `None` means an error, and an empty answer means that the request is unknown.
     fn answer(&mut self, debugger: &mut Debugger, request: &str) -> Option<String> {
         match request.split_at_checked(1)? {
             ("?", _) => return Some(debugger.stop_packet()),
             ("v", "Cont?") => return Some("vCont;c;C;s;S".into()),
             ("q", query) => return self.query(debugger, query),
             ("g", _) => {
-                return Some(const_hex::encode(registers::for_gdb(
-                    &self.threads[&debugger.selected].context,
-                )));
+                let context = &self.threads[&debugger.selected].context;
+                return Some(const_hex::encode(registers::for_gdb(context)));
             }
             ("m", place) => {
                 let [address, length] = numbers(place)?;
@@ -78,20 +78,20 @@ impl Kernel {
             }
             ("T", id) => _ = self.thread_named(debugger, id)?,
             ("G", bytes) => {
-                // The registers of any other thread hold the arguments of a call that the kernel has yet to carry out.
+                // Only the thread that runs next may be changed. Any other thread's registers hold the arguments of a
+                // pending call.
                 let (tid, cause) = debugger.stop;
                 let runs_next =
                     tid == debugger.selected && !matches!(cause, Cause::BetweenSteps | Cause::End(_));
-                registers::set_from_gdb(
-                    &mut self.threads.get_mut(&tid).filter(|_| runs_next)?.context,
-                    &const_hex::decode(bytes).ok()?,
-                )?;
+                let thread = self.threads.get_mut(&tid).filter(|_| runs_next)?;
+                registers::set_from_gdb(&mut thread.context, &const_hex::decode(bytes).ok()?)?;
             }
             ("M", write) => {
                 let (place, bytes) = write.split_once(':')?;
                 let [address, _] = numbers(place)?;
                 self.memory.poke(address, &const_hex::decode(bytes).ok()?).ok()?;
             }
+            // `Z` inserts and `z` removes. Type 0 is a breakpoint, and type 2 is a write watchpoint.
             (change @ ("Z" | "z"), point) => match (change, numbers(point)?) {
                 ("Z", [0, address, _]) => {
                     let mut byte = [0];
@@ -101,7 +101,9 @@ impl Kernel {
                     debugger.breakpoints.insert(address);
                 }
                 ("Z", [2, address, length]) => {
-                    (length <= LARGEST_WATCHPOINT && self.can_watch(address)).then_some(())?;
+                    if LARGEST_WATCHPOINT < length || !self.can_watch(address) {
+                        return None;
+                    }
                     debugger.watchpoints.insert((address, length), self.bytes_at(address, length)?);
                 }
                 (_, [0, address, _]) => _ = debugger.breakpoints.remove(&address),
@@ -116,7 +118,7 @@ impl Kernel {
     fn query(&self, debugger: &Debugger, query: &str) -> Option<String> {
         Some(match query.split_once(':').unwrap_or((query, "")) {
             ("Supported", _) => FEATURES.into(),
-            // So gdb detaches when it quits.
+            // This answer makes gdb detach when it quits, instead of killing the process.
             ("Attached", _) => "1".into(),
             ("C", _) => format!("QC{:x}", debugger.stop.0),
             ("GetTLSAddr", place) => {
@@ -127,7 +129,7 @@ impl Kernel {
         })
     }
 
-    /// A part of a document, for `OBJECT:read:ANNEX:OFFSET,LENGTH`.
+    /// Answers a `qXfer` request of the form `OBJECT:read:ANNEX:OFFSET,LENGTH` with a part of that object.
     fn transfer(&self, debugger: &Debugger, request: &str) -> Option<Vec<u8>> {
         let Debugger { pid, folder, .. } = debugger;
         let whole = match request.split_once(":read:")?.0 {
@@ -142,6 +144,7 @@ impl Kernel {
         };
         let [offset, length] = numbers(request.rsplit(':').next()?)?;
         let rest = whole.get(offset as usize..)?;
+        // `m` means that more may follow, and `l` marks the last part.
         Some(rest.get(..length as usize).map_or_else(|| [b"l", rest].concat(), |part| [b"m", part].concat()))
     }
 
@@ -160,7 +163,7 @@ impl Kernel {
         let main = modules.next().map(|main| format!(r#" main-lm="{:#x}""#, main.entry)).unwrap_or_default();
         let items = modules.filter_map(|module| {
             let path = escaped(&self.path_for_gdb(&*module.file?, &debugger.folder).ok()?.to_string_lossy());
-            let (entry, base, dynamic) = (module.entry, module.base, module.dynamic);
+            let super::loaded_files::Module { entry, base, dynamic, .. } = module;
             Some(format!(r#"<library name="{path}" lm="{entry:#x}" l_addr="{base:#x}" l_ld="{dynamic:#x}" lmid="0x0"/>"#))
         });
         format!(r#"<library-list-svr4 version="1.0"{main}>{}</library-list-svr4>"#, String::from_iter(items))
@@ -176,7 +179,7 @@ impl Kernel {
     }
 }
 
-/// For an attribute of XML.
+/// Escapes a text for use in an XML attribute.
 fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;").replace(char::is_control, "?")
 }

@@ -1,4 +1,6 @@
-//! Breakpoints and watched pages that exist only while a thread runs. So no call, fork, snapshot or stall ever sees one.
+//! Runs a thread with the debugger's breakpoints and watched pages in place.
+//!
+//! They are in memory only while the thread runs, so no system call, fork, snapshot or stall ever sees them.
 
 use super::Pace;
 use crate::kernel::Kernel;
@@ -20,7 +22,8 @@ pub(super) struct Traps {
 }
 
 impl Kernel {
-    /// `None` if one of `traps` has interrupted the thread. It then stands before the instruction of a breakpoint.
+    /// Runs the current thread. Returns `None` if one of `traps` interrupted it. After a breakpoint, the thread is
+    /// positioned before that instruction.
     pub(super) fn execute_with(&mut self, traps: &Traps, pace: Pace) -> Option<Trap> {
         if pace == Pace::OneInstruction {
             return Some(self.execute_plainly(pace));
@@ -35,9 +38,8 @@ impl Kernel {
         let watched = Vec::from_iter(traps.watched_pages.iter().filter_map(|page| {
             let (_, mapping) = self.memory.mapping_at(*page).filter(|_| self.can_watch(*page))?;
             let range = *page..page + PAGE;
-            pages::protect(&range, mapping.protection & !libc::PROT_WRITE)
-                .ok()
-                .map(|()| (range, mapping.protection))
+            pages::protect(&range, mapping.protection & !libc::PROT_WRITE).ok()?;
+            Some((range, mapping.protection))
         }));
         let trap = self.execute_plainly(pace);
         for (range, protection) in &watched {
@@ -59,12 +61,13 @@ impl Kernel {
         }
     }
 
-    /// The kernel itself changes the protections of all other pages.
+    /// Whether a page is writable and free to be watched. The kernel itself changes the protection of other pages.
     pub(super) fn can_watch(&self, address: Address) -> bool {
         let mapping = self.memory.mapping_at(address);
         mapping.is_some_and(|(_, it)| it.protection & libc::PROT_WRITE != 0 && !it.is_watched())
     }
 
+    /// Runs one instruction without the program noticing. Returns the trap if the instruction caused one.
     fn step_unseen(&mut self) -> Option<Trap> {
         let before = self.thread().context.registers;
         loop {

@@ -1,4 +1,4 @@
-//! Turns attempts that never wait into calls that do.
+//! Builds blocking reads and writes out of attempts that never wait, and applies `O_NONBLOCK` and socket timeouts.
 
 use super::buffers::Buffers;
 use super::description::{Description, limit_wait};
@@ -11,13 +11,13 @@ use crate::outcome::{Errno, Outcome, Result, Stop, Wait};
 #[derive(Clone, Copy)]
 pub(super) enum WaitLimit {
     None,
-    /// Nanoseconds.
+    /// A timeout in nanoseconds.
     Limited(u64),
     Unlimited,
 }
 
 impl WaitLimit {
-    /// `timeout` is that of a socket.
+    /// The limit for a description. `timeout` is the socket's timeout, if it has one.
     pub(super) fn of(description: &Description, timeout: Option<u64>) -> Self {
         match timeout {
             _ if description.has_flag(libc::O_NONBLOCK) => Self::None,
@@ -46,12 +46,13 @@ impl WaitLimit {
 pub(super) struct Transfer<'a> {
     pub(super) description: &'a Description,
     pub(super) wait_limit: WaitLimit,
-    /// Whether a call that may wait goes on until the buffers are used up.
+    /// Whether a blocking call continues until the buffers are used up.
     pub(super) wants_all: bool,
 }
 
 impl Transfer<'_> {
-    /// Returns the number of bytes. The progress of the call is that of its earlier attempts.
+    /// Repeats `step` as needed, and returns the number of bytes transferred. It resumes after the progress that
+    /// earlier attempts of the same call made.
     pub(super) fn run(
         &self,
         kernel: &mut Kernel,
@@ -59,13 +60,13 @@ impl Transfer<'_> {
         mut step: impl FnMut(&mut Kernel, &mut Buffers) -> Result<()>,
     ) -> Outcome {
         buffers.advance(kernel.attempt().progress as usize);
-        let goes_on = self.wants_all && !matches!(self.wait_limit, WaitLimit::None);
+        let continues = self.wants_all && !matches!(self.wait_limit, WaitLimit::None);
         loop {
             let before = buffers.done();
             let result = step(kernel, buffers);
             let done = buffers.done() as u64;
             let stop = match result {
-                Ok(()) if goes_on && before < buffers.done() && buffers.left() > 0 => continue,
+                Ok(()) if continues && before < buffers.done() && buffers.left() > 0 => continue,
                 Ok(()) => return Ok(done),
                 Err(_) if is_error(&result, Errno::AGAIN) => self.wait_limit.wait(kernel, self.description),
                 Err(stop) => stop,

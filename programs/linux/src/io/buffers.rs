@@ -1,4 +1,4 @@
-//! The bytes that one call reads or writes, and how far it has got.
+//! Represents the buffers that one system call reads or writes, and tracks how much of them is done.
 
 use super::errors::require;
 use crate::kernel::Kernel;
@@ -20,11 +20,11 @@ struct Part {
 
 enum Storage {
     Program(Vec<Part>),
-    /// Bytes of a file, on their way to another descriptor.
+    /// The contents of a file that are being copied to another descriptor.
     File(Box<ReadPart>),
 }
 
-/// Reads the bytes at a position, with a length.
+/// A function that reads from the file, given a position and a length.
 type ReadPart = dyn Fn(&mut Kernel, u64, usize) -> Result<Vec<u8>>;
 
 pub(super) struct Buffers {
@@ -39,7 +39,7 @@ impl Buffers {
         Ok(Self::of_parts(vec![Part { address, length }]))
     }
 
-    /// From an array of `iovec`.
+    /// The buffers that an array of `iovec` describes.
     pub(super) fn vector(kernel: &mut Kernel, address: Address, count: usize) -> Result<Self> {
         require(count <= PARTS_MAX, Errno::INVAL)?;
         let parts = kernel.memory.read_array::<Part>(address, count)?;
@@ -47,7 +47,7 @@ impl Buffers {
         Ok(Self::of_parts(parts))
     }
 
-    /// Only for writing.
+    /// Buffers whose bytes come from a file. They can only be the source of a write.
     pub(super) fn of_file(length: usize, read: Box<ReadPart>) -> Self {
         Self { length: length.min(LENGTH_MAX), storage: Storage::File(read), done: 0 }
     }
@@ -99,7 +99,7 @@ impl Buffers {
         }
     }
 
-    /// The last `most` of the first `count` bytes. Reading them does not change the fingerprint.
+    /// The last `most` bytes among the first `count` bytes. Reading them doesn't change the fingerprint.
     pub(super) fn end_of_first(&self, kernel: &Kernel, count: usize, most: usize) -> Result<Vec<u8>> {
         let Storage::Program(parts) = &self.storage else { return Ok(Vec::new()) };
         let mut bytes = vec![0; count.min(most)];
@@ -130,7 +130,8 @@ impl Buffers {
     }
 }
 
-/// Splits the `count` bytes that follow the first `skipped` ones: the address of each piece, and its place among them.
+/// Maps the `count` bytes after the first `skipped` onto `parts`. Yields each piece's address, and its range within the
+/// `count` bytes.
 fn pieces(
     parts: &[Part],
     mut skipped: usize,

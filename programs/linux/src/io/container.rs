@@ -1,7 +1,8 @@
-//! Sets up a host whose whole root is writable: its layers, its user and its mounts.
+//! Sets up the layers, user and mounts of a host whose whole root is writable, like a container's.
 //!
-//! Programs do not see the top directory of its disk. That has `root` with the changes of the root, `mount.N` with those of each
-//! mounted real file or folder, and `volume.NAME` for each volume of its own. A shared volume has such a directory for itself.
+//! Programs don't see the top directory of such a host's disk. It contains `root` for changes to the root, `mount.N`
+//! for changes to each mounted real file or folder, and `volume.NAME` for each private volume. A shared volume has a
+//! top directory of its own.
 
 use super::files::changes::{add_preexisting, new_inode};
 use super::files::inode::{Body, Directory, Inode, MountAccess};
@@ -23,12 +24,12 @@ use seaworthy_wire::inputs::Entry;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-/// The files of `/etc` that cover those of a root of its own.
+/// The generated files in `/etc` that replace the originals even if the host has its own root.
 const NETWORK_FILES: [&[u8]; 4] = [b"hosts", b"hostname", b"resolv.conf", b"mtab"];
 
 /// Finds the layers of the root and of each mount. Call it before the disk is loaded.
 pub(super) fn find_layers(kernel: &mut Kernel, container: &Container, host: &HostStart) -> Result<()> {
-    // Also for an image, so that a saved failure knows its archive.
+    // This lookup is needed for an image too, so that a saved failure records the image's archive.
     let mut root = real_layer(kernel, kernel.machine.root.clone())?;
     if let Some(image) = &container.unpacked {
         kernel.io.layers.image.clone_from(&image.folder);
@@ -53,8 +54,10 @@ fn layer_name(number: u64, mount: &Mount) -> String {
     mount.volume.as_deref().map_or_else(|| format!("mount.{number}"), volume_directory)
 }
 
+/// The real file or folder at `path`, after following symbolic links.
 fn real_layer(kernel: &mut Kernel, mut path: PathBuf) -> Result<LayerFile> {
-    for _ in 0..40 {
+    const LINKS_MAX: usize = 40;
+    for _ in 0..LINKS_MAX {
         match kernel.io.real_files.entry(&path)? {
             Entry::Link(target) => path.set_file_name(target),
             Entry::Missing => break,
@@ -78,7 +81,8 @@ fn top_of_layer(kernel: &mut Kernel, disk: &Rc<Inode>, name: &str) -> Result<Rc<
     layers::store(kernel, &top).map(|()| top)
 }
 
-/// Sets up the user, `/etc` and the mounts. Call it once paths can be resolved. A key that does not fit the root ends the host.
+/// Sets up the user, `/etc` and the mounts. Call it once paths can be resolved. The host ends if the system file's
+/// settings don't fit the root.
 pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStart) -> Result<()> {
     kernel.users.first = Rc::new(Credentials::new([0; 2], Vec::new()));
     let privileges = kernel.users.first.effective;
@@ -89,7 +93,7 @@ pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStar
     let mut privileged = user.clone();
     privileged.effective = privileges;
     kernel.users.first = Rc::new(privileged);
-    // Only an image can give a directory to its user beforehand.
+    // Without an image, the user owns the new directories, because only an image can arrange that beforehand.
     let owner = if container.unpacked.is_some() { [0; 2] } else { user.owner() };
     add_mounts(kernel, container, host, owner)?;
     let own = [("/data", 0o755), ("/tmp", 0o1777)].into_iter().filter(|_| container.unpacked.is_none());
@@ -101,16 +105,19 @@ pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStar
         let result = make_directories(kernel, &path, 0o755, owner);
         blame(kernel, &format!("the image's volume {} cannot be made", path.display()), result)?;
     }
-    (kernel.users.first, kernel.users.home) = (Rc::new(user), container.user.is_some().then_some(home));
+    kernel.users.first = Rc::new(user);
+    kernel.users.home = container.user.is_some().then_some(home);
     Ok(())
 }
 
-/// The credentials and the home directory for a key `user`. An unknown one ends the host.
+/// The credentials and home directory for a value of the `user` key. An unknown user ends the host.
 pub(crate) fn account_of(kernel: &mut Kernel, key: &str) -> Result<(Credentials, String)> {
-    let (users, groups) = (text_at(kernel, "/etc/passwd")?, text_at(kernel, "/etc/group")?);
+    let users = text_at(kernel, "/etc/passwd")?;
+    let groups = text_at(kernel, "/etc/group")?;
     accounts::look_up(key, &users, &groups).map_err(|text| end(kernel, text))
 }
 
+/// Ends the host with the message `what` if `result` is an error number.
 fn blame<T>(kernel: &mut Kernel, what: &str, result: Result<T>) -> Result<T> {
     match result {
         Err(Stop::Error(error)) => Err(end(kernel, format!("{what}: {error}"))),
@@ -123,11 +130,13 @@ fn end(kernel: &mut Kernel, text: String) -> Stop {
     Errno::INVAL.into()
 }
 
+/// Mounts the host's generated files over the root's `/etc`.
 fn cover_etc(kernel: &mut Kernel) -> Result<()> {
     let top = Inode::top_of(&Volume::scratch(ETC_DEVICE));
     etc::add_files(kernel, &top);
     make_directories(kernel, "/etc".as_ref(), 0o755, [0; 2])?;
-    let (made, own) = (find(kernel, top, b"etc", true)?, find(kernel, kernel.io.root(), b"/etc", true)?);
+    let made = find(kernel, top, b"etc", true)?;
+    let own = find(kernel, kernel.io.root(), b"/etc", true)?;
     for (name, file) in made.directory()?.entries.take() {
         if kernel.machine.root == Path::new("/") || NETWORK_FILES.contains(&name.as_slice()) {
             own.attach(&name, &file);
@@ -137,7 +146,7 @@ fn cover_etc(kernel: &mut Kernel) -> Result<()> {
     Ok(())
 }
 
-/// Empty if there is no such file.
+/// Reads a text file. A missing file counts as empty.
 fn text_at(kernel: &mut Kernel, path: &str) -> Result<String> {
     const SIZE_MAX: usize = 16 << 20;
     let Ok(inode) = find(kernel, kernel.io.root(), path.as_bytes(), true) else { return Ok(String::new()) };
@@ -152,7 +161,7 @@ fn text_at(kernel: &mut Kernel, path: &str) -> Result<String> {
 fn add_mounts(kernel: &mut Kernel, container: &Container, host: &HostStart, owner: Owner) -> Result<()> {
     let is_new = host.machine.as_ref().is_none_or(|machine| machine.origins.is_empty());
     let mut tops = Vec::new();
-    // A volume gets the files of the root, and not those of another mount.
+    // Prepare all mounts before attaching any, so that a new volume is filled from the root and not from another mount.
     for (number, mount) in numbered_mounts(container) {
         let shared = host.machine.as_ref().and_then(|machine| machine.volumes.get(mount.volume.as_ref()?));
         let disk = match shared {
@@ -167,8 +176,10 @@ fn add_mounts(kernel: &mut Kernel, container: &Container, host: &HostStart, owne
                 .map_or_else(|| make_directory(kernel, &disk, &name, 0o755, owner), Ok)?;
             let covered = find(kernel, kernel.io.root(), mount.target.as_bytes(), true).ok();
             let is_blank = is_new && top.directory()?.entries.borrow().is_empty();
-            if let Some(covered) =
-                covered.filter(|it| is_blank && it.is_directory() && container.root.is_some())
+            if let Some(covered) = covered
+                && is_blank
+                && covered.is_directory()
+                && container.root.is_some()
             {
                 let owner = container.unpacked.is_none().then_some(owner);
                 disk.volume.as_preexisting(|| fill_volume(kernel, covered, Rc::clone(&top), owner))?;
@@ -258,7 +269,11 @@ fn place_of(kernel: &mut Kernel, path: &Path) -> Result<Place> {
 fn make_directories(kernel: &mut Kernel, path: &Path, mode: u32, owner: Owner) -> Result<()> {
     for path in Vec::from_iter(path.ancestors()).into_iter().rev() {
         let Place { directory, name, inode, .. } = place_of(kernel, path)?;
-        inode.map_or_else(|| make_directory(kernel, &directory, &name, mode, owner), Ok)?.directory()?;
+        let inode = match inode {
+            Some(inode) => inode,
+            None => make_directory(kernel, &directory, &name, mode, owner)?,
+        };
+        inode.directory()?;
     }
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! An open file, which several descriptors and processes can share.
+//! Defines an open file description, which several descriptors and processes can share, and the [`Endpoint`] trait for
+//! open files that aren't regular files.
 
 use super::buffers::Buffers;
 use super::files::changes::new_inode;
@@ -27,10 +28,10 @@ pub(super) struct Description {
     pub(super) signal_receiver: Cell<Pid>,
 }
 
-/// What a description keeps of its file between two reads.
+/// What a description caches between reads.
 pub(super) enum View {
     Nothing,
-    /// Keeps an input open.
+    /// Keeps the real file of an input open.
     Real(#[expect(dead_code, reason = "it is only dropped")] Rc<OwnedFd>),
     Text(Vec<u8>),
     Listing(Vec<ListedName>),
@@ -42,7 +43,7 @@ pub(super) struct ListedName {
     pub(super) kind: u32,
 }
 
-/// An open file without positions: a pipe, a socket, a device, a timer.
+/// An open file that can't seek, such as a pipe, socket, device or timer.
 ///
 /// `read` and `write` never wait. They advance the buffers, or fail with `EAGAIN`.
 pub(super) trait Endpoint: Any {
@@ -58,7 +59,8 @@ pub(super) trait Endpoint: Any {
         READABLE | WRITABLE
     }
 
-    /// `None` if it is always ready. Then epoll refuses it.
+    /// The queue that is woken when readiness changes. It is `None` if the endpoint is always ready, and epoll then
+    /// refuses it.
     fn queue(&self) -> Option<&WaitQueue> {
         None
     }
@@ -69,7 +71,7 @@ pub(super) trait Endpoint: Any {
         false
     }
 
-    /// Adds all that may change its readiness to a wait.
+    /// Makes `wait` end on any event that may change the endpoint's readiness.
     fn add_causes(&self, _: &Kernel, wait: &mut Wait) {
         wait.channels.extend(self.queue().map(|queue| queue.channel));
     }
@@ -112,7 +114,7 @@ impl Description {
         })
     }
 
-    /// For an endpoint that has no kind of file, such as an epoll instance. Of `flags`, it takes `O_NONBLOCK`.
+    /// Opens an endpoint that has no file type, such as an epoll instance. Among `flags`, only `O_NONBLOCK` is used.
     pub(super) fn anonymous(
         kernel: &mut Kernel,
         name: &str,
@@ -154,7 +156,8 @@ impl Description {
             && self.endpoint.as_ref().is_some_and(|endpoint| endpoint.has_withheld(kernel))
     }
 
-    /// Gives up one reference. Whatever keeps a description beyond a call must end with this, or the file is never closed.
+    /// Drops one reference, and closes the file if it was the last. Anything that keeps a description beyond a call
+    /// must release it this way, or the file is never closed.
     pub(super) fn release(self: Rc<Self>, kernel: &mut Kernel) {
         let Some(description) = Rc::into_inner(self) else { return };
         unlock_unless_mapped(kernel, description.id, &description.inode);
@@ -166,7 +169,7 @@ impl Description {
     }
 }
 
-/// Ends the locks of the closed descriptions whose last mapping is gone.
+/// Releases the locks of closed descriptions whose last mapping is gone.
 pub(crate) fn unlock_unmapped(kernel: &mut Kernel) {
     for (description, inode) in std::mem::take(&mut kernel.io.locks.closed) {
         unlock_unless_mapped(kernel, description, &inode);
@@ -191,7 +194,7 @@ pub(super) fn unlock(kernel: &mut Kernel, inode: &Inode, owner: Owner, bytes: st
     }
 }
 
-/// A file in no directory. `label` makes the text of its link in `/proc` from its number.
+/// Creates a file that isn't in any directory. Given its number, `label` returns the text of its link in `/proc`.
 pub(super) fn nameless_inode(
     kernel: &mut Kernel,
     mode: u32,

@@ -1,4 +1,4 @@
-//! What each process has: its descriptors, its current directory and its umask.
+//! Manages each process's table of descriptors, along with its working directory and umask.
 
 use super::description::{Description, unlock};
 use super::errors::require;
@@ -15,7 +15,8 @@ pub(super) struct Table {
     pub(super) slots: Vec<Option<Descriptor>>,
     pub(super) directory: Rc<Inode>,
     pub(super) umask: u32,
-    /// The description on which each waiting thread waits. As on Linux, it stays open if another thread closes the descriptor.
+    /// The description that each blocked thread is waiting on. As on Linux, it stays open if another thread closes the
+    /// descriptor.
     awaited: BTreeMap<Pid, Rc<Description>>,
 }
 
@@ -54,7 +55,7 @@ pub(super) fn table_of(kernel: &mut Kernel, pid: Pid) -> &mut Table {
     kernel.io.tables.get_mut(&pid).expect("a process has descriptors until it ends")
 }
 
-/// Also a description with `O_PATH`, which only stands for the place of a file.
+/// Looks up a descriptor, including one opened with `O_PATH`, which only identifies a file.
 pub(super) fn any_description(kernel: &mut Kernel, fd: i32) -> Result<Rc<Description>> {
     let description = Rc::clone(&table(kernel).get(fd).ok_or(Errno::BADF)?.description);
     kernel.io.has_used_disk |= description.inode.on_disk().is_some();
@@ -62,6 +63,7 @@ pub(super) fn any_description(kernel: &mut Kernel, fd: i32) -> Result<Rc<Descrip
     Ok(description)
 }
 
+/// Looks up a descriptor that can be used for I/O.
 pub(super) fn description(kernel: &mut Kernel, fd: i32) -> Result<Rc<Description>> {
     let description = any_description(kernel, fd)?;
     require(!description.has_flag(libc::O_PATH), Errno::BADF)?;
@@ -77,7 +79,7 @@ pub(super) fn with_description(
     keeping(kernel, |kernel| description(kernel, fd), attempt)
 }
 
-/// Like `with_description`, for a description that the first attempt creates.
+/// Like [`with_description`], but the first attempt obtains the description by calling `first`.
 pub(super) fn keeping(
     kernel: &mut Kernel,
     first: impl FnOnce(&mut Kernel) -> Result<Rc<Description>>,
@@ -98,19 +100,19 @@ pub(super) fn keeping(
     outcome
 }
 
-/// The lowest free number from `lowest` on.
+/// The lowest free descriptor number that is at least `lowest`.
 pub(super) fn free_number(kernel: &mut Kernel, lowest: i32) -> Result<i32> {
     let limit = kernel.descriptor_limit();
     let table = table(kernel);
     let free = (lowest..).find(|fd| table.get(*fd).is_none()).filter(|fd| (*fd as u64) < limit);
-    // No key helps a program that has lowered its own limit.
+    // The mark advises raising the limit in the system file, which doesn't help a program that lowered its own limit.
     if free.is_none() && kernel.machine.descriptor_limit.soft <= limit {
         kernel.output.push("marks", &OUT_OF_DESCRIPTORS);
     }
     Ok(free.ok_or(Errno::MFILE)?)
 }
 
-/// Gives a description the lowest free number. Of `flags`, it takes `O_CLOEXEC`.
+/// Installs a description at the lowest free number. Among `flags`, only `O_CLOEXEC` is used.
 pub(super) fn install(kernel: &mut Kernel, description: Rc<Description>, flags: i32) -> Outcome {
     match free_number(kernel, 0) {
         Ok(fd) => Ok(install_at(kernel, fd, description, flags)),
@@ -142,10 +144,11 @@ pub(super) fn install_pair(
     chosen.map(|_| 0)
 }
 
-/// Closes what had this number, and returns the number.
+/// Installs a description as `fd`, after closing any previous one. Returns `fd`.
 pub(super) fn install_at(kernel: &mut Kernel, fd: i32, description: Rc<Description>, flags: i32) -> u64 {
     close_in(kernel, kernel.pid(), fd);
-    let (slots, index) = (&mut table(kernel).slots, fd as usize);
+    let slots = &mut table(kernel).slots;
+    let index = fd as usize;
     if slots.len() <= index {
         slots.resize(index + 1, None);
     }
@@ -153,7 +156,7 @@ pub(super) fn install_at(kernel: &mut Kernel, fd: i32, description: Rc<Descripti
     fd as u64
 }
 
-/// Returns whether the descriptor was open.
+/// Closes a descriptor of a process, and returns whether it was open.
 pub(super) fn close_in(kernel: &mut Kernel, pid: Pid, fd: i32) -> bool {
     let slot = usize::try_from(fd).ok().and_then(|index| table_of(kernel, pid).slots.get_mut(index));
     let Some(Descriptor { description, .. }) = slot.and_then(Option::take) else { return false };
@@ -187,7 +190,7 @@ pub(crate) fn exit(kernel: &mut Kernel, pid: Pid) {
     }
 }
 
-/// No thread of the process waits any longer.
+/// Closes the descriptors that `closes` selects, and releases everything that the process's threads were waiting on.
 fn close_all(kernel: &mut Kernel, pid: Pid, closes: fn(&Descriptor) -> bool) {
     kernel.io.locks.awaited.remove(&(None, Owner::Process(pid)));
     for description in std::mem::take(&mut table_of(kernel, pid).awaited).into_values() {

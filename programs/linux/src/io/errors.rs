@@ -1,4 +1,4 @@
-//! Checks that end a call with one of Linux's errors.
+//! Provides the checks that fail a system call with one of Linux's error numbers.
 
 use crate::outcome::{Errno, Result, Stop};
 

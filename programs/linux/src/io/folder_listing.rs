@@ -1,10 +1,10 @@
-//! What the driver sees of a folder. That is what a program sees, with its root and its mounts.
+//! Lists a folder for the driver, exactly as a program sees it with its root and mounts.
 
 use super::files::paths::{find, list};
 use crate::kernel::Kernel;
 use std::rc::Rc;
 
-/// A link counts as its target.
+/// The kind of a directory entry. A symbolic link counts as its target.
 pub(crate) enum EntryKind {
     Folder,
     /// A file that some user may execute.
@@ -12,7 +12,7 @@ pub(crate) enum EntryKind {
     Other,
 }
 
-/// The entries in the order of their names; `None` if the absolute path leads to no folder.
+/// The entries sorted by name, or `None` if the absolute `path` isn't a folder.
 pub(crate) fn list_folder(kernel: &mut Kernel, path: &str) -> Option<Vec<(String, EntryKind)>> {
     let folder = find(kernel, kernel.io.root(), path.as_bytes(), true).ok()?;
     let mut entries = Vec::from_iter(list(kernel, &folder).ok()?.into_iter().map(|(name, _)| {

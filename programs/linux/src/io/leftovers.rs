@@ -1,6 +1,6 @@
-//! What a killed program leaves in the memory of its machine: files, and segments of System V.
+//! Preserves what a killed program leaves in its machine's memory: files in `tmpfs`, and System V segments.
 //!
-//! A kill can come between any two calls. So the simulator hears of each change at once, as it does for the disk.
+//! A kill can happen between any two calls, so each change is reported to the simulator at once, as it is for the disk.
 
 use super::files::inode::{Body, Inode};
 use super::files::paths::{Place, find};
@@ -14,10 +14,10 @@ use crate::users::Owner;
 use seaworthy_wire::host::{HostStart, ROOT};
 use std::rc::Rc;
 
-/// Stands for the path of the directory of segments.
+/// The mount name under which the simulator keeps the segments, whose directory has no path.
 const SEGMENTS: &str = "segments";
 
-/// Fills the volumes in memory, and lets them report their changes.
+/// Loads the volumes in memory, and makes them report their changes.
 pub(super) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<()> {
     // A directory without a name counts as removed.
     segments(kernel).names.set(1);
@@ -37,7 +37,7 @@ pub(super) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<()> {
         let files = machine.memory.get(mount).map_or(&[][..], Vec::as_slice);
         disk::load_below(kernel, &top, files)?;
         if 1 < files.len() {
-            kernel.meet(HostFault::Leftovers);
+            kernel.note_fault_effect(HostFault::Leftovers);
         }
     }
     Ok(())
@@ -47,7 +47,7 @@ fn segments(kernel: &Kernel) -> Rc<Inode> {
     Rc::clone(&kernel.io.fixed().segments)
 }
 
-/// A segment of System V that has not been removed.
+/// A System V shared memory segment that hasn't been removed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SegmentFile {
     pub(crate) id: i32,
@@ -92,7 +92,8 @@ impl SegmentFile {
 
     /// The file's name is made from the bytes of the segment's id and key.
     fn place(self, kernel: &Kernel) -> Place {
-        let (directory, name) = (segments(kernel), bytemuck::bytes_of(&[self.id, self.key]).to_vec());
+        let directory = segments(kernel);
+        let name = bytemuck::bytes_of(&[self.id, self.key]).to_vec();
         let inode = directory.directory().ok().and_then(|body| body.entries.borrow().get(&name).cloned());
         Place { directory, name, inode, ends_in_slash: false }
     }

@@ -77,12 +77,12 @@ pub(crate) struct Io {
     last_description: u64,
     /// The most bytes of data in the files of one volume.
     max_data: u64,
-    /// The file of the simulator that has the bytes with which the disk has started.
+    /// The simulator's file that holds the disk's initial contents.
     extent_store: Option<Rc<std::os::fd::OwnedFd>>,
     real_files: RealFiles,
     layers: Layers,
     pub(crate) linker_names: LinkerNames,
-    /// What the mounts of the system file show.
+    /// The top of each mount from the system file.
     mounts: Vec<Rc<Inode>>,
     /// Whether the current call has used a path that may lead to another file next time.
     pub(crate) has_used_changeable_path: bool,
@@ -102,7 +102,7 @@ pub(crate) struct Io {
     withheld: withheld::Withheld,
 }
 
-/// What stays the same while a host runs.
+/// The state that stays the same while a host runs.
 struct Fixed {
     root: Rc<Inode>,
     /// The top directory of the disk. It is `/data`, unless the root is writable.
@@ -111,14 +111,15 @@ struct Fixed {
     first_file: u64,
     /// The volume of pipes, sockets and memfds.
     nameless: Rc<Volume>,
-    /// A directory without a path, which has a file for each segment of System V.
+    /// A directory without a path, which contains a file for each System V segment.
     segments: Rc<Inode>,
-    /// Woken whenever a lock on a file is given up.
+    /// The channel that is woken whenever a file lock is released.
     unlocked: Channel,
 }
 
 impl Io {
-    /// Frees all files, and returns the empty state for the next start. The mappings of a snapshot still have ids of descriptions.
+    /// Frees all files, and returns the empty state for the next start. Description ids keep counting, because a
+    /// snapshot's mappings still refer to old ones.
     pub(crate) fn end(self) -> Self {
         let fixed = self.fixed.iter().flat_map(|fixed| [&fixed.root, &fixed.data, &fixed.segments]);
         fixed.chain(&self.mounts).chain(self.shared_volumes.tops()).cloned().for_each(Inode::dismantle);
@@ -139,9 +140,9 @@ impl Io {
     }
 }
 
-/// Loads the disk, and builds the tree of names.
+/// Loads the disk, and builds the directory tree.
 pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> Result<()> {
-    // Each file with data takes a real descriptor.
+    // Raise the real limit, because each file with data takes a real descriptor.
     let limit = getrlimit(Resource::Nofile).maximum;
     setrlimit(Resource::Nofile, Rlimit { current: limit, maximum: limit })?;
     kernel.io.max_data = start.host.max_data;
@@ -159,7 +160,8 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> 
     let role = commands.roles.iter().find(|role| role.name == start.role);
     let has_install = commands.install.is_some() || role.is_some_and(|role| role.install.is_some());
     // The disk must stay blank until the end of `install`.
-    data.volume.held_calls.replace((writable.is_some() && has_install && start.host.is_blank).then(Vec::new));
+    let holds_calls = writable.is_some() && has_install && start.host.is_blank;
+    data.volume.held_calls.replace(holds_calls.then(Vec::new));
     let top = if writable.is_some() { container::root(kernel, &data)? } else { Rc::clone(&data) };
     kernel.io.fixed = Some(Fixed {
         root: pseudo_files::build(kernel, &top, kernel.boot.seed),
@@ -173,7 +175,7 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> 
     writable.map_or(Ok(()), |container| container::set_up(kernel, container, &start.host))
 }
 
-/// Takes an event of the disk or the network.
+/// Handles a disk or network event from the simulator.
 pub(crate) fn on_event(kernel: &mut Kernel, event: HostEvent) {
     match event {
         HostEvent::Synced { id, failed } => syncs::on_synced(kernel, id, failed),
@@ -197,11 +199,12 @@ pub(crate) fn is_reachable(kernel: &Kernel) -> bool {
     kernel.io.network.is_reachable()
 }
 
-/// A step ends. What mappings have written so far survives a kill.
+/// Sends the pending reports at the end of a step. Everything written through mappings so far then survives a kill.
 pub(crate) fn before_output(kernel: &mut Kernel) {
     report_lookups(kernel);
     let result = report_mapped_writes(kernel);
     shared_volumes::end_step(kernel);
+    // `count` visits every disk, so that each flag is reset.
     if 0 < kernel.io.disks().filter(|disk| disk.has_lacked_space.take()).count() {
         kernel.report(MachineChange::MetFullDisk);
     }
@@ -221,19 +224,21 @@ pub(crate) fn begin_install(kernel: &mut Kernel) {
 
 /// Makes all files of the disk durable at once.
 pub(crate) fn finish_install(kernel: &mut Kernel) {
-    let (data, first_file) = (Rc::clone(&kernel.io.fixed().data), kernel.io.fixed().first_file);
+    let data = Rc::clone(&kernel.io.fixed().data);
+    let first_file = kernel.io.fixed().first_file;
     let result = report_mapped_writes(kernel).and_then(|()| disk::finish_install(kernel, &data, first_file));
     end_if_unsupported(kernel, result);
 }
 
-/// Says where the real files are. It comes before [`start`].
+/// Sets up access to the real files. It must be called before [`start`].
 pub(crate) fn locate_inputs(kernel: &mut Kernel, commands: &Commands) -> Result<()> {
-    (kernel.io.real_files, kernel.io.wanted_in_tmp) = (RealFiles::new(commands)?, Wanted::of(commands));
+    kernel.io.real_files = RealFiles::new(commands)?;
+    kernel.io.wanted_in_tmp = Wanted::of(commands);
     kernel.output.real_folder.clone_from(&commands.folder);
     Ok(())
 }
 
-/// Adds to the output what the host has asked the real machine in this step.
+/// Adds this step's lookups of real files to the output.
 fn report_lookups(kernel: &mut Kernel) {
     for lookup in std::mem::take(&mut kernel.io.real_files.unreported) {
         if let Lookup::SystemFile(path) | Lookup::Listing(path) | Lookup::Content(path) = &lookup {

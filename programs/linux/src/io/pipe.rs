@@ -1,4 +1,4 @@
-//! The buffer of a pipe.
+//! Implements a pipe's buffer, and counts its open readers and writers.
 
 use super::buffers::Buffers;
 use super::errors::require;
@@ -11,7 +11,7 @@ use std::rc::Rc;
 
 const DEFAULT_CAPACITY: usize = 64 << 10;
 
-/// A write of at most so many bytes is never split.
+/// A write of at most this many bytes is never split.
 pub(super) const ATOMIC_SIZE: usize = libc::PIPE_BUF;
 
 pub(super) struct Pipe {
@@ -22,7 +22,7 @@ pub(super) struct Pipe {
     pub(super) queue: WaitQueue,
 }
 
-/// Counts the ends of one side.
+/// Counts either the readers or the writers of a pipe.
 #[derive(Default)]
 pub(super) struct Ends {
     pub(super) open: Cell<u64>,
@@ -40,7 +40,7 @@ impl Pipe {
         })
     }
 
-    /// `ends` is one of its two sides.
+    /// Opens an end. `ends` is this pipe's `readers` or `writers`.
     pub(super) fn open_end(&self, kernel: &mut Kernel, ends: &Ends) {
         ends.open.update(|count| count + 1);
         ends.ever_opened.update(|count| count + 1);

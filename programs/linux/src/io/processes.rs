@@ -1,4 +1,5 @@
-//! What the loader, `mmap` and the driver need of files and descriptors.
+//! The file operations that the loader, `mmap` and the driver need: standard streams for new processes, and files to
+//! execute or map.
 
 use super::calls::opening::open_inode;
 use super::description::{Description, nameless_inode};
@@ -40,7 +41,7 @@ impl DriverPipe {
         Self { inode: pipe_inode(kernel, &pipe), pipe }
     }
 
-    /// As small as Linux allows.
+    /// Creates a pipe with the smallest capacity that Linux allows.
     pub(crate) fn small(kernel: &mut Kernel) -> Self {
         let small = Self::new(kernel);
         small.pipe.capacity.set(ATOMIC_SIZE);
@@ -51,12 +52,12 @@ impl DriverPipe {
         self.pipe.push(kernel, bytes);
     }
 
-    /// The driver writes no more.
+    /// Closes the driver's writing end.
     pub(crate) fn close(self, kernel: &mut Kernel) {
         self.pipe.close_end(kernel, &self.pipe.writers);
     }
 
-    /// The one on which a reader waits, unless it uses epoll.
+    /// The channel on which a reader waits, unless it uses epoll.
     pub(crate) fn channel(&self) -> Channel {
         self.pipe.queue.channel
     }
@@ -66,13 +67,13 @@ impl DriverPipe {
         self.pipe.len() == 0 && self.pipe.queue.has_triggers()
     }
 
-    /// Removes all that processes have written.
+    /// Takes everything that processes have written.
     pub(crate) fn take(&self, kernel: &mut Kernel) -> Vec<u8> {
         self.pipe.take_all(kernel)
     }
 }
 
-/// Gives a process of the driver its first descriptors, and its current directory.
+/// Gives a process that the driver starts its standard streams and working directory.
 pub(crate) fn spawn(kernel: &mut Kernel, pid: Pid, directory: &[u8], stdio: [Stdio; 3]) -> Result<()> {
     let directory = find(kernel, kernel.io.root(), directory, true)?;
     directory.directory()?;
@@ -102,7 +103,8 @@ pub(crate) fn is_program(kernel: &mut Kernel, path: &[u8]) -> bool {
     })
 }
 
-/// The file that a process wants to execute, with the user and the group that it gives. An empty path stands for `at` itself.
+/// Opens the file that a process wants to execute, and returns any user and group that executing it grants. An empty
+/// path means `at` itself.
 pub(crate) fn open_program(
     kernel: &mut Kernel,
     pid: Pid,
@@ -120,10 +122,10 @@ pub(crate) fn open_program(
         if path.is_empty() && at != libc::AT_FDCWD { start } else { find(kernel, start, path, true)? };
     require(inode.kind() == libc::S_IFREG, Errno::ACCESS)?;
     inode.check_access(kernel.credentials(), libc::X_OK)?;
-    Ok((map(kernel, &inode, None, true)?, inode.given_ids()))
+    Ok((map(kernel, &inode, None, true)?, inode.granted_ids()))
 }
 
-/// The file behind a descriptor, for `mmap`. `None` stands for zeros.
+/// The file behind a descriptor, for `mmap`. It is `None` for `/dev/zero`.
 pub(crate) fn file_to_map(
     kernel: &mut Kernel,
     fd: i32,

@@ -1,4 +1,4 @@
-//! Reading and writing a file that has positions.
+//! Reads and writes regular files at a position, including direct and synchronous I/O.
 
 use super::buffers::Buffers;
 use super::description::{Description, View};
@@ -15,7 +15,7 @@ use super::files::watches::notify;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Outcome, Result, Stop};
 
-/// Up to `most` bytes of the file.
+/// Reads up to `most` bytes at `offset`.
 pub(super) fn read_at(
     kernel: &mut Kernel,
     description: &Description,
@@ -38,10 +38,8 @@ pub(super) fn read_at(
 }
 
 fn check_range(buffers: &Buffers, offset: u64) -> Result<()> {
-    require(
-        offset.checked_add(buffers.left() as u64).is_some_and(|end| i64::try_from(end).is_ok()),
-        Errno::INVAL,
-    )
+    let end = offset.checked_add(buffers.left() as u64);
+    require(end.is_some_and(|end| i64::try_from(end).is_ok()), Errno::INVAL)
 }
 
 fn check_alignment(description: &Description, buffers: &Buffers, offset: u64) -> Result<()> {
@@ -61,7 +59,7 @@ fn in_parts(buffers: &mut Buffers, mut step: impl FnMut(&mut Buffers) -> Result<
     }
 }
 
-/// Without a `position`, it uses and advances that of the description.
+/// Reads into the buffers. Without a `position`, it uses and advances the description's offset.
 pub(super) fn read(
     kernel: &mut Kernel,
     description: &Description,
@@ -90,7 +88,7 @@ pub(super) fn read(
     Ok(count)
 }
 
-/// The size that `RLIMIT_FSIZE` allows. Fails if that is less than `needed`.
+/// Returns the file size that `RLIMIT_FSIZE` allows. If that is less than `needed`, it raises `SIGXFSZ` and fails.
 pub(super) fn check_size_limit(kernel: &mut Kernel, needed: u64) -> Result<u64> {
     let limit = kernel.process().limits[libc::RLIMIT_FSIZE as usize].soft;
     if limit < needed {
@@ -100,7 +98,8 @@ pub(super) fn check_size_limit(kernel: &mut Kernel, needed: u64) -> Result<u64> 
     Ok(limit)
 }
 
-/// `flags` can add `O_APPEND`, `O_SYNC` or `O_DSYNC` to those of the description. `on_written` gets the number of bytes before any sync.
+/// Writes the buffers, and then syncs them if the flags ask for it. `flags` can add `O_APPEND`, `O_SYNC` or `O_DSYNC`
+/// to the description's flags. `on_written` is called with the number of bytes before any sync.
 pub(super) fn write(
     kernel: &mut Kernel,
     description: &Description,
@@ -112,7 +111,8 @@ pub(super) fn write(
     if let Some(outcome) = syncs::resume(kernel) {
         return outcome;
     }
-    let (inode, flags) = (&description.inode, flags | description.flags.get());
+    let inode = &description.inode;
+    let flags = flags | description.flags.get();
     if let Body::Text(text) = &inode.body {
         let bytes = buffers.take(kernel, PART_SIZE)?;
         text.write(kernel, &bytes);

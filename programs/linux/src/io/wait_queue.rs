@@ -1,4 +1,4 @@
-//! How a change of a pipe or a socket reaches the threads and the epoll instances that wait for it.
+//! Passes a change in a pipe or socket on to the threads and epoll instances that are waiting for it.
 
 use crate::kernel::Kernel;
 use crate::process::Pid;
@@ -8,7 +8,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::{Rc, Weak};
 
-/// The bits of `poll` and `epoll`, which are the same.
+/// A set of event bits, which are the same for `poll` and `epoll`.
 pub(super) type Events = u32;
 
 pub(super) const READABLE: Events = (libc::EPOLLIN | libc::EPOLLRDNORM) as Events;
@@ -29,7 +29,7 @@ pub(super) struct WaitQueue {
     pub(super) signaled: Cell<Option<Pid>>,
 }
 
-/// Connects a queue with the list of an epoll instance.
+/// Connects a wait queue to the ready list of an epoll instance.
 pub(super) struct Trigger {
     pub(super) key: WatchKey,
     pub(super) interest: Cell<Events>,
@@ -37,10 +37,10 @@ pub(super) struct Trigger {
     list: Rc<ReadyList>,
 }
 
-/// The number of a descriptor, and that of its description.
+/// A descriptor number and the id of its description.
 pub(super) type WatchKey = (i32, u64);
 
-/// The watches of an epoll instance that may be ready, in the order in which that happened.
+/// The watches of an epoll instance that may be ready, in the order in which they were triggered.
 pub(super) struct ReadyList {
     triggers: RefCell<VecDeque<Weak<Trigger>>>,
     pub(super) queue: WaitQueue,
@@ -64,11 +64,8 @@ impl WaitQueue {
             }
         }
         if let Some(pid) = self.signaled.get() {
-            kernel.send_signal(
-                pid,
-                None,
-                SignalInfo::from_process(libc::SIGIO, libc::SI_USER, kernel.driver_pid()),
-            );
+            let signal = SignalInfo::from_process(libc::SIGIO, libc::SI_USER, kernel.driver_pid());
+            kernel.send_signal(pid, None, signal);
         }
     }
 
@@ -76,7 +73,7 @@ impl WaitQueue {
         self.triggers.borrow().iter().any(|trigger| 0 < trigger.strong_count())
     }
 
-    /// The trigger works until it is dropped.
+    /// Adds a trigger, which stays active until it is dropped.
     pub(super) fn add_trigger(&self, key: WatchKey, list: &Rc<ReadyList>) -> Rc<Trigger> {
         let trigger = Rc::new(Trigger {
             key,
@@ -97,7 +94,7 @@ impl Trigger {
         self.list.queue.wake(kernel, READABLE);
     }
 
-    /// Puts it at the end of the list, unless it is there, and wakes nothing.
+    /// Appends the trigger to the ready list unless it is already there, without waking anything.
     pub(super) fn enlist(self: &Rc<Self>) {
         if !self.is_listed.replace(true) {
             self.list.triggers.borrow_mut().push_back(Rc::downgrade(self));
@@ -114,7 +111,7 @@ impl ReadyList {
         self.triggers.borrow().len()
     }
 
-    /// Removes the first entry. `None` also if its watch is gone.
+    /// Removes the first entry. Returns `None` if the list is empty or that entry's watch is gone.
     pub(super) fn pop(&self) -> Option<Rc<Trigger>> {
         let trigger = self.triggers.borrow_mut().pop_front()?.upgrade()?;
         trigger.is_listed.set(false);

@@ -1,7 +1,8 @@
-//! What has arrived during a pause, and reaches the sockets only in the next steps.
+//! Tracks the data that arrived while the host was paused, and that the simulator delivers only over the next steps.
 //!
-//! The simulator hands it over in parts, so that a program reads its connections in any order. On Linux, all of it is there at once.
-//! So a call that would find nothing waits for its part, as if its thread had resumed a little later.
+//! The simulator delivers it in parts, so that a program reads its connections in varying orders. On Linux, all of it
+//! would be available at once. A call that would find nothing therefore waits for its part, as if its thread had
+//! resumed a little later.
 
 use crate::kernel::Kernel;
 use crate::outcome::{Stop, Wait};
@@ -9,8 +10,9 @@ use crate::process::scheduler::Channel;
 
 #[derive(Default)]
 pub(super) struct Withheld {
+    /// The streams that still have withheld data.
     pub(super) streams: Vec<u64>,
-    /// When the pause has ended.
+    /// When the pause ended.
     pub(super) since: u64,
 }
 

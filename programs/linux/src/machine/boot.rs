@@ -1,4 +1,5 @@
-//! What a start of the host takes from its machine: the host faults that the kernel carries out, the uptime and the process ids.
+//! Derives the boot state of a start from its machine: the host faults that the kernel injects, the uptime and the
+//! first process id.
 
 use super::random::Random;
 use crate::kernel::Kernel;
@@ -13,11 +14,11 @@ use std::ops::Range;
 const UPTIME: u64 = 1_000 * SECOND;
 /// The range of initial uptimes with [`HostFault::DistinctHosts`], which extends beyond 2^32 milliseconds.
 const DISTINCT_UPTIMES: Range<u64> = UPTIME..60 * 86_400 * SECOND;
-/// The uptime at which a machine that boots starts its server.
+/// The range of uptimes at which a rebooted machine starts its server.
 const BOOT_TIMES: Range<u64> = 5 * SECOND..30 * SECOND;
 
 const FIRST_PID: Pid = 100;
-/// The ids that a real machine has reached when it starts its server.
+/// The range of process ids that a real machine has reached when it starts its server.
 const DISTINCT_FIRST_PIDS: Range<u64> = 300..20_000;
 
 /// The host faults that concern the machine, as described in `docs/faults.md`.
@@ -31,7 +32,7 @@ pub(crate) enum HostFault {
     CoarseFileTimes,
     ReusedInodes,
     ContainerDns,
-    /// The start does not list it. The simulator sends an event after each pause instead.
+    /// This fault isn't listed in `start`. The simulator sends an event after each pause instead.
     InterruptedCalls,
 }
 
@@ -58,23 +59,26 @@ impl HostFault {
 #[derive(Debug)]
 pub(crate) struct Boot {
     faults: Vec<&'static str>,
+    /// The faults that have already been reported as having had an effect.
     met: Vec<HostFault>,
-    /// Whether the simulator keeps the machine. The host of a client never starts again.
+    /// Whether the simulator keeps the machine's state for later starts. A client's host never starts again.
     is_kept: bool,
-    /// Gives `boot_id`.
+    /// The seed for `boot_id`.
     pub(crate) seed: u64,
-    /// Gives the order of the names in a directory.
+    /// The seed for the order of directory entries.
     pub(crate) listing_seed: u64,
-    /// What the monotonic clock adds to the time of the run. It wraps round for a machine that has booted during the run.
+    /// What the monotonic clock adds to the run's time. It wraps around for a machine that booted during the run.
     pub(crate) monotonic_base: u64,
-    /// The first process gets the next id.
+    /// The id before the one that the first process gets.
     pub(crate) last_pid: Pid,
 }
 
 impl Boot {
     pub(crate) fn new(start: &Start) -> Self {
-        let (machine, has) = (start.host.machine.as_ref(), |fault: HostFault| fault.is_in(start));
-        let (is_real, is_distinct) = (has(HostFault::RealMachine), has(HostFault::DistinctHosts));
+        let machine = start.host.machine.as_ref();
+        let has = |fault: HostFault| fault.is_in(start);
+        let is_real = has(HostFault::RealMachine);
+        let is_distinct = has(HostFault::DistinctHosts);
         let machine_seed = machine.map_or(start.seed, |machine| machine.seed);
         let seed = machine.filter(|_| is_real).map_or(start.seed, |machine| machine.boot_seed);
         let draw = |seed, stream, range: Range<u64>| {
@@ -106,24 +110,24 @@ impl Boot {
         self.faults.contains(&fault.name())
     }
 
-    /// Whether a later start can find what this fault keeps.
+    /// Whether the run has this fault, and there can be a later start that sees the state it preserves.
     pub(crate) fn keeps(&self, fault: HostFault) -> bool {
         self.is_kept && self.has(fault)
     }
 }
 
 impl Kernel {
-    /// Reports the faults that each program of this start meets.
+    /// Reports the faults that affect every program of this start.
     pub(crate) fn meet_faults_of_start(&mut self, start: &Start) {
-        self.meet(HostFault::RealMachine);
-        self.meet(HostFault::DistinctHosts);
+        self.note_fault_effect(HostFault::RealMachine);
+        self.note_fault_effect(HostFault::DistinctHosts);
         if start.host.machine.as_ref().is_some_and(|machine| machine.rebooted_at.is_some()) {
-            self.meet(HostFault::UptimeReset);
+            self.note_fault_effect(HostFault::UptimeReset);
         }
     }
 
     /// Tells the simulator that a fault has had an effect, if the run has that fault.
-    pub(crate) fn meet(&mut self, fault: HostFault) {
+    pub(crate) fn note_fault_effect(&mut self, fault: HostFault) {
         if self.boot.has(fault) && !self.boot.met.contains(&fault) {
             self.boot.met.push(fault);
             self.report_fault(fault);

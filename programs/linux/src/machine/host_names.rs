@@ -1,4 +1,4 @@
-//! The names and the addresses of all hosts of a run.
+//! Assigns each host of a run its names and its address, for `/etc/hosts` and the name server.
 
 use super::boot::HostFault;
 use crate::simulator::protocol::Start;
@@ -12,13 +12,13 @@ use std::net::Ipv4Addr;
 /// How many clients have a name on each host.
 const NAMED_CLIENTS: u64 = 32;
 
-/// Where Docker has its name server, which the configuration of a proxy often names.
+/// The address of Docker's name server, which proxy configurations often hard-code.
 const NAME_SERVER: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 11);
 
-/// After the name of a project, it makes that of its network.
+/// Docker Compose appends this to a project's name to name its network.
 const NETWORK_SUFFIX: &str = "_default";
 
-/// The most bytes between two dots of a name in DNS.
+/// The maximum length of one label of a DNS name.
 const LABEL_MAX: usize = 63;
 
 pub(crate) const LOCALHOST: &str = "localhost";
@@ -28,24 +28,25 @@ pub(crate) struct HostNames {
     hosts: BTreeMap<u64, NamedHost>,
     /// The `address` of each role that has one.
     chosen_addresses: Vec<Ipv4Addr>,
-    /// The name of an application in lower case; `None` in any other file.
+    /// An application's project name in lowercase. It is `None` for any other kind of system file.
     project: Option<String>,
     /// Whether the run has [`HostFault::ContainerDns`].
     has_container_dns: bool,
     /// The addresses that the name server still has to put first in an answer.
     preferred: Vec<Ipv4Addr>,
-    /// `None` in a file without roles.
+    /// The name server's address, or `None` if the system file has no roles.
     pub(crate) name_server: Option<Ipv4Addr>,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct NamedHost {
     pub(crate) address: Ipv4Addr,
-    /// The first is the one that it has for itself.
+    /// The host's names, starting with its own hostname.
     pub(crate) names: Vec<String>,
     /// The Docker Compose names, such as `shop-web-1`, which only the name server knows.
     container_names: Vec<String>,
-    /// Such as `n1`, unless a role has taken it. Docker has no such name, so it resolves even while the node is absent.
+    /// The default name, such as `n1`, unless a role has taken it. Docker has no such name, so it resolves even while
+    /// the node is absent.
     usual_name: Option<String>,
     /// The answer to a reverse lookup.
     pub(crate) name_of_address: String,
@@ -54,34 +55,30 @@ pub(crate) struct NamedHost {
 }
 
 impl NamedHost {
-    /// Whether the name server has a record for this one of its names.
+    /// Whether the name server currently has a record for `name`, which is one of this host's names.
     pub(crate) fn resolves_as(&self, name: &str) -> bool {
         !self.is_absent || self.usual_name.as_deref() == Some(name)
     }
 }
 
 impl HostNames {
-    /// As the host that starts sees them.
+    /// The names and addresses as the starting host sees them.
     pub(crate) fn new(commands: &Commands, start: &Start) -> Self {
-        let (nodes, own, has_container_dns) =
-            (&start.nodes, start.node, HostFault::ContainerDns.is_in(start));
+        let nodes = &start.nodes;
+        let has_container_dns = HostFault::ContainerDns.is_in(start);
         let chosen = |host: u64| chosen_names(commands, nodes, host);
-        let (taken, operator) =
-            (Vec::from_iter(nodes.iter().copied().flat_map(chosen)), HostId::OPERATOR.number());
+        let taken = Vec::from_iter(nodes.iter().copied().flat_map(chosen));
+        let operator = HostId::OPERATOR.number();
         let chosen_addresses = Vec::from_iter(commands.roles.iter().filter_map(|role| role.service.address));
         let project = commands.is_application().then(|| commands.project.to_ascii_lowercase());
         let named = |host: u64| {
             let service = commands.role_of_host(host).map(|role| &role.service);
-            // A service may be named `n1` or `operator`, and yet be another host.
+            // A service may be named `n1` or `operator` even though it is a different host.
             let usual =
                 Some(usual_name(host)).filter(|name| !taken.iter().any(|it| it.eq_ignore_ascii_case(name)));
             let mut names = Vec::new();
-            for name in service
-                .and_then(|it| it.hostname.clone())
-                .into_iter()
-                .chain(usual.clone())
-                .chain(chosen(host))
-            {
+            let hostname = service.and_then(|it| it.hostname.clone());
+            for name in hostname.into_iter().chain(usual.clone()).chain(chosen(host)) {
                 if !names.contains(&name) && name != LOCALHOST {
                     names.push(name);
                 }
@@ -96,12 +93,11 @@ impl HostNames {
                 .filter(|name| name.split('.').all(|label| (1..=LABEL_MAX).contains(&label.len())))
                 .or_else(|| names.first().cloned())?;
             let is_absent = start.host.absent.contains(&host_with_number(host));
-            Some((
-                host,
-                NamedHost { address, names, container_names, usual_name: usual, name_of_address, is_absent },
-            ))
+            let named =
+                NamedHost { address, names, container_names, usual_name: usual, name_of_address, is_absent };
+            Some((host, named))
         };
-        let hosts = nodes.iter().copied().chain(operator..=own.max(operator + NAMED_CLIENTS));
+        let hosts = nodes.iter().copied().chain(operator..=start.node.max(operator + NAMED_CLIENTS));
         Self {
             hosts: hosts.filter_map(named).filter(|(_, host)| !host.names.is_empty()).collect(),
             chosen_addresses,
@@ -158,16 +154,23 @@ impl HostNames {
         self.project.is_some()
     }
 
-    /// The lines of `/etc/hosts` on the host `own`. They lack the names that the replicas of a service share, because the file would
-    /// give each lookup the same order. With [`HostFault::ContainerDns`], they lack all other nodes, as in a container.
+    /// The text of `/etc/hosts` on the host `own`.
+    ///
+    /// It omits the names that a service's replicas share, because the file would return them in the same order every
+    /// time. With [`HostFault::ContainerDns`], it omits all other nodes, as in a container.
     pub(crate) fn hosts_file(&self, own: u64) -> String {
         let own_name = self.name_of(own);
         let line = |(number, host): (&u64, &NamedHost)| {
-            let is_listed = |name: &&str| match *name == own_name {
-                _ if !self.needs_name_server() => true,
-                true => *number == own,
-                false if self.has_container_dns => HostId::OPERATOR.number() <= *number,
-                false => self.hosts_named(name).count() == 1,
+            let is_listed = |name: &&str| {
+                if !self.needs_name_server() {
+                    true
+                } else if *name == own_name {
+                    *number == own
+                } else if self.has_container_dns {
+                    HostId::OPERATOR.number() <= *number
+                } else {
+                    self.hosts_named(name).count() == 1
+                }
             };
             let names = Vec::from_iter(host.names.iter().map(String::as_str).filter(is_listed));
             (!names.is_empty()).then(|| format!("{} {}\n", host.address, names.join(" ")))
@@ -189,7 +192,8 @@ fn chosen_names(commands: &Commands, nodes: &[u64], host: u64) -> Vec<String> {
         .collect()
 }
 
-/// An alias counts too, because it is the name of the service if no role can have that.
+/// The Docker Compose names of a host. Aliases count too, because an alias holds the service's name when that isn't a
+/// valid role name.
 fn container_names(commands: &Commands, nodes: &[u64], host: u64, project: &str) -> Vec<String> {
     let Some(role) = commands.role_of_host(host) else { return Vec::new() };
     let number = place_in_role(commands, nodes, host, role).0 + 1;
@@ -200,7 +204,7 @@ fn container_names(commands: &Commands, nodes: &[u64], host: u64, project: &str)
         .collect()
 }
 
-/// The position of a host among the nodes of its role, from 0, and the number of those.
+/// A host's zero-based position among the nodes of its role, and the number of those nodes.
 fn place_in_role(commands: &Commands, nodes: &[u64], host: u64, role: &Role) -> (u64, u64) {
     let peers =
         nodes.iter().filter(|node| commands.role_of_host(**node).is_some_and(|it| it.name == role.name));

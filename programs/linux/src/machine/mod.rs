@@ -15,16 +15,16 @@ use host_names::HostNames;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
-/// The id of the user, and of the group, unless the system file or an image names others.
+/// The default user and group id, unless the system file or an image names others.
 pub(crate) const USER: u32 = 1000;
 /// The bytes of memory that the machine claims to have.
 pub(crate) const MEMORY_SIZE: u64 = 4 << 30;
 /// The version of Linux that the machine claims to run.
 pub(crate) const RELEASE: &str = "5.10.0";
 
-/// In July 2030, which is later than the dates of installed files.
+/// The default date, in July 2030, which is later than the timestamps of installed files.
 const DATE: u64 = 1_911_000_000 * SECOND;
-/// Some programs close each possible descriptor before they start another, so a high soft limit is slow.
+/// The soft limit is modest because some programs close every possible descriptor before they start another program.
 const DESCRIPTOR_LIMIT: Limit = Limit { soft: 4096, hard: 65_536 };
 
 /// The number of the operator's host. Nodes are below it, and clients above.
@@ -32,15 +32,15 @@ pub(crate) const OPERATOR: u64 = 100;
 
 #[derive(Debug)]
 pub(crate) struct Machine {
-    /// Node 3 is 3, client 3 is 103, and the operator is 100.
+    /// This host's number. For example, node 3 is 3, client 3 is 103, and the operator is 100.
     pub(crate) host: u64,
     pub(crate) nodes: Vec<u64>,
     pub(crate) names: HostNames,
-    /// From 1 to 64.
+    /// The number of processors, from 1 to 64.
     pub(crate) processors: u32,
     /// The real folder that programs see as `/`.
     pub(crate) root: PathBuf,
-    /// Whether all of it can be changed, and its files have several owners.
+    /// Whether the whole root can be changed, in which case its files can have different owners.
     pub(crate) has_writable_root: bool,
     /// The wall clock at the beginning of a run.
     pub(crate) date: u64,
@@ -89,7 +89,9 @@ pub(crate) fn uname(kernel: &mut Kernel, address: Address) -> Outcome {
 }
 
 pub(crate) fn sysinfo(kernel: &mut Kernel, address: Address) -> Outcome {
-    let (uptime, free, threads) = (kernel.clock.uptime() / SECOND, MEMORY_SIZE / 4 * 3, kernel.threads.len());
+    let uptime = kernel.clock.uptime() / SECOND;
+    let free = MEMORY_SIZE / 4 * 3;
+    let threads = kernel.threads.len();
     // The zeros are the load, shared memory, buffers, swap and high memory. The last word is the unit of the sizes.
     kernel
         .memory
@@ -107,7 +109,7 @@ pub(crate) fn getrandom(kernel: &mut Kernel, buffer: Address, count: usize, flag
     Ok(bytes.len() as u64)
 }
 
-/// One thread runs at a time, so each barrier holds already.
+/// Only one thread runs at a time, so every memory barrier already holds.
 pub(crate) fn membarrier(_: &mut Kernel, command: i32, flags: u32) -> Outcome {
     const COMMANDS: i32 = 0x7f;
     match command {

@@ -1,6 +1,6 @@
-//! Seeded random numbers, and the hash of a run.
+//! Provides the host's seeded random number generator, and the fingerprint that reveals when two runs diverge.
 
-/// SplitMix64.
+/// A SplitMix64 generator.
 #[derive(Debug)]
 pub(crate) struct Random(u64);
 
@@ -30,7 +30,7 @@ impl Random {
     }
 }
 
-/// A hash of all that the programs have asked for and got, in order.
+/// A running hash of everything that the programs requested and received, in order.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Fingerprint(pub(crate) u64);
 

@@ -1,21 +1,22 @@
-//! The path at which programs see the folder of the system file. It is the same for each checkout.
+//! Defines the fixed path at which programs see the system file's folder, so that runs are the same in every checkout.
 //!
-//! Programs remove `..` from the text of a path, so each folder above it needs a name too.
+//! Programs resolve `..` by editing the text of a path, so each ancestor folder needs a fixed name too.
 
 use std::path::Path;
 
 pub(crate) const TOP: &str = "/_seaworthy";
 /// The name of each folder below [`TOP`].
 pub(crate) const STEP: &str = "_";
-/// How often `..` leads to the real folder above.
+/// How many levels of `..` lead to the real ancestor folders.
 pub(crate) const LEVELS: usize = 12;
 
-/// Whether a host has a folder in memory at this path, through which programs of the real machine show.
+/// Whether `path` is one of the host's temporary folders, which are in memory but show programs from the real machine.
 pub(crate) fn is_tmp(path: &Path) -> bool {
     path == "/tmp" || path == "/var/tmp"
 }
 
-/// Where commands start. A system file that lies directly in `/tmp` can write to its folder, which therefore keeps its path.
+/// The path at which commands start. If the system file is directly in `/tmp`, the folder keeps its real path, because
+/// commands can write to it there.
 pub(crate) fn path_of(real: &Path, root: &Path) -> String {
     if is_tmp(real) && root == "/" {
         real.display().to_string()
@@ -24,7 +25,7 @@ pub(crate) fn path_of(real: &Path, root: &Path) -> String {
     }
 }
 
-/// Appends JSON with text for people, in which each shown path becomes the real one.
+/// Appends JSON that contains text for people, replacing each shown path with the real one.
 pub(crate) fn append_with_real_paths(line: &mut Vec<u8>, mut json: &[u8], real: &Path) {
     let ends_name =
         |rest: &&[u8]| rest.first().is_none_or(|next| !next.is_ascii_alphanumeric() && *next != b'_');

@@ -1,8 +1,11 @@
-//! Breakpoints in the code of files, which a program cannot see.
+//! Sets breakpoints in file-backed code without the program being able to see them.
 //!
-//! A *closed* page of code has its own bytes, and is not executable. So the kernel hears when a thread gets there, and
-//! only then *opens* it, with or without breakpoints. A page with breakpoints is execute-only if the processor has protection
-//! keys, so that a read traps too. Before a program changes a mapping, its pages become ordinary again.
+//! A *closed* code page has its original bytes but isn't executable, so the kernel gets a fault when a thread reaches
+//! it. Only then does the kernel *open* the page, with or without breakpoints. Closed and open pages are both called
+//! *guarded*.
+//!
+//! If the processor has protection keys, a page with breakpoints is execute-only, so that reading it traps too. Before
+//! a program changes a mapping, its pages become ordinary again.
 
 use super::{Address, MappedFile, Mapping, Memory, PAGE};
 use crate::real::pages;
@@ -22,11 +25,11 @@ pub(super) struct Breakpoints {
     guarded: RangeSet<Address>,
     /// The number of guarded pages when code was last added.
     page_count: u64,
-    /// By their page: the breakpoints, and the bytes that they have replaced.
+    /// The open pages, each with the addresses of its breakpoints and the bytes that they replaced.
     open: BTreeMap<Address, Vec<(Address, u8)>>,
     /// Whether some code may not be guarded.
     has_new_code: bool,
-    /// The pages are closed for the firings up to this number.
+    /// The number of the last stall firing for which the pages were closed.
     last_firing: u64,
 }
 
@@ -36,9 +39,10 @@ pub(crate) struct CodePage {
     pub(crate) file: Rc<MappedFile>,
     /// The page's offset in the file.
     pub(crate) offset: u64,
-    /// The number of pages in its mapping, and in all code of the address space.
-    pub(crate) of_mapping: u64,
-    pub(crate) of_space: u64,
+    /// The number of pages in its mapping.
+    pub(crate) mapping_pages: u64,
+    /// The number of code pages in the whole address space.
+    pub(crate) space_pages: u64,
 }
 
 impl Memory {
@@ -68,20 +72,22 @@ impl Memory {
         *has_new_code = false;
     }
 
-    /// The guarded page that has this address.
+    /// The guarded page that contains this address.
     pub(crate) fn code_page(&self, address: Address) -> Option<CodePage> {
         let Breakpoints { guarded, page_count, .. } = &self.space().layout.breakpoints;
         let (start, mapping) = guarded.get(&address).and_then(|_| self.mapping_at(address))?;
-        let (address, of_mapping) = (address - address % PAGE, (mapping.end - start) / PAGE);
-        let (file, offset) = (mapping.file.clone()?, mapping.offset + address - start);
-        Some(CodePage { address, file, offset, of_mapping, of_space: *page_count })
+        let address = address - address % PAGE;
+        let mapping_pages = (mapping.end - start) / PAGE;
+        let file = mapping.file.clone()?;
+        let offset = mapping.offset + address - start;
+        Some(CodePage { address, file, offset, mapping_pages, space_pages: *page_count })
     }
 
     pub(crate) fn open_pages(&self) -> impl Iterator<Item = CodePage> {
         self.space().layout.breakpoints.open.keys().filter_map(|page| self.code_page(*page))
     }
 
-    /// `None` if the page is not open.
+    /// The addresses of a page's breakpoints, or `None` if the page isn't open.
     pub(crate) fn breakpoints_in(&self, page: Address) -> Option<impl Iterator<Item = Address>> {
         Some(self.space().layout.breakpoints.open.get(&page)?.iter().map(|(address, _)| *address))
     }
@@ -127,7 +133,8 @@ impl Breakpoints {
         }
     }
 
-    /// Repairs the real protections of these pages, after they have got that of their mapping.
+    /// Restores the real protections of the guarded pages in `range`, after they were reset to their mapping's
+    /// protection.
     pub(super) fn protect_again(&self, range: &Range<Address>) {
         self.guarded_in(range).into_iter().for_each(|part| protect(part, PROT_READ));
         for (page, replaced) in self.open.range(range.clone()) {
@@ -135,11 +142,13 @@ impl Breakpoints {
         }
     }
 
-    /// Puts them into a real process whose code may have none.
+    /// Writes all breakpoints into a real process whose code may not contain them yet.
     pub(super) fn set_again(&self) {
         for (page, replaced) in self.open.iter().filter(|(_, replaced)| !replaced.is_empty()) {
             protect(*page..page + PAGE, PROT_READ | PROT_WRITE);
-            replaced.iter().for_each(|(address, _)| _ = pages::write(*address, &[INT3]));
+            for (address, _) in replaced {
+                pages::write(*address, &[INT3]);
+            }
         }
         self.protect_again(&pages::MAPPABLE[0]);
     }
@@ -151,15 +160,17 @@ impl Breakpoints {
             .collect()
     }
 
-    /// The caller must then set the protection of the page.
+    /// Removes a page's breakpoints. The caller must then set the page's protection.
     fn remove_from(&mut self, page: Address) {
         if let Some(replaced) = self.open.remove(&page).filter(|replaced| !replaced.is_empty()) {
             protect(page..page + PAGE, PROT_READ | PROT_WRITE);
-            replaced.into_iter().for_each(|(address, byte)| _ = pages::write(address, &[byte]));
+            for (address, byte) in replaced {
+                pages::write(address, &[byte]);
+            }
         }
     }
 
-    /// Like [`pages::read`], but gives the bytes that breakpoints have replaced.
+    /// Like [`pages::read`], but shows the original bytes in place of breakpoints.
     pub(super) fn read(&self, start: Address, bytes: &mut [u8]) -> usize {
         let range = start - start % PAGE..start.saturating_add(bytes.len() as u64);
         let changed = self.open.range(range).filter(|(_, replaced)| !replaced.is_empty());

@@ -1,7 +1,9 @@
-//! The used pages that a space shares with others since a fork, for a host with a memory limit.
+//! Tracks the used pages that an address space shares with others after a fork, so that a memory limit counts them
+//! once.
 //!
-//! Linux copies such a page at its first write. The real page table can't show that in the same way in each run, because a
-//! checkpoint shares and copies real pages too. So a page counts as copied once its bytes differ from those that it had at the fork.
+//! Linux copies such a page on its first write. The real page table can't show that reproducibly, because checkpoints
+//! also share and copy real pages. Instead, a page counts as copied once its bytes differ from what they were at the
+//! fork.
 
 use super::{Address, PAGE};
 use crate::real::pages;
@@ -11,7 +13,7 @@ use std::ops::Range;
 use std::rc::Rc;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// A space that keeps running compares its pages again after so many nanoseconds.
+/// A space that keeps running compares its pages again after this many nanoseconds.
 const COMPARISON_INTERVAL: u64 = 1_000_000_000;
 
 #[derive(Clone, Debug, Default)]
@@ -25,7 +27,7 @@ pub(super) struct ForkedPages {
 
 #[derive(Debug)]
 struct ForkedPage {
-    /// `None` if the page could not be read.
+    /// The hash of the page at the fork, or `None` if it couldn't be read.
     hash: Option<u64>,
     count: Rc<Cell<u64>>,
 }
@@ -35,13 +37,13 @@ impl ForkedPages {
         self.pages.len() as u64 * PAGE
     }
 
-    /// The bytes of all these spaces, in which each page counts once.
+    /// The total size of these spaces' shared pages, counting each page once.
     pub(super) fn bytes_of_all<'a>(spaces: impl Iterator<Item = &'a Self>) -> u64 {
         let counts = BTreeMap::from_iter(spaces.map(|it| (Rc::as_ptr(&it.count), it.count.get())));
         counts.values().sum::<u64>() * PAGE
     }
 
-    /// The current space is about to be copied, with these used pages.
+    /// Records the `used` pages as shared, just before the current space is copied.
     pub(super) fn share(&mut self, used: impl Iterator<Item = Address>) {
         self.compare();
         for address in used {
@@ -53,7 +55,8 @@ impl ForkedPages {
         self.calls_since_fork = 0;
     }
 
-    /// Counts a system call at the time `now`. A comparison reads all shared pages, so it is due less and less often after a fork.
+    /// Counts a system call, and returns whether to compare the pages now. A comparison reads all shared pages, so they
+    /// become rarer after a fork.
     pub(super) fn is_comparison_due(&mut self, now: u64) -> bool {
         self.calls_since_fork += 1;
         let is_due = self.calls_since_fork.is_power_of_two() || self.next_comparison <= now;

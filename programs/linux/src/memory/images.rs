@@ -1,7 +1,8 @@
-//! The address spaces of a checkpoint of the host.
+//! Captures and restores the address spaces for a checkpoint of the host.
 //!
-//! Real processes cannot be forked together, because they share their descriptors. So only the one with the largest space is
-//! forked. Each other space leaves an image in the heap, from which a new real process builds it when it is first needed.
+//! Real processes can't be forked together, because they share their descriptors, so only the one with the largest
+//! space is forked. Every other space leaves an image in the heap, from which a new real process rebuilds it when it is
+//! first needed.
 
 use super::map::Mapping;
 use super::reuse::SpareZeros;
@@ -17,7 +18,7 @@ use std::os::unix::fs::FileExt;
 
 /// A search for written pages in a larger space would take longer than most starts.
 const LARGEST_SEARCH: u64 = 64 << 30;
-/// The pages about which Linux is asked at once.
+/// How many entries of the page table are read at once.
 const PAGES_PER_READ: u64 = 8 << 10;
 
 /// The private pages that differ from their files, or from zeros.
@@ -26,7 +27,7 @@ pub(crate) type Image = BTreeMap<Address, Box<[u8]>>;
 impl Memory {
     /// The spaces that must be [imaged](Self::take_image) for a checkpoint, each in its turn. The last one is forked.
     ///
-    /// `None` if no checkpoint would behave like the original.
+    /// Returns `None` if a checkpoint wouldn't behave like the original, or would take too long.
     pub(crate) fn spaces_to_checkpoint(&self) -> Option<Vec<SpaceId>> {
         let held = self.spaces.iter().filter(|(id, space)| {
             !matches!(space.holder, Holder::Nothing(_)) && (0 < space.users || **id == self.first)
@@ -51,7 +52,8 @@ impl Memory {
         parts: impl Iterator<Item = (Range<Address>, &'a Mapping)>,
         most: usize,
     ) -> Result<Image, Errno> {
-        let (table, mut image) = (PageTable::open()?, Image::new());
+        let table = PageTable::open()?;
+        let mut image = Image::new();
         for (range, mapping) in parts.filter(|(_, mapping)| !mapping.is_shared) {
             let written = table.written_pages(&range)?;
             if most < image.len() + written.len() {
@@ -79,12 +81,14 @@ impl Memory {
         Ok(image)
     }
 
-    /// The pages in a private mapping of the current space that may differ from their file, or from zeros. `None` if Linux does not say.
+    /// The pages in a private mapping of the current space that may differ from their file, or from zeros. Returns
+    /// `None` if Linux doesn't expose the page table.
     pub(crate) fn written_pages(&self, range: &Range<Address>) -> Option<Vec<Address>> {
         PageTable::open().ok()?.written_pages(range).ok()
     }
 
-    /// In the one real process of a new checkpoint, with the images of [`spaces_to_checkpoint`](Self::spaces_to_checkpoint).
+    /// Sets up the spaces in a new checkpoint's only real process, from the images of
+    /// [`spaces_to_checkpoint`](Self::spaces_to_checkpoint).
     pub(crate) fn begin_checkpoint(&mut self, mut images: BTreeMap<SpaceId, Image>) {
         self.first = self.current;
         // Remains may have mappings of the original's files.
@@ -103,14 +107,15 @@ impl Memory {
                     space.layout.breakpoints.protect_again(&range);
                 }
             } else if !matches!(space.holder, Holder::Nothing(_)) {
-                (space.holder, space.remains, space.spare) =
-                    (Holder::Nothing(image), None, SpareZeros::default());
+                space.holder = Holder::Nothing(image);
+                space.remains = None;
+                space.spare = SpareZeros::default();
             }
         }
     }
 }
 
-/// A file with a word for each page of this real process.
+/// `/proc/self/pagemap`, which has one word for each page of this real process.
 pub(super) struct PageTable(File);
 
 impl PageTable {
@@ -127,14 +132,15 @@ impl PageTable {
         self.pages_with(range, Self::PRESENT | Self::SWAPPED)
     }
 
-    /// Leaves out the page of zeros, and the pages that another real process has too.
+    /// The pages that only this process maps, which excludes the shared zero page.
     pub(super) fn exclusive_pages(&self, range: &Range<Address>) -> Result<Vec<Address>, Errno> {
         self.pages_with(range, Self::EXCLUSIVE | Self::SWAPPED)
     }
 
     /// The pages that have any of these bits, and belong to no file.
     fn pages_with(&self, range: &Range<Address>, bits: u64) -> Result<Vec<Address>, Errno> {
-        let (mut written, end) = (Vec::new(), range.end / PAGE);
+        let end = range.end / PAGE;
+        let mut written = Vec::new();
         for first in (range.start / PAGE..end).step_by(PAGES_PER_READ as usize) {
             let mut words = vec![0_u64; (end - first).min(PAGES_PER_READ) as usize];
             self.0.read_exact_at(bytemuck::cast_slice_mut(&mut words), first * 8).map_err(|_| Errno::IO)?;

@@ -1,7 +1,8 @@
-//! The key `memory_limit`. It counts no more than a cgroup would, so it never kills a server that fits into its container.
+//! Enforces the `memory_limit` key. It counts no more than a cgroup would, so it never kills a server that fits in its
+//! container.
 //!
-//! The count has the [used pages](super::usage) of the server's processes, in which a page that a fork has
-//! [shared](super::forked_pages) counts once, and the files in memory.
+//! The count includes the [used pages](super::usage) of the server's processes and the files in memory. A page that is
+//! [shared](super::forked_pages) after a fork counts once.
 
 use super::SpaceId;
 use crate::kernel::Kernel;
@@ -11,7 +12,7 @@ use seaworthy_wire::commands::memory_size;
 use std::collections::BTreeMap;
 
 impl Kernel {
-    /// Comes before the first program.
+    /// Starts tracking memory use if the node has a limit. It must be called before the first program.
     pub(crate) fn prepare_memory_limit(&mut self) {
         if self.machine.memory_limit.is_some() && !self.memory.track_usage() {
             let need = "`memory_limit`, on a machine without `/proc/self/pagemap`";
@@ -23,7 +24,7 @@ impl Kernel {
     pub(crate) fn enforce_memory_limit(&mut self) {
         let Some(limit) = self.machine.memory_limit else { return };
         let now = self.clock.now();
-        // Copies matter only if the limit would not hold a copy of each page.
+        // Finding the copied pages matters only if the limit would be exceeded with every page copied.
         if self.memory.space_mut().layout.used.forked.is_comparison_due(now)
             && self.exceeds(limit, Self::bytes_if_all_copied)
         {
@@ -50,19 +51,20 @@ impl Kernel {
         self.measure(Self::bytes_of_processes)
     }
 
-    /// The real machine decides only whether a measurement is worth its time.
-    fn exceeds(&mut self, limit: u64, of_processes: fn(&Self) -> u64) -> bool {
-        let known = of_processes(self) + self.io.files_in_memory.most_bytes();
+    /// Whether the use exceeds `limit`. The estimate that depends on the real machine only decides whether an exact
+    /// measurement is needed.
+    fn exceeds(&mut self, limit: u64, count_processes: fn(&Self) -> u64) -> bool {
+        let known = count_processes(self) + self.io.files_in_memory.most_bytes();
         let unknown = self.memory.most_unfound_bytes().saturating_add(self.memory.unmeasured_bytes);
-        limit < known.saturating_add(unknown) && limit < self.measure(of_processes)
+        limit < known.saturating_add(unknown) && limit < self.measure(count_processes)
     }
 
-    /// Adds the files in memory to what `of_processes` counts.
-    fn measure(&mut self, of_processes: fn(&Self) -> u64) -> u64 {
+    /// Adds the files in memory to what `count_processes` counts.
+    fn measure(&mut self, count_processes: fn(&Self) -> u64) -> u64 {
         self.memory.find_used_pages();
         self.memory.free_removed_segments();
         self.memory.unmeasured_bytes = 0;
-        of_processes(self) + self.io.files_in_memory.measure()
+        count_processes(self) + self.io.files_in_memory.measure()
     }
 
     fn bytes_of_processes(&self) -> u64 {
@@ -73,7 +75,7 @@ impl Kernel {
         self.server_spaces().into_keys().map(|space| self.memory.used_bytes(space)).sum()
     }
 
-    /// Each with its first process. A process that is about to die has given its memory back.
+    /// The server's address spaces, each with its first process. A dying process counts as having released its memory.
     fn server_spaces(&self) -> BTreeMap<SpaceId, Pid> {
         let mut spaces = BTreeMap::new();
         for (pid, process) in self.processes.iter() {

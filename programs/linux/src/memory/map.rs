@@ -1,4 +1,5 @@
-//! What is mapped where in one address space. The kernel chooses all addresses from this, so Linux's choices do not matter.
+//! Records what is mapped where in one address space. The kernel chooses all addresses from this map, so the real
+//! Linux's choices don't affect a run.
 
 use super::Address;
 use seaworthy_wire::blocks::ProgramId;
@@ -10,11 +11,11 @@ use std::rc::Rc;
 /// A file that can be mapped or executed.
 #[derive(Clone, Debug)]
 pub(crate) struct MappedFile {
-    /// A file of the real machine, or one in its memory.
+    /// The real descriptor, which is an input file or a memfd.
     pub(crate) real: Rc<OwnedFd>,
-    /// As the program sees it, without symbolic links.
+    /// The path as the program sees it, with symbolic links resolved.
     pub(crate) path: Vec<u8>,
-    /// Unique on the host.
+    /// An inode id that is unique on the host.
     pub(crate) inode: u64,
     /// Whether this is a file on the real machine, which never changes.
     pub(crate) is_input: bool,
@@ -24,7 +25,7 @@ pub(crate) struct MappedFile {
     pub(crate) description: Option<u64>,
     /// Whether the description prevents shared mappings from becoming writable.
     pub(crate) is_read_only: bool,
-    /// What is really mapped in its place, if a sweep observes its blocks.
+    /// The copy that is really mapped instead, if a sweep measures the program's coverage.
     pub(crate) marked: Option<MarkedCopy>,
 }
 
@@ -35,16 +36,16 @@ pub(crate) struct MarkedCopy {
     pub(crate) program: ProgramId,
 }
 
-/// Consecutive pages that are alike.
+/// Consecutive pages with the same protection and backing.
 #[derive(Clone, Debug)]
 pub(crate) struct Mapping {
     pub(crate) end: Address,
-    /// As the program has asked for it.
+    /// The protection that the program asked for.
     pub(crate) protection: i32,
     /// A shared mapping always has a file.
     pub(crate) is_shared: bool,
     pub(crate) file: Option<Rc<MappedFile>>,
-    /// The place of the first page in the file.
+    /// The file offset of the first page.
     pub(crate) offset: u64,
 }
 
@@ -66,7 +67,7 @@ impl Mapping {
         self.is_shared && self.file.as_ref().is_some_and(|file| file.watches_writes)
     }
 
-    /// The first write to a watched page must trap.
+    /// The protection to give the real pages. A watched page is read-only, so that its first write traps.
     pub(crate) fn real_protection(&self) -> i32 {
         if self.is_watched() && self.protection & libc::PROT_WRITE != 0 {
             self.protection & !libc::PROT_WRITE | libc::PROT_READ
@@ -89,7 +90,7 @@ impl Mapping {
     }
 }
 
-/// Mappings by their starts. They do not overlap, and neighbours that are alike are one.
+/// Mappings by start address. They never overlap, and compatible neighbours are merged.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Map(BTreeMap<Address, Mapping>);
 
@@ -107,7 +108,7 @@ impl Map {
         (address < mapping.end).then_some((*start, mapping))
     }
 
-    /// The mappings that overlap `range`, whole.
+    /// The mappings that overlap `range`, without clipping them to it.
     pub(crate) fn within(
         &self,
         range: &Range<Address>,
@@ -127,7 +128,7 @@ impl Map {
         end.is_some_and(|end| range.end <= end)
     }
 
-    /// The first gap in `area` that has `length` bytes from a multiple of `alignment` on.
+    /// The first address in `area` that is a multiple of `alignment` and has `length` free bytes.
     pub(crate) fn find_gap(&self, area: Range<Address>, length: u64, alignment: u64) -> Option<Address> {
         let mut start = area.start.next_multiple_of(alignment);
         for (next, mapping) in self.within(&area) {
@@ -139,7 +140,7 @@ impl Map {
         (start + length <= area.end).then_some(start)
     }
 
-    /// Replaces what is there.
+    /// Adds a mapping, replacing whatever it overlaps.
     pub(crate) fn insert(&mut self, start: Address, mapping: Mapping) {
         let end = mapping.end;
         self.remove(&(start..end));
@@ -148,7 +149,7 @@ impl Map {
         self.merge_at(end);
     }
 
-    /// Returns the removed parts.
+    /// Removes a range, and returns the parts of the mappings that were in it.
     pub(crate) fn remove(&mut self, range: &Range<Address>) -> Vec<(Address, Mapping)> {
         self.split_at(range.start);
         self.split_at(range.end);

@@ -1,4 +1,5 @@
-//! The calls that change an address space.
+//! Implements the system calls that change an address space: `brk`, `mmap`, `munmap`, `mprotect`, `mremap` and
+//! `madvise`.
 
 use super::map::Mapping;
 use super::spaces::{HEAP_START, refused};
@@ -27,7 +28,7 @@ pub(super) fn pages_from(address: Address, length: u64) -> Result<Range<Address>
     Ok(address..address.checked_add(whole(length)?).ok_or(Errno::NOMEM)?)
 }
 
-/// Fails unless `RLIMIT_AS` allows so many more bytes.
+/// Fails unless `RLIMIT_AS` allows `growth` more bytes.
 fn check_address_limit(kernel: &Kernel, growth: u64) -> Result<()> {
     let limit = kernel.process().limits[libc::RLIMIT_AS as usize].soft;
     let exceeds = limit != libc::RLIM_INFINITY
@@ -44,7 +45,8 @@ pub(crate) fn brk(kernel: &mut Kernel, address: Address) -> Outcome {
         return Ok(current);
     }
     let memory = &mut kernel.memory;
-    let (old, new) = (whole(current)?, whole(address)?);
+    let old = whole(current)?;
+    let new = whole(address)?;
     if new <= old {
         memory.unmap(new..old)?;
     } else if memory.space().layout.map.is_free(&(old..new)) {
@@ -91,7 +93,7 @@ pub(crate) fn mmap(
     let replaced = kernel.memory.space().layout.map.within(&(start..start + length));
     let replaced: u64 = replaced.map(|(first, old)| old.end.min(start + length) - first.max(start)).sum();
     check_address_limit(kernel, length - replaced)?;
-    // Linux would refuse it, but the defaults of a program may be meant for a larger machine.
+    // Linux would refuse this allocation, but allow it, because a program's defaults may be meant for a larger machine.
     if MEMORY_SIZE < length
         && file.is_none()
         && protection & PROT_WRITE != 0
@@ -108,15 +110,13 @@ pub(crate) fn mmap(
         kernel.io.files_in_memory.on_anonymous_mapping(&zeros);
         file = Some(zeros);
     }
-    kernel.map(
-        start,
-        Mapping { end: start + length, protection: protection & PROTECTIONS, is_shared, file, offset },
-    )?;
+    let protection = protection & PROTECTIONS;
+    kernel.map(start, Mapping { end: start + length, protection, is_shared, file, offset })?;
     io::unlock_unmapped(kernel);
     Ok(start)
 }
 
-/// The address for a new mapping.
+/// Chooses the address for a new mapping.
 pub(super) fn place(memory: &mut Memory, hint: Address, length: u64, flags: i32) -> Result<Address> {
     if flags & (libc::MAP_FIXED | libc::MAP_FIXED_NOREPLACE) != 0 {
         let range = pages_from(hint, length)?;
@@ -172,15 +172,18 @@ pub(crate) fn mremap(
     flags: i32,
     new_address: Address,
 ) -> Outcome {
-    let (may_move, is_fixed) = (flags & libc::MREMAP_MAYMOVE != 0, flags & libc::MREMAP_FIXED != 0);
+    let may_move = flags & libc::MREMAP_MAYMOVE != 0;
+    let is_fixed = flags & libc::MREMAP_FIXED != 0;
     if flags & !(libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) != 0 || is_fixed && !may_move || new_length == 0 {
         return Err(Errno::INVAL.into());
     }
     check_address_limit(kernel, new_length.saturating_sub(length))?;
     let memory = &mut kernel.memory;
-    let (old, new_length) = (pages_from(address, length)?, whole(new_length)?);
+    let old = pages_from(address, length)?;
+    let new_length = whole(new_length)?;
     let (start, mapping) = memory.mapping_at(address).ok_or(Errno::FAULT)?;
-    let (mapping, in_place) = (mapping.after(address - start), address..address + new_length);
+    let mapping = mapping.after(address - start);
+    let in_place = address..address + new_length;
     if old.is_empty() {
         return Err(if mapping.is_shared {
             unsupported("a second view of a mapping")
@@ -218,15 +221,16 @@ fn move_mapping(
     memory.find_used_pages_in(&old);
     memory.space_mut().layout.breakpoints.release(&old);
     memory.space_mut().layout.breakpoints.before_change(&new, mapping.protection);
-    [&old, &new].into_iter().for_each(|range| memory.space_mut().spare.forget(range));
+    memory.space_mut().spare.forget(&old);
+    memory.space_mut().spare.forget(&new);
     if start == old.start {
         // Spare zeros may be in the way.
         pages::unmap(&(old.end..new.end))?;
     }
-    // Linux moves only what is one mapping to it, and the written pages of a watched file are not.
+    // Linux moves only a single real mapping, and a watched file's written pages split theirs, so rejoin them.
     pages::protect(&old, mapping.real_protection())?;
     match pages::remap(&old, &new, mapping.protection) {
-        // Nor is one that was put together from the remains of another program.
+        // A mapping that was assembled from another program's remains is split too, so copy its pages instead.
         Err(Errno::FAULT) => {
             let image = memory.image_of([(old.clone(), &mapping)].into_iter(), usize::MAX)?;
             let moved = image.into_iter().map(|(page, bytes)| (page - old.start + start, bytes)).collect();
@@ -248,7 +252,7 @@ pub(crate) fn madvise(kernel: &mut Kernel, address: Address, length: u64, advice
     let range = pages_from(address, length).map_err(|_| Errno::INVAL)?;
     let map = &kernel.memory.space().layout.map;
     let real_advice = match advice {
-        // When Linux would free the pages depends on the real machine.
+        // Free the pages at once for `MADV_FREE` too, because Linux's timing would depend on the real machine.
         libc::MADV_DONTNEED | libc::MADV_FREE => Some(libc::MADV_DONTNEED),
         libc::MADV_REMOVE if map.within(&range).any(|(_, mapping)| mapping.is_watched()) => {
             return Err(Errno::OPNOTSUPP.into());
@@ -279,7 +283,7 @@ pub(crate) fn mlock(kernel: &mut Kernel, address: Address, length: u64) -> Outco
     if kernel.memory.space().layout.map.covers(&range) { Ok(0) } else { Err(Errno::NOMEM.into()) }
 }
 
-/// All pages are in memory.
+/// Reports every page as resident.
 pub(crate) fn mincore(kernel: &mut Kernel, address: Address, length: u64, vector: Address) -> Outcome {
     let range = pages_from(address, length)?;
     if !kernel.memory.space().layout.map.covers(&range) {

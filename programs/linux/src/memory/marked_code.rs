@@ -1,7 +1,7 @@
-//! The breakpoints that come with the [marked copy](super::MarkedCopy) of a program.
+//! Handles the coverage breakpoints that are built into a program's [marked copy](super::MarkedCopy).
 //!
-//! The sweep may remove one from that file at any moment. So nothing lists them: a breakpoint is one of these if the program itself has
-//! another byte there. One of a stall may lie on top of it.
+//! The sweep may remove a breakpoint from that file at any moment, so the kernel keeps no list of them. A breakpoint is
+//! a mark if the original program has a different byte there. A stall's breakpoint may be set on top of a mark.
 
 use super::breakpoints::{INT3, protect};
 use super::{Address, Memory, PAGE};
@@ -11,16 +11,20 @@ use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
 use seaworthy_wire::blocks::{Block, ProgramId};
 
 impl Memory {
-    /// Removes the breakpoint at which a thread has trapped from the current space, if it marks a block.
+    /// If the breakpoint at `address` marks a block, removes it from the current space and returns the block.
     pub(crate) fn unmark(&mut self, address: Address) -> Option<(ProgramId, Block)> {
         let (start, mapping) = self.mapping_at(address)?;
         let file = mapping.file.as_ref()?;
-        let (program, offset) = (file.marked.as_ref()?.program, mapping.offset + address - start);
-        let (page, mut own) = (address - address % PAGE..address - address % PAGE + PAGE, [INT3; 2]);
+        let program = file.marked.as_ref()?.program;
+        let offset = mapping.offset + address - start;
+        let page_start = address - address % PAGE;
+        let page = page_start..page_start + PAGE;
+        // Read the original byte, and the one before it.
+        let mut own = [INT3; 2];
         rustix::io::pread(&file.real, &mut own, offset.checked_sub(1)?).ok()?;
-        if is_trap_of_program(own)
-            || self.breakpoints_in(page.start).is_some_and(|mut all| all.any(|it| it == address))
-        {
+        let is_stall_site =
+            || self.breakpoints_in(page.start).is_some_and(|mut all| all.any(|it| it == address));
+        if is_trap_of_program(own) || is_stall_site() {
             return None;
         }
         protect(page.clone(), PROT_READ | PROT_WRITE);
@@ -36,7 +40,7 @@ impl Memory {
         files.any(|file| file.marked.is_some())
     }
 
-    /// Gives bytes that were read at `address` the values that they have in the program itself.
+    /// Replaces any marks among the `bytes` that were read at `address` with the program's original bytes.
     pub(super) fn hide_marks(&self, address: Address, bytes: &mut [u8]) {
         if memchr::memchr(INT3, bytes).is_none() {
             return;
@@ -47,14 +51,16 @@ impl Memory {
             let Some(file) = mapping.file.as_ref().filter(|file| is_code && file.marked.is_some()) else {
                 continue;
             };
-            let (first, end) = (start.max(range.start), mapping.end.min(range.end));
+            let first = start.max(range.start);
+            let end = mapping.end.min(range.end);
             let read = &mut bytes[(first - address) as usize..(end - address) as usize];
             let mut own = read.to_vec();
             if rustix::io::pread(&file.real, &mut own[..], mapping.offset + first - start).is_ok() {
-                read.iter_mut()
-                    .zip(own)
-                    .filter(|(byte, _)| **byte == INT3)
-                    .for_each(|(byte, own)| *byte = own);
+                for (byte, original) in read.iter_mut().zip(own) {
+                    if *byte == INT3 {
+                        *byte = original;
+                    }
+                }
             }
         }
     }

@@ -29,7 +29,7 @@ use spaces::Space;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// A place in a program's memory.
+/// An address in a program's memory.
 pub(crate) type Address = u64;
 
 pub(crate) const PAGE: u64 = 4096;
@@ -43,7 +43,7 @@ pub(crate) enum WordId {
 
 /// All address spaces of a host. Reads and writes go to the current one, and fail with `EFAULT` as on Linux.
 pub(crate) struct Memory {
-    /// All bytes that calls read or write go into it.
+    /// The run's fingerprint, which includes all bytes that system calls read or write.
     pub(crate) fingerprint: Fingerprint,
     spaces: BTreeMap<SpaceId, Space>,
     /// The space of the real process that has the turn.
@@ -51,21 +51,21 @@ pub(crate) struct Memory {
     /// The space of the real process that never exits.
     first: SpaceId,
     last_space: SpaceId,
-    /// The last number that a change of a mapping or a family has got.
+    /// The last number that was given to a mapping change or to a family.
     last_change: u64,
     /// Copies of the current space whose real processes do not exist yet.
     unforked: Vec<SpaceId>,
     /// The pages of watched files that were written, by inode and offset.
     written: BTreeMap<(u64, u64), Rc<MappedFile>>,
-    /// How often `written` was taken.
+    /// How many times `written` has been taken.
     generation: u64,
     segments: Segments,
     anonymous_files: u64,
     /// Whether any space has mapped a [`MarkedCopy`].
     pub(crate) has_marked_code: bool,
-    /// Whether the spaces keep their [used pages](usage).
+    /// Whether the spaces track their [used pages](usage).
     tracks_usage: bool,
-    /// The bytes of the page faults that searches have seen since the files in memory were measured. This depends on the real machine.
+    /// The size of the pages faulted in since the files in memory were last measured. It depends on the real machine.
     unmeasured_bytes: u64,
 }
 
@@ -76,7 +76,7 @@ impl Memory {
         Ok(value)
     }
 
-    /// `None` for the address 0.
+    /// Like `read`, but returns `None` for a null pointer.
     pub(crate) fn read_optional<T: Pod>(&mut self, address: Address) -> Result<Option<T>> {
         (address != 0).then(|| self.read(address)).transpose()
     }
@@ -102,7 +102,7 @@ impl Memory {
         Ok(())
     }
 
-    /// The bytes before a zero. With `limit` or more of them, it fails with `ENAMETOOLONG`.
+    /// Reads a null-terminated string. It fails with `ENAMETOOLONG` if the string has `limit` bytes or more.
     pub(crate) fn read_string(&mut self, address: Address, limit: usize) -> Result<Vec<u8>> {
         let string = self.peek_string(address, limit)?;
         self.fingerprint.add_bytes(&string);
@@ -113,7 +113,7 @@ impl Memory {
         self.read_string(address, libc::PATH_MAX as usize)
     }
 
-    /// Reads without a trace in the fingerprint.
+    /// Reads without affecting the fingerprint.
     pub(crate) fn peek_into(&self, address: Address, bytes: &mut [u8]) -> Result<()> {
         let count = self.space().layout.breakpoints.read(address, bytes);
         if self.has_marked_code {
@@ -131,7 +131,8 @@ impl Memory {
     pub(crate) fn peek_string(&self, address: Address, limit: usize) -> Result<Vec<u8>> {
         let mut string = Vec::new();
         while string.len() < limit {
-            let (start, mut piece) = (address.saturating_add(string.len() as u64), [0; 256]);
+            let start = address.saturating_add(string.len() as u64);
+            let mut piece = [0; 256];
             // No piece crosses the end of a page, because the next one may be unmapped.
             let piece = &mut piece[start as usize % 256..];
             self.peek_into(start, piece)?;
@@ -148,7 +149,7 @@ impl Memory {
         self.write_bytes(address, bytemuck::bytes_of(value))
     }
 
-    /// Does nothing for the address 0.
+    /// Like `write`, but does nothing for a null pointer.
     pub(crate) fn write_optional<T: Pod>(&mut self, address: Address, value: &T) -> Result<()> {
         if address == 0 { Ok(()) } else { self.write(address, value) }
     }
@@ -158,7 +159,7 @@ impl Memory {
         self.poke(address, bytes)
     }
 
-    /// Writes without a trace in the fingerprint.
+    /// Writes without affecting the fingerprint.
     pub(crate) fn poke(&mut self, address: Address, bytes: &[u8]) -> Result<()> {
         let mut done = pages::write(address, bytes);
         while done < bytes.len() {

@@ -6,7 +6,7 @@ use super::{Image, Memory};
 use crate::real::turns::Handover;
 
 impl Memory {
-    /// Does the part of one real process, and hands over to the next. `None` once all are done.
+    /// Ends the current real process's programs, and hands over to the next process. Returns `None` once all are done.
     ///
     /// Only the remains of the `kept` families stay.
     pub(crate) fn end_programs(&mut self, kept: &[Family]) -> Option<Handover> {
@@ -37,6 +37,8 @@ impl Memory {
             space.users = 1;
             self.leave_space();
         }
-        self.space_mut().remains.iter_mut().for_each(Remains::unmap_files_of_node);
+        if let Some(remains) = &mut self.space_mut().remains {
+            remains.unmap_files_of_node();
+        }
     }
 }

@@ -1,7 +1,7 @@
-//! A real process keeps the memory of a program that has ended, and turns it into that of the next one of its [`Family`].
+//! Keeps an ended program's memory in its real process, and reuses it for the next program of the same [`Family`].
 //!
-//! Copying a page costs a tenth of a page fault, and code that stays mapped has no faults at all. A program cannot tell whether
-//! its memory was made in this way, so the choices here may depend on the real machine.
+//! Copying a page costs a tenth as much as a page fault, and code that stays mapped causes no faults at all. A program
+//! can't tell whether its memory was reused, so the choices here may depend on the real machine.
 
 use super::images::PageTable;
 use super::map::Mapping;
@@ -14,15 +14,16 @@ use rustix::io::Errno;
 use std::ops::Range;
 use std::os::fd::AsFd;
 
-/// A search for the written pages among more bytes would cost more than it saves.
-const MOST_WRITABLE: u64 = 512 << 20;
-/// The most written pages in all remains of a host, and in a space that is copied in place of a fork.
-const MOST_KEPT_PAGES: usize = 16 << 10;
-const MOST_COPIED_PAGES: usize = 2 << 10;
+/// With more writable bytes than this, searching for the written pages would cost more than it saves.
+const WRITABLE_BYTES_MAX: u64 = 512 << 20;
+/// The limit on written pages in all of a host's remains together.
+const KEPT_PAGES_MAX: usize = 16 << 10;
+/// The limit on written pages in a space that is copied instead of forked.
+const COPIED_PAGES_MAX: usize = 2 << 10;
 
 const ALLOWED: &str = "the real machine has allowed the same mapping before";
 
-/// The spaces that descend from one loading of a program, by forks and snapshots.
+/// Identifies the spaces that descend from one load of a program, through forks and snapshots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Family(u64);
 
@@ -30,7 +31,7 @@ pub(crate) struct Family(u64);
 /// and the same bytes unless it is writable.
 pub(super) type Changes = RangeMap<Address, u64>;
 
-/// What a real process still has of its last program.
+/// What a real process still holds of its last program.
 #[derive(Debug)]
 pub(super) struct Remains {
     pub(super) family: Family,
@@ -39,7 +40,7 @@ pub(super) struct Remains {
     anonymous: RangeSet<Address>,
     /// The private, writable pages that may differ from their files, or from zeros.
     written: Vec<Address>,
-    /// The mappings of files that are no inputs. They keep those files in memory.
+    /// The mappings of files that aren't inputs. They keep those files in memory.
     pub(super) of_node: Vec<Range<Address>>,
 }
 
@@ -63,7 +64,7 @@ impl Remains {
         }
     }
 
-    /// The addresses at which the real process has the mappings of a layout already.
+    /// The addresses at which the real process already has the same mappings as `layout`.
     fn in_common_with(&self, layout: &Layout) -> RangeSet<Address> {
         let mut common = RangeSet::new();
         for (range, change) in layout.changes.iter() {
@@ -88,7 +89,7 @@ impl Memory {
         *self.space_mut().layout.family.get_or_insert(new)
     }
 
-    /// `None` if the real machine does not show which pages are written.
+    /// Captures the current space. Returns `None` if the real machine doesn't show which pages were written.
     pub(crate) fn take_snapshot(&mut self) -> Option<Snapshot> {
         self.family();
         self.find_used_pages();
@@ -112,13 +113,16 @@ impl Memory {
             let parts = if mapping.is_own() { vec![range] } else { common.gaps(&range).collect() };
             parts.into_iter().map(move |part| (part, mapping))
         });
-        let (image, layout) = (self.image_of(parts, MOST_COPIED_PAGES).ok()?, layout.clone());
+        let image = self.image_of(parts, COPIED_PAGES_MAX).ok()?;
+        let layout = layout.clone();
         let space = self.spaces.get_mut(&id)?;
-        (space.users, space.layout, space.holder) = (1, layout, Holder::Unprepared(image));
+        space.users = 1;
+        space.layout = layout;
+        space.holder = Holder::Unprepared(image);
         Some(id)
     }
 
-    /// What is worth keeping of the current space, whose last user has left.
+    /// The remains of the current space, whose last user has left, if they are worth keeping.
     pub(super) fn find_remains(&mut self) -> Option<Remains> {
         if self.tracks_usage {
             return None;
@@ -143,7 +147,7 @@ impl Memory {
                 remains.anonymous.extend(mapping.file.is_none().then_some(range));
             }
         }
-        (kept + remains.written.len() <= MOST_KEPT_PAGES).then_some(remains)
+        (kept + remains.written.len() <= KEPT_PAGES_MAX).then_some(remains)
     }
 
     /// Gives the real process the layout of the current space, with the pages of an image.
@@ -157,7 +161,9 @@ impl Memory {
                 space.spare.map_with(part.start, &mapping, image).expect(ALLOWED);
             }
             for part in common.overlapping(&range).filter(|_| mapping.is_own()) {
-                image.range(overlap(part, &range)).for_each(|(page, bytes)| _ = pages::write(*page, bytes));
+                for (page, bytes) in image.range(overlap(part, &range)) {
+                    pages::write(*page, bytes);
+                }
             }
         }
         space.layout.breakpoints.set_again();
@@ -185,14 +191,16 @@ impl Memory {
     }
 }
 
-/// Pages of zeros that a real process has, and that no program can access. A later program tends to map the same addresses.
+/// Zeroed pages that a real process keeps mapped but inaccessible, because a later program tends to map the same
+/// addresses.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SpareZeros(RangeSet<Address>);
 
 impl SpareZeros {
-    /// Makes a real mapping, from these pages as far as they fit.
+    /// Creates a real mapping, reusing spare pages where possible.
     pub(super) fn map(&mut self, start: Address, mapping: &Mapping) -> Result<(), Errno> {
-        let (range, protection) = (start..mapping.end, mapping.real_protection());
+        let range = start..mapping.end;
+        let protection = mapping.real_protection();
         if let Some(file) = &mapping.file {
             self.forget(&range);
             let real = file.marked.as_ref().map_or(&file.real, |copy| &copy.real);
@@ -208,16 +216,19 @@ impl SpareZeros {
 
     /// Like `map`, but also restores the pages that `image` has in that range.
     pub(super) fn map_with(&mut self, start: Address, mapping: &Mapping, image: &Image) -> Result<(), Errno> {
-        let (range, protection) = (start..mapping.end, libc::PROT_READ | libc::PROT_WRITE);
+        let range = start..mapping.end;
+        let protection = libc::PROT_READ | libc::PROT_WRITE;
         if image.range(range.clone()).next().is_none() {
             return self.map(start, mapping);
         }
         self.map(start, &Mapping { protection, ..mapping.clone() })?;
-        image.range(range.clone()).for_each(|(page, bytes)| _ = pages::write(*page, bytes));
+        for (page, bytes) in image.range(range.clone()) {
+            pages::write(*page, bytes);
+        }
         if mapping.protection == protection { Ok(()) } else { pages::protect(&range, mapping.protection) }
     }
 
-    /// Must come with each other change of real mappings.
+    /// Stops treating a range as spare. It must accompany every other change to the real mappings.
     pub(super) fn forget(&mut self, range: &Range<Address>) {
         self.0.remove(range.clone());
     }
@@ -226,10 +237,10 @@ impl SpareZeros {
 fn can_be_reused(layout: &Layout) -> bool {
     let writable = layout.map.parts().filter(|(_, mapping)| mapping.is_own());
     !layout.is_wiped_on_fork
-        && writable.map(|(range, _)| range.end - range.start).sum::<u64>() <= MOST_WRITABLE
+        && writable.map(|(range, _)| range.end - range.start).sum::<u64>() <= WRITABLE_BYTES_MAX
 }
 
-/// Of the first page of a mapping.
+/// Restores the original contents of `page`, which is the first page of `mapping`.
 fn undo_writes(page: Address, mapping: &Mapping) {
     let mut bytes = [0; PAGE as usize];
     match &mapping.file {

@@ -1,4 +1,4 @@
-//! The shared memory of System V.
+//! Implements System V shared memory: `shmget`, `shmat`, `shmdt` and `shmctl`.
 
 use super::map::{MappedFile, Mapping};
 use super::{Address, Memory, PAGE, mapping_calls};
@@ -16,7 +16,7 @@ pub(super) type Segments = BTreeMap<i32, Segment>;
 pub(super) struct Segment {
     status: SegmentFile,
     file: Rc<MappedFile>,
-    /// A removed segment lasts while it is attached.
+    /// Whether the segment was removed. It still exists for as long as it is attached.
     is_removed: bool,
 }
 
@@ -65,7 +65,8 @@ pub(crate) fn shmget(kernel: &mut Kernel, key: i32, size: u64, flags: i32) -> Ou
 
 pub(crate) fn shmat(kernel: &mut Kernel, id: i32, address: Address, flags: i32) -> Outcome {
     let segment = find(kernel, id)?;
-    let (file, length) = (Some(segment.file), segment.status.size.next_multiple_of(PAGE));
+    let file = Some(segment.file);
+    let length = segment.status.size.next_multiple_of(PAGE);
     let address = if flags & libc::SHM_RND == 0 { address } else { address - address % PAGE };
     let placement = if address == 0 { 0 } else { libc::MAP_FIXED_NOREPLACE };
     let start =

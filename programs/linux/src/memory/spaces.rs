@@ -1,4 +1,5 @@
-//! Address spaces. Each is held by one real process, which is used again when its programs have ended.
+//! Creates, copies, switches and maps address spaces. Each space is held by one real process, which is reused after its
+//! programs have ended.
 
 use super::breakpoints::Breakpoints;
 use super::map::{Map, MappedFile, Mapping};
@@ -17,12 +18,12 @@ use std::rc::Rc;
 
 /// Where `brk` begins.
 pub(super) const HEAP_START: Address = 0x3000_0000_0000;
-/// Where mappings go whose addresses the program leaves open.
+/// The area for mappings whose address the program doesn't choose.
 const MAPPING_AREA: Range<Address> = 0x4000_0000_0000..0x4f00_0000_0000;
 /// The end of the first thread's stack. Some versions of AddressSanitizer have their heap from `0x5000_0000_0000` on.
 pub(crate) const STACK_TOP: Address = 0x4f80_0000_0000;
 /// How many unused real processes stay for later programs.
-const MOST_UNUSED: usize = 12;
+const UNUSED_MAX: usize = 12;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SpaceId(u64);
@@ -31,20 +32,20 @@ pub(crate) struct SpaceId(u64);
 pub(super) struct Space {
     pub(super) turn: Turn,
     pub(super) holder: Holder,
-    /// The processes that run in it. After `vfork` there are two.
+    /// How many processes run in the space. After `vfork` there are two.
     pub(super) users: u32,
     pub(super) layout: Layout,
-    /// The watched pages that are writable, because their first write is recorded.
+    /// The watched pages that are writable, because their first write has already been recorded.
     pub(super) unprotected: Vec<Address>,
     /// The value of [`Memory::generation`] at which they were written.
     pub(super) generation: u64,
     pub(super) remains: Option<Remains>,
     pub(super) spare: SpareZeros,
-    /// How many page faults the real process had had at the last search for used pages. `None` before its first search.
+    /// The real process's page fault count at the last search for used pages, or `None` before the first search.
     pub(super) faults_at_search: Option<u64>,
 }
 
-/// All of a space that does not depend on its real process, except for the bytes.
+/// The part of a space's state that doesn't depend on its real process. It excludes the contents of the memory.
 #[derive(Clone, Debug)]
 pub(super) struct Layout {
     pub(super) map: Map,
@@ -62,8 +63,9 @@ pub(super) struct Layout {
 /// What holds the memory of a space.
 #[derive(Debug)]
 pub(super) enum Holder {
+    /// No real process exists yet, so the pages are only in the image.
     Nothing(Image),
-    /// A real process that is empty or has remains, until its next turn.
+    /// A real process that is empty or has remains. It loads the image at its next turn.
     Unprepared(Image),
     Process,
 }
@@ -130,7 +132,7 @@ impl Memory {
 
     /// A space for a new program, which must [`clear`](Self::clear) it first, or restore a snapshot of this family.
     pub(crate) fn new_space(&mut self, family: Option<Family>) -> SpaceId {
-        let oldest = || self.unused().next().filter(|_| MOST_UNUSED <= self.unused().count());
+        let oldest = || self.unused().next().filter(|_| UNUSED_MAX <= self.unused().count());
         match self.unused_space(family).or_else(|| self.unused_space(None)).or_else(oldest) {
             Some(id) => {
                 self.spaces.get_mut(&id).expect("it was just found").users = 1;
@@ -145,11 +147,11 @@ impl Memory {
         self.spaces.iter().filter(|(_, space)| space.users == 0).map(|(id, _)| *id)
     }
 
-    /// One with the remains of this family, or an empty one.
+    /// An unused space with the remains of `family`, or an empty one if `family` is `None`.
     pub(super) fn unused_space(&self, family: Option<Family>) -> Option<SpaceId> {
         let fitting =
             self.unused().filter(|id| self.spaces[id].remains.as_ref().map(|it| it.family) == family);
-        // The current one needs no handover.
+        // Prefer the current space, which needs no handover.
         fitting.min_by_key(|id| *id != self.current)
     }
 
@@ -177,13 +179,13 @@ impl Memory {
         self.last_space
     }
 
-    /// Gives the current space a further user.
+    /// Adds a user to the current space.
     pub(crate) fn share_space(&mut self) -> SpaceId {
         self.space_mut().users += 1;
         self.current
     }
 
-    /// Takes a user from the current space.
+    /// Removes a user from the current space.
     pub(crate) fn leave_space(&mut self) {
         self.space_mut().users -= 1;
         if self.space().users == 0 {
@@ -205,7 +207,7 @@ impl Memory {
         self.unforked.pop().map(|id| Handover::Fork(self.spaces[&id].turn))
     }
 
-    /// Must come first whenever a real process gets the turn.
+    /// Prepares the current space. It must be called first whenever a real process gets the turn.
     pub(crate) fn begin_turn(&mut self) {
         if let Holder::Unprepared(image) = std::mem::replace(&mut self.space_mut().holder, Holder::Process) {
             self.realize(&image);
@@ -213,7 +215,7 @@ impl Memory {
         self.protect_taken_pages();
     }
 
-    /// The next thing to do so that a space becomes the current one. `None` if it is already.
+    /// The next handover that is needed to make a space the current one, or `None` if it already is.
     pub(crate) fn pass_to(&mut self, id: SpaceId) -> Option<Handover> {
         if id == self.current {
             return None;
@@ -224,9 +226,10 @@ impl Memory {
             space.holder = Holder::Unprepared(std::mem::take(image));
             return Some(Handover::ForkEmpty(space.turn));
         }
-        let (own, next) = (self.space().turn, self.spaces[&id].turn);
+        let own = self.space().turn;
+        let next = self.spaces[&id].turn;
         let is_spare =
-            self.space().users == 0 && self.current != self.first && MOST_UNUSED < self.unused().count();
+            self.space().users == 0 && self.current != self.first && UNUSED_MAX < self.unused().count();
         let previous = std::mem::replace(&mut self.current, id);
         if is_spare {
             self.spaces.remove(&previous);
@@ -252,7 +255,7 @@ impl Memory {
         Ok(start)
     }
 
-    /// Replaces what is there.
+    /// Adds a mapping to the current space, replacing whatever it overlaps.
     pub(crate) fn map(&mut self, start: Address, mapping: Mapping) -> Result<()> {
         if !pages::is_mappable(&(start..mapping.end)) {
             return Err(if start < MAPPABLE[0].start { Errno::PERM } else { Errno::NOMEM }.into());
@@ -310,13 +313,13 @@ impl Memory {
         self.map(STACK_TOP - size.next_multiple_of(PAGE), Mapping::zeros(STACK_TOP, protection))
     }
 
-    /// Zeros that processes can share.
+    /// Creates a zero-filled file for an anonymous shared mapping.
     pub(super) fn new_anonymous_file(&mut self, path: &str, size: u64) -> Result<Rc<MappedFile>> {
         let create = rustix::fs::memfd_create("shared", rustix::fs::MemfdFlags::empty());
         let real = create.map_err(|error| unsupported(format!("real shared memory ({error})")))?;
         rustix::fs::ftruncate(&real, size).map_err(refused)?;
         self.anonymous_files += 1;
-        // Far above the numbers of named files.
+        // This number is far above those of named files.
         let inode = (1 << 62) + self.anonymous_files;
         Ok(Rc::new(MappedFile {
             real: Rc::new(real),
@@ -344,7 +347,7 @@ impl Memory {
         Ok(parts.collect())
     }
 
-    /// The file `maps` of `/proc`.
+    /// The text of `/proc/PID/maps`.
     pub(crate) fn maps_text(&self, id: SpaceId) -> String {
         let mut text = String::new();
         for (start, mapping) in self.spaces.get(&id).iter().flat_map(|space| space.layout.map.iter()) {
@@ -380,7 +383,8 @@ impl Memory {
     }
 }
 
-/// An error of the real machine. A lack of its resources is not the program's fault, and would not repeat.
+/// Converts an error from the real machine. A lack of real resources isn't the program's fault and wouldn't be
+/// reproducible, so it ends the run as undecided.
 pub(super) fn refused(error: Errno) -> Stop {
     match error {
         Errno::NOMEM if getrlimit(Resource::As).current.is_some() => {

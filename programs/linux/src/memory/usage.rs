@@ -1,11 +1,13 @@
-//! How much memory a space uses, for a host with a memory limit: the pages without a file that its programs have written.
+//! Measures how much memory an address space uses, for a host with a memory limit. It counts the anonymous pages that
+//! programs have written.
 //!
-//! The real resident size differs between two equal runs, but this set of pages doesn't. The real page table shows a page as exclusive
-//! once it is written, and until the next real fork. A page that was only read is Linux's shared page of zeros, which never is. So:
+//! The real resident size differs between two identical runs, but this set of pages doesn't. The real page table shows
+//! a page as exclusive from its first write until the next real fork. A page that was only read is Linux's shared zero
+//! page, which is never exclusive. This leads to three rules:
 //!
 //! - A space searches for new pages before anything forks or copies its real process, and remembers them until they are unmapped.
 //! - Only the current space can have pages that no search has found. Each of them has caused a real page fault.
-//! - Nothing but a program's write may give a real process a page, so it has no huge pages, and no remains of another program.
+//! - Only a program's write may give a real process a page, so huge pages and the reuse of remains are turned off.
 
 use super::forked_pages::ForkedPages;
 use super::images::PageTable;
@@ -22,7 +24,7 @@ const LARGEST_MAPPING: u64 = 128 << 30;
 pub(super) struct UsedPages {
     pages: RangeSet<Address>,
     bytes: u64,
-    /// Those of the `pages` that other spaces may have too.
+    /// The subset of `pages` that other spaces may share.
     pub(super) forked: ForkedPages,
 }
 
@@ -36,7 +38,7 @@ impl UsedPages {
         self.take(range);
     }
 
-    /// Returns the parts of `range` that were used.
+    /// Removes `range`, and returns the parts of it that were used.
     fn take(&mut self, range: &Range<Address>) -> Vec<Range<Address>> {
         let parts =
             self.pages.overlapping(range).map(|part| part.start.max(range.start)..part.end.min(range.end));
@@ -58,7 +60,7 @@ impl UsedPages {
         }
     }
 
-    /// Comes before the current space is copied.
+    /// Marks all used pages as shared. It must be called before the current space is copied.
     pub(super) fn share_with_child(&mut self) {
         self.forked.share(self.pages.iter().flat_map(|range| range.clone().step_by(PAGE as usize)));
     }
@@ -72,14 +74,15 @@ impl UsedPages {
 }
 
 impl Memory {
-    /// Call it before the first program runs. Returns whether the real machine allows it.
+    /// Starts tracking usage, and returns whether the real machine supports it. Call it before the first program runs.
     pub(crate) fn track_usage(&mut self) -> bool {
         self.tracks_usage =
             PageTable::open().is_ok() && rustix::thread::disable_transparent_huge_pages(true).is_ok();
         self.tracks_usage
     }
 
-    /// For the current space, this is exact only after [`find_used_pages`](Self::find_used_pages).
+    /// The bytes that a space uses. For the current space, this is exact only after
+    /// [`find_used_pages`](Self::find_used_pages).
     pub(super) fn used_bytes(&self, id: SpaceId) -> u64 {
         self.spaces[&id].layout.used.bytes
     }
@@ -105,12 +108,14 @@ impl Memory {
         }
     }
 
-    /// A search covers only writable mappings, so it must also come before one stops being writable.
+    /// Searches a range for newly used pages. It covers only writable mappings, so it must also be called before a
+    /// mapping stops being writable.
     pub(super) fn find_used_pages_in(&mut self, range: &Range<Address>) {
         if !self.tracks_usage {
             return;
         }
-        let (layout, mut table) = (&mut self.space_mut().layout, None);
+        let layout = &mut self.space_mut().layout;
+        let mut table = None;
         for (start, mapping) in layout.map.within(range) {
             if !mapping.is_own() || mapping.file.is_some() || LARGEST_MAPPING < mapping.end - start {
                 continue;

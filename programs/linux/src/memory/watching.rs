@@ -1,4 +1,5 @@
-//! Finds the pages that programs write through a shared mapping of a file. Each is read-only until its first write.
+//! Detects the pages that programs write through a shared file mapping, by keeping each page read-only until its first
+//! write.
 
 use super::map::MappedFile;
 use super::{Address, Memory, PAGE};
@@ -16,7 +17,7 @@ impl Memory {
         std::mem::take(&mut self.written).into_iter().map(|((_, offset), file)| (file, offset)).collect()
     }
 
-    /// Protects the pages whose writes were taken. A real process can do that only for itself.
+    /// Makes the pages read-only again whose writes have been taken. Each real process must do this for itself.
     pub(super) fn protect_taken_pages(&mut self) {
         let generation = self.generation;
         let space = self.space_mut();
@@ -38,7 +39,7 @@ impl Memory {
         self.mapping_at(address).is_some_and(|(_, mapping)| mapping.real_protection() != mapping.protection)
     }
 
-    /// Handles a write that has failed. Returns whether it may be tried again.
+    /// Handles a write fault. If the page is watched, records the write, unprotects the page and returns true.
     pub(crate) fn allow_watched_write(&mut self, address: Address) -> bool {
         let page = address - address % PAGE;
         // A page beyond the end of the file cannot be read either.
@@ -47,9 +48,10 @@ impl Memory {
         }
         let (start, mapping) = self.mapping_at(page).expect("the page is watched");
         let file = mapping.file.clone().expect("a watched mapping has a file");
-        let (offset, protection) = (mapping.offset + page - start, mapping.protection);
+        let offset = mapping.offset + page - start;
+        let protection = mapping.protection;
         if pages::protect(&(page..page + PAGE), protection).is_err() {
-            // Linux limits the number of mappings. Protecting the other pages again joins theirs.
+            // Linux limits the number of mappings. Protecting the other pages again merges their mappings.
             self.generation += 1;
             self.protect_taken_pages();
             pages::protect(&(page..page + PAGE), protection)

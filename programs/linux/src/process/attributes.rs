@@ -1,4 +1,4 @@
-//! The ids, limits and settings of processes and threads.
+//! Implements the system calls that get and set the ids, resource limits and settings of processes and threads.
 
 use super::Pid;
 use crate::kernel::Kernel;
@@ -8,7 +8,7 @@ use crate::real::cpu::Context;
 use crate::users::capability_calls;
 use bytemuck::{Pod, Zeroable};
 
-/// Linux's `rlimit`. Only those of descriptors, processes, addresses, the size of files and the stack have an effect.
+/// Linux's `rlimit`. Only the limits on descriptors, processes, address space, file size and stack size are enforced.
 #[derive(Clone, Copy, Debug, Pod, Zeroable)]
 #[repr(C)]
 pub(crate) struct Limit {
@@ -16,7 +16,7 @@ pub(crate) struct Limit {
     pub(crate) hard: u64,
 }
 
-/// The limits at which a program may expect a signal or an error, and gets none.
+/// The unenforced limits for which a program may expect a signal or an error.
 const IGNORED_LIMITS: [(usize, &str); 4] = [
     (libc::RLIMIT_CPU as usize, "`RLIMIT_CPU`"),
     (libc::RLIMIT_DATA as usize, "`RLIMIT_DATA`"),
@@ -24,7 +24,7 @@ const IGNORED_LIMITS: [(usize, &str); 4] = [
     (libc::RLIMIT_SIGPENDING as usize, "`RLIMIT_SIGPENDING`"),
 ];
 
-/// The settings of `prctl` and `personality` that are only read back.
+/// The `prctl` and `personality` settings that are stored and read back, but have no effect.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Settings {
     is_dumpable: bool,
@@ -50,7 +50,7 @@ impl Settings {
             (libc::PR_SET_TIMERSLACK, 0) => self.timer_slack = Self::DEFAULT.timer_slack,
             (libc::PR_SET_TIMERSLACK, _) => self.timer_slack = value,
             (libc::PR_GET_TIMERSLACK, _) => return Ok(self.timer_slack),
-            // A Linux that was built without the feature answers the same.
+            // A Linux that was built without the feature fails in the same way.
             _ => return Err(Errno::INVAL.into()),
         }
         Ok(0)
@@ -119,8 +119,10 @@ pub(crate) fn setpgid(kernel: &mut Kernel, pid: Pid, group: Pid) -> Outcome {
     if group < 0 {
         return Err(Errno::INVAL.into());
     }
-    let (pid, session) = (kernel.find_pid(pid)?, kernel.process().session);
-    let (process, group) = (kernel.find_process(pid)?, if group == 0 { pid } else { group });
+    let pid = kernel.find_pid(pid)?;
+    let session = kernel.process().session;
+    let process = kernel.find_process(pid)?;
+    let group = if group == 0 { pid } else { group };
     if pid != kernel.pid() && process.parent != kernel.pid() {
         return Err(Errno::SRCH.into());
     }
@@ -142,7 +144,8 @@ pub(crate) fn setsid(kernel: &mut Kernel) -> Outcome {
         return Err(Errno::PERM.into());
     }
     let process = kernel.process_mut();
-    (process.group, process.session) = (pid, pid);
+    process.group = pid;
+    process.session = pid;
     Ok(pid as u64)
 }
 
@@ -151,7 +154,7 @@ pub(crate) fn getpriority(kernel: &mut Kernel, kind: u32, id: Pid) -> Outcome {
     Ok((20 - kernel.find_process(process_of_priority(kind, id)?)?.niceness) as u64)
 }
 
-/// The niceness is only remembered.
+/// The niceness is stored, but doesn't affect scheduling.
 pub(crate) fn setpriority(kernel: &mut Kernel, kind: u32, id: Pid, niceness: i32) -> Outcome {
     let process = kernel.find_process_mut(process_of_priority(kind, id)?)?;
     if niceness < 0 {
@@ -161,8 +164,9 @@ pub(crate) fn setpriority(kernel: &mut Kernel, kind: u32, id: Pid, niceness: i32
     Ok(0)
 }
 
-/// The caller stands for a group or a user.
+/// The process that a priority call refers to. The calling process, 0, stands in for a group or a user.
 fn process_of_priority(kind: u32, id: Pid) -> Result<Pid, Errno> {
+    // The kinds are `PRIO_PROCESS`, `PRIO_PGRP` and `PRIO_USER`.
     [id, 0, 0].get(kind as usize).copied().ok_or(Errno::INVAL)
 }
 
@@ -194,7 +198,8 @@ pub(super) fn thread_name(text: &[u8]) -> [u8; 16] {
     name
 }
 
-/// A program that turns off random addresses executes itself again, and stops doing so only once it reads the flag back.
+/// The persona must be stored, because a program that turns off address randomization keeps re-executing itself until
+/// it reads the flag back.
 pub(crate) fn personality(kernel: &mut Kernel, persona: u32) -> Outcome {
     const ONLY_READ: u32 = u32::MAX;
     let settings = &mut kernel.process_mut().settings;
@@ -206,7 +211,8 @@ pub(crate) fn personality(kernel: &mut Kernel, persona: u32) -> Outcome {
 }
 
 pub(crate) fn prctl(kernel: &mut Kernel, operation: i32, value: u64) -> Outcome {
-    let (name, orphan_signal) = (kernel.thread().name, kernel.process().orphan_signal);
+    let name = kernel.thread().name;
+    let orphan_signal = kernel.process().orphan_signal;
     match operation {
         libc::PR_SET_NAME => {
             let text =

@@ -1,4 +1,4 @@
-//! New threads and processes.
+//! Creates processes and threads, for the driver's commands and for `fork`, `vfork` and `clone`.
 
 use super::failures::LastWrites;
 use super::{INIT, Pid, Preparation, Process, Thread, attributes, execution};
@@ -16,15 +16,15 @@ use seaworthy_wire::host::machine::MachineChange;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// A runaway program ends the run here, before it harms the real machine.
-const MOST_PROCESSES: usize = 1_000;
-const MOST_THREADS: usize = 30_000;
+// A runaway program ends the run at these limits, before it harms the real machine.
+const PROCESSES_MAX: usize = 1_000;
+const THREADS_MAX: usize = 30_000;
 
 /// A program that the driver starts.
 pub(crate) struct Command {
     pub(crate) path: Vec<u8>,
     pub(crate) arguments: Vec<Vec<u8>>,
-    /// Each is `NAME=VALUE`.
+    /// The environment variables, each as `NAME=VALUE`.
     pub(crate) environment: Vec<Vec<u8>>,
     pub(crate) directory: Vec<u8>,
     pub(crate) stdio: [Stdio; 3],
@@ -76,15 +76,11 @@ impl Kernel {
         let mut limits = attributes::initial_limits();
         limits[libc::RLIMIT_NOFILE as usize] = self.machine.descriptor_limit;
         let credentials = Rc::new(program.credentials.clone());
+        let space = self.space_for(&mut program, &limits);
         let process = Process {
             parent,
             limits,
-            ..Process::new(
-                pid,
-                self.space_for(&mut program, &limits),
-                self.clock.uptime(),
-                Rc::clone(&credentials),
-            )
+            ..Process::new(pid, space, self.clock.uptime(), Rc::clone(&credentials))
         };
         self.processes.insert(pid, Box::new(process));
         let mut thread = Thread::new(pid, Context::new(0, 0), credentials);
@@ -109,7 +105,8 @@ impl Kernel {
 
     fn fork_process(&mut self, pid: Pid, flags: i32) {
         let space = if flags & CLONE_VM == 0 { self.memory.copy_space() } else { self.memory.share_space() };
-        let (parent_pid, parent) = (self.pid(), self.process());
+        let parent_pid = self.pid();
+        let parent = self.process();
         let child = Process {
             parent: if flags & libc::CLONE_PARENT == 0 { parent_pid } else { parent.parent },
             job: parent.job,
@@ -150,7 +147,8 @@ pub(crate) fn clone(
 ) -> Outcome {
     if kernel.attempt().is_first {
         check_flags(kernel, flags)?;
-        let (tid, has) = (kernel.new_id(), |flag| flags & flag != 0);
+        let tid = kernel.new_id();
+        let has = |flag| flags & flag != 0;
         let parent = kernel.thread();
         let mut child = Thread::new(
             if has(CLONE_THREAD) { parent.pid } else { tid },
@@ -180,6 +178,7 @@ pub(crate) fn clone(
         kernel.attempt_mut().progress = tid as u64;
     }
     let child = kernel.attempt().progress;
+    // After `vfork`, the parent waits until the child executes a program or exits.
     if kernel.processes.get(&(child as Pid)).is_some_and(|child| child.holds_parent) {
         return Err(Wait::on(Channel::CHILDREN).uninterruptible().into());
     }
@@ -204,8 +203,8 @@ fn check_flags(kernel: &mut Kernel, flags: i32) -> Result<()> {
         Err(unsupported(format!("a task that shares only a part of what threads share (flags {flags:#x})")))
     } else if kernel.process().limits[libc::RLIMIT_NPROC as usize].soft <= kernel.threads.len() as u64 {
         Err(Errno::AGAIN.into())
-    } else if MOST_PROCESSES <= kernel.processes.len() || MOST_THREADS <= kernel.threads.len() {
-        Err(unsupported(format!("more than {MOST_PROCESSES} processes or {MOST_THREADS} threads")))
+    } else if PROCESSES_MAX <= kernel.processes.len() || THREADS_MAX <= kernel.threads.len() {
+        Err(unsupported(format!("more than {PROCESSES_MAX} processes or {THREADS_MAX} threads")))
     } else {
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Finds out that no thread of a host can ever run again, and where each one waits.
+//! Detects that no thread of a host can ever run again, and collects the stacks that show where each one waits.
 
 use super::{Pid, Preparation, Process};
 use crate::kernel::Kernel;
@@ -6,8 +6,8 @@ use crate::process::scheduler::Channel;
 use crate::{calls, io};
 
 impl Kernel {
-    /// Whether threads wait, and neither time, the disk nor the network can wake one. Processes that wait for clients or for
-    /// SIGTERM are idle, and not deadlocked.
+    /// Whether threads are waiting, and nothing can wake them: no timer, disk or network event. Processes that wait for
+    /// clients or for SIGTERM are idle rather than deadlocked.
     pub(crate) fn is_deadlocked(&self) -> bool {
         let scheduler = &self.scheduler;
         if !scheduler.is_idle() || scheduler.next_alarm().is_some() || io::is_syncing(self) {
@@ -27,7 +27,8 @@ impl Kernel {
         self.expects_signal(process, libc::SIGTERM) || process.threads.iter().any(pauses)
     }
 
-    /// Lets each thread add its stack to `stacks`, which needs its own address space. Then it waits again.
+    /// Wakes each thread to add its stack to `stacks`, which requires its own address space. The thread then waits
+    /// again.
     pub(crate) fn ask_for_stacks(&mut self) {
         for tid in Vec::from_iter(self.threads.keys().copied()) {
             self.threads.get_mut(&tid).expect("it was just listed").preparation =
@@ -37,7 +38,8 @@ impl Kernel {
     }
 
     pub(super) fn note_stack(&mut self) {
-        let (tid, call) = (self.tid(), calls::SystemCall::of(&self.thread().context.registers).name());
+        let tid = self.tid();
+        let call = calls::SystemCall::of(&self.thread().context.registers).name();
         let program = String::from_utf8_lossy(&self.process().program);
         let text =
             format!("thread {tid} of {program} waits in `{call}`: {}\n{}", self.source_place(), self.stack());

@@ -1,4 +1,4 @@
-//! How threads and processes end, and how their parents wait for that.
+//! Ends threads and processes, and implements the `wait` calls through which parents collect their children.
 
 use super::{Exit, INIT, Pid, Process, Thread};
 use crate::io;
@@ -11,11 +11,12 @@ use crate::time::clock::Usage;
 use bytemuck::Zeroable;
 use libc::{WCONTINUED, WEXITED, WNOHANG, WNOWAIT, WSTOPPED};
 
-/// The options that choose among the children of threads. They make no difference here.
+/// The options that select children by the thread that created them or by their exit signal. They make no difference
+/// here.
 const THREAD_OPTIONS: i32 = libc::__WALL | libc::__WCLONE | libc::__WNOTHREAD;
 
 impl Kernel {
-    /// Takes a thread from the current process.
+    /// Removes a thread from the current process.
     pub(super) fn remove_thread(&mut self, tid: Pid) -> Box<Thread> {
         self.release_futexes(tid);
         self.scheduler.remove(tid);
@@ -32,7 +33,8 @@ impl Kernel {
         let pid = self.pid();
         self.trace_line(pid, || format!("ends with {exit}"));
         let process = self.process_mut();
-        (process.exit, process.holds_parent) = (Some(exit), false);
+        process.exit = Some(exit);
+        process.holds_parent = false;
         process.timers.clear();
         let job = process.job;
         for tid in process.threads.clone() {
@@ -49,7 +51,7 @@ impl Kernel {
         }
     }
 
-    /// A process that has ended stays only for a parent that may wait for it.
+    /// Signals the parent. The ended process stays as a zombie only if its parent may wait for it.
     fn tell_parent(&mut self, pid: Pid, exit: Exit) {
         let Process { parent, exit_signal, .. } = self.processes[&pid];
         if self.processes.get(&parent).is_none_or(|parent| parent.signals.ignores_children()) {
@@ -62,12 +64,14 @@ impl Kernel {
         let ancestors = std::iter::successors(Some(parent), |pid| Some(self.processes.get(pid)?.parent));
         let reaper =
             ancestors.skip(1).find(|pid| self.processes.get(pid).is_some_and(|process| process.is_subreaper));
-        // The driver kills its other commands at moments at which Docker would not, and a server may take such a child for its own.
+        // Only orphans of the server's own job go to its process 1. The driver kills its other commands at moments when
+        // Docker wouldn't, and a server could mistake such a child for one of its own.
         let is_adopted = parent != INIT && self.processes[&parent].job == INIT;
         let reaper = reaper.unwrap_or(if is_adopted { INIT } else { self.driver_pid() });
         for pid in self.pids(|process| process.parent == parent) {
             let child = self.processes.get_mut(&pid).expect("it was just listed");
-            (child.parent, child.exit_signal) = (reaper, libc::SIGCHLD);
+            child.parent = reaper;
+            child.exit_signal = libc::SIGCHLD;
             match (child.exit, child.orphan_signal) {
                 (Some(exit), _) => self.tell_parent(pid, exit),
                 (None, signal) => {
@@ -77,9 +81,10 @@ impl Kernel {
         }
     }
 
-    /// A child that has ended. `chosen` is an id as `wait4` takes it. `None` only with `WNOHANG`.
+    /// Waits for a child to end. `chosen` selects children as in `wait4`. Returns `None` only with `WNOHANG`.
     fn wait_for_child(&mut self, chosen: Pid, options: i32, usage: Address) -> Result<Option<(Pid, Exit)>> {
-        let (parent, group) = (self.pid(), self.process().group);
+        let parent = self.pid();
+        let group = self.process().group;
         let is_chosen = |pid: Pid, child: &Process| match chosen {
             -1 => true,
             0 => child.group == group,

@@ -1,4 +1,5 @@
-//! `execve`: finds the program, and frees the process of its old one. The loader does the rest.
+//! Implements `execve`: finds the program and its interpreters, and discards the process's old program. The loader does
+//! the rest.
 
 use super::loader::{Executable, Program};
 use super::{Pid, Preparation};
@@ -8,11 +9,11 @@ use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
 use crate::process::scheduler::Channel;
 
-/// Linux's limits on one string, and on all arguments and variables with their pointers.
+// Linux's limits on one string, and on all arguments and variables together with their pointers.
 const LONGEST_STRING: usize = 128 << 10;
 const LONGEST_STRINGS: usize = 2 << 20;
 /// A script can be the interpreter of a script, up to this depth.
-const MOST_INTERPRETERS: usize = 5;
+const INTERPRETERS_MAX: usize = 5;
 
 pub(crate) fn execve(
     kernel: &mut Kernel,
@@ -38,7 +39,8 @@ pub(crate) fn execveat(
     let mut room = LONGEST_STRINGS;
     let arguments = read_strings(kernel, arguments, &mut room)?;
     let environment = read_strings(kernel, environment, &mut room)?;
-    let (pid, tid) = (kernel.pid(), kernel.tid());
+    let pid = kernel.pid();
+    let tid = kernel.tid();
     let mut program = open(kernel, pid, at, path, arguments, environment)?;
 
     kernel.inspect_exec();
@@ -48,7 +50,9 @@ pub(crate) fn execveat(
     // The thread takes the id of its process.
     let mut thread = kernel.remove_thread(tid);
     thread.signals.forget_stacks();
-    (thread.call, thread.linking, thread.cpu_time) = (None, None, 0);
+    thread.call = None;
+    thread.linking = None;
+    thread.cpu_time = 0;
     kernel.add_thread(pid, thread);
     kernel.scheduler.current = pid;
     kernel.set_credentials(program.credentials.clone());
@@ -58,7 +62,8 @@ pub(crate) fn execveat(
     let space = kernel.space_for(&mut program, &limits);
     kernel.thread_mut().preparation = Some(Preparation::Load(program));
     let process = kernel.process_mut();
-    (process.space, process.holds_parent) = (space, false);
+    process.space = space;
+    process.holds_parent = false;
     process.signals.forget_handlers();
     process.settings.reset_for_new_program();
     process.timers.retain(|id, _| *id < 0);
@@ -79,7 +84,7 @@ fn read_strings(kernel: &mut Kernel, list: Address, room: &mut usize) -> Result<
     Ok(strings)
 }
 
-/// Opens all files that it takes to run `path`.
+/// Opens all the files needed to run `path`, following `#!` lines.
 pub(super) fn open(
     kernel: &mut Kernel,
     pid: Pid,
@@ -88,12 +93,12 @@ pub(super) fn open(
     mut arguments: Vec<Vec<u8>>,
     environment: Vec<Vec<u8>>,
 ) -> Result<Box<Program>> {
-    let (mut file, mut given_ids) = io::open_program(kernel, pid, at, &path)?;
+    let (mut file, mut granted_ids) = io::open_program(kernel, pid, at, &path)?;
     let mut script = if at == libc::AT_FDCWD { path.clone() } else { file.path.clone() };
     if arguments.is_empty() {
         arguments.push(Vec::new());
     }
-    for _ in 0..=MOST_INTERPRETERS {
+    for _ in 0..=INTERPRETERS_MAX {
         let mut head = [0; 256];
         let length = rustix::io::pread(&file.real, &mut head, 0)?;
         let Some(line) = head[..length].strip_prefix(b"#!") else {
@@ -108,7 +113,7 @@ pub(super) fn open(
                 interpreter,
                 arguments,
                 environment,
-                credentials: kernel.credentials().after_exec(given_ids),
+                credentials: kernel.credentials().after_exec(granted_ids),
                 key: None,
             }));
         };
@@ -117,8 +122,10 @@ pub(super) fn open(
             kernel.failures.script_with_crlf = Some(String::from_utf8_lossy(&script).into_owned());
         }
         let interpreter = words.first().ok_or(Errno::NOEXEC)?.clone();
-        (file, given_ids) = io::open_program(kernel, pid, libc::AT_FDCWD, &interpreter)?;
-        arguments.splice(..1, words.into_iter().chain([std::mem::replace(&mut script, interpreter)]));
+        (file, granted_ids) = io::open_program(kernel, pid, libc::AT_FDCWD, &interpreter)?;
+        // The interpreter's words and the script's path replace the first argument.
+        let script_path = std::mem::replace(&mut script, interpreter);
+        arguments.splice(..1, words.into_iter().chain([script_path]));
     }
     Err(Errno::LOOP.into())
 }

@@ -1,4 +1,4 @@
-//! What the kernel knows about a process that fails: its signal, its stack, and what it has printed last.
+//! Records why a process failed, for the report: its signal or exit code, its stack, and its last output.
 
 use super::{Exit, Pid};
 use crate::code::sanitizers;
@@ -14,19 +14,19 @@ use std::collections::VecDeque;
 #[derive(Default)]
 pub(crate) struct Failures {
     pub(crate) job: Pid,
-    /// Each with its time.
+    /// The failures that the simulator hasn't received yet, each with its time.
     pub(crate) unreported: Vec<(u64, Failure)>,
     /// The code of the job's last process that exited by itself, as opposed to being killed by a signal.
     pub(crate) last_exit_code: Option<u8>,
     /// When the job received its stop signal.
     pub(crate) stopped_at: Option<u64>,
-    /// Each with its job, and a sentence that names its program.
+    /// The crashes in other jobs, each with its job and a sentence that names the program.
     pub(crate) crashes_of_other_jobs: Vec<(Pid, String)>,
-    /// The path of the last script of any job whose line with `#!` has a carriage return, so that its interpreter is not found.
+    /// The most recent script, in any job, whose `#!` line ends in a carriage return, which hides its interpreter.
     pub(crate) script_with_crlf: Option<String>,
 }
 
-/// The last writes of a process to stdout and stderr, wherever these lead. Each has its time.
+/// A process's most recent writes to stdout and stderr, wherever they are redirected, each with its time.
 #[derive(Debug, Default)]
 pub(crate) struct LastWrites {
     writes: VecDeque<(u64, Vec<u8>)>,
@@ -34,10 +34,10 @@ pub(crate) struct LastWrites {
 }
 
 impl LastWrites {
-    /// Go prints the stack of each goroutine after its message.
+    /// How many bytes are kept. It is large because Go prints every goroutine's stack after its message.
     pub(crate) const SIZE_MAX: usize = 256 << 10;
 
-    /// What a process has printed earlier is not why it ends.
+    /// Older output is dropped, because it doesn't explain why the process ended.
     const AGE_MAX: u64 = SECOND;
 
     pub(crate) fn add(&mut self, now: u64, bytes: Vec<u8>) {
@@ -63,7 +63,7 @@ impl LastWrites {
     }
 }
 
-/// Why a signal has come.
+/// What caused a signal.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Origin {
     Instruction(Fault),
@@ -72,7 +72,7 @@ pub(crate) enum Origin {
 }
 
 impl Origin {
-    /// For a fault of a page, the end of a sentence.
+    /// For a page fault, a phrase that describes the access and can be appended to a sentence.
     fn access(self) -> String {
         match self {
             Self::Instruction(fault) if fault.exception == 14 => {
@@ -90,7 +90,7 @@ impl Kernel {
         self.process().job == self.failures.job
     }
 
-    /// Ends the current process by a signal. If that stands for a crash or an abort, the log gets a stack.
+    /// Ends the current process with a signal. If the signal means a crash or an abort, its stack is logged.
     pub(crate) fn die(&mut self, signal: i32, origin: Origin) {
         /// The instruction with which compilers end a program.
         const UD2: [u8; 2] = [0x0f, 0x0b];
@@ -110,7 +110,7 @@ impl Kernel {
         };
         let text = self.describe_failure(&format!("was killed by {}{circumstances}", signals::name(signal)));
         self.output.print(format!("{text}\n").as_bytes());
-        // A watchdog ends a worker with SIGABRT to get its core dump.
+        // An abort by another process isn't a failure, because a watchdog sends SIGABRT to get a worker's core dump.
         let is_killed = matches!(origin, Origin::Process(sender) if sender != self.pid());
         if kind == FailureKind::Crash || !is_killed {
             self.note_failure(kind, 128 + signal, text);
@@ -118,8 +118,8 @@ impl Kernel {
         self.end_process(Exit::Signal(signal));
     }
 
-    /// Kills a process of the server, for a reason that nothing excuses. The report has no stack, because the place is a matter of
-    /// chance, and would give one cause many ids.
+    /// Kills one of the server's processes, and reports that as a crash. The report has no stack, because the place is
+    /// arbitrary and would give one cause many different ids.
     pub(crate) fn kill_as_failure(&mut self, pid: Pid, what: &str) {
         let program = String::from_utf8_lossy(&self.processes[&pid].program).into_owned();
         let text = format!("{program} {what}");
@@ -137,7 +137,7 @@ impl Kernel {
         self.signal_process(pid, libc::SIGKILL);
     }
 
-    /// The current process is about to exit with this code.
+    /// Records a failure if the current process's exit with `code` is one.
     pub(super) fn note_exit(&mut self, code: u8) {
         if self.reports_failures() {
             self.failures.last_exit_code = Some(code);
@@ -157,7 +157,8 @@ impl Kernel {
 
     fn note_failure(&mut self, kind: FailureKind, code: i32, text: String) {
         if self.reports_failures() {
-            let (now, process) = (self.clock.now(), self.process_mut());
+            let now = self.clock.now();
+            let process = self.process_mut();
             let program = String::from_utf8_lossy(&process.program).into_owned();
             let mut writes = std::mem::take(&mut process.last_writes);
             writes.forget_old(now);

@@ -1,4 +1,4 @@
-//! Futexes: threads that wait on a word of memory.
+//! Implements futexes, which let threads wait on a word of memory, including robust and priority-inheriting locks.
 
 use crate::kernel::Kernel;
 use crate::memory::{Address, WordId};
@@ -10,7 +10,7 @@ use libc::{FUTEX_LOCK_PI, FUTEX_TRYLOCK_PI, FUTEX_UNLOCK_PI};
 use libc::{FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET, FUTEX_WAKE_OP};
 
 const ALL_BITS: u32 = u32::MAX;
-// The word of a lock that is robust or inherits priorities has its owner's id, and these two bits.
+// The word of a robust or priority-inheriting lock contains its owner's id and these two bits.
 const HAS_WAITERS: u32 = 1 << 31;
 const OWNER_DIED: u32 = 1 << 30;
 const OWNER: u32 = OWNER_DIED - 1;
@@ -32,16 +32,19 @@ impl Futexes {
         self.0.iter().any(|waiter| waiter.tid == tid)
     }
 
-    /// Returns whether the thread was waiting.
+    /// Removes a thread from the queue, and returns whether it was waiting.
     pub(crate) fn remove(&mut self, tid: Pid) -> bool {
         self.0.iter().position(|waiter| waiter.tid == tid).map(|index| self.0.remove(index)).is_some()
     }
 }
 
 pub(crate) fn futex(kernel: &mut Kernel, address: Address, operation: i32, value: u32) -> Outcome {
-    // Few operations use these three, and unused registers must stay out of the fingerprint.
+    // These arguments are read here because few operations use them, and unused registers must stay out of the
+    // fingerprint.
     let registers = &kernel.thread().context.registers;
-    let (timeout, other_address, third) = (registers.r10, registers.r8, registers.r9 as u32);
+    let timeout = registers.r10;
+    let other_address = registers.r8;
+    let third = registers.r9 as u32;
     let is_private = operation & FUTEX_PRIVATE_FLAG != 0;
     let word = kernel.memory.word_id(address, is_private)?;
     let command = operation & !(FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME);
@@ -67,8 +70,14 @@ pub(crate) fn futex(kernel: &mut Kernel, address: Address, operation: i32, value
                 expect(kernel, address, third)?;
             }
             let woken = wake(kernel, word, ALL_BITS, value);
-            let moved = kernel.futexes.0.iter_mut().filter(|waiter| waiter.word == word);
-            Ok(woken + moved.take(timeout as u32 as usize).map(|waiter| waiter.word = target).count() as u64)
+            // For these operations, the timeout argument holds the most waiters to move.
+            let waiters = kernel.futexes.0.iter_mut().filter(|waiter| waiter.word == word);
+            let mut moved = 0;
+            for waiter in waiters.take(timeout as u32 as usize) {
+                waiter.word = target;
+                moved += 1;
+            }
+            Ok(woken + moved)
         }
         FUTEX_WAKE_OP => {
             let other = kernel.memory.word_id(other_address, is_private)?;
@@ -94,7 +103,7 @@ pub(crate) fn futex(kernel: &mut Kernel, address: Address, operation: i32, value
     }
 }
 
-/// `timeout` is a time of the clock, or else a duration.
+/// Reads a timeout as a deadline. It is an absolute time on `clock`, or a duration if `clock` is `None`.
 fn deadline(kernel: &mut Kernel, timeout: Address, clock: Option<i32>) -> Result<Option<u64>> {
     let Some(time) = kernel.memory.read_optional::<Timespec>(timeout)? else { return Ok(None) };
     Ok(Some(match clock {
@@ -107,7 +116,7 @@ fn expect(kernel: &mut Kernel, address: Address, value: u32) -> Result<()> {
     if kernel.memory.read::<u32>(address)? == value { Ok(()) } else { Err(Errno::AGAIN.into()) }
 }
 
-/// Succeeds once another thread has taken the current one from the queue.
+/// Waits until another thread has removed the current one from the queue.
 fn wait(kernel: &mut Kernel, deadline: Option<u64>) -> Outcome {
     let tid = kernel.tid();
     if !kernel.futexes.has(tid) {
@@ -129,28 +138,31 @@ fn wake(kernel: &mut Kernel, word: WordId, bits: u32, count: u32) -> u64 {
     woken.take(count as usize).map(|waiter| kernel.scheduler.wake_thread(waiter.tid)).count() as u64
 }
 
-/// Another node has written to the file with this id, perhaps through a mapping. Its own wakes do not reach this host, so each waiter
-/// looks at its word again.
+/// Wakes all waiters in a file that another node has written to, perhaps through a mapping. That node's own wakes don't
+/// reach this host, so each waiter must check its word again.
 pub(crate) fn wake_all_in(kernel: &mut Kernel, file: u64) {
     let is_in_file =
         |waiter: &mut Waiter| matches!(waiter.word, WordId::Shared { inode, .. } if inode == file);
     kernel.futexes.0.extract_if(.., is_in_file).for_each(|waiter| kernel.scheduler.wake_thread(waiter.tid));
 }
 
-/// The part of `FUTEX_WAKE_OP` that concerns its second word.
+/// Applies the operation that `FUTEX_WAKE_OP` encodes to its second word, and returns the result of the comparison.
 fn change_and_compare(kernel: &mut Kernel, address: Address, encoded: u32) -> Result<bool> {
-    let (operand, bound) = ((encoded << 8) as i32 >> 20, (encoded << 20) as i32 >> 20);
+    let operand = (encoded << 8) as i32 >> 20;
+    let bound = (encoded << 20) as i32 >> 20;
     let operand = if encoded >> 31 == 1 { 1 << (operand & 31) } else { operand };
     let old = kernel.memory.read::<i32>(address)?;
+    // The indexes are the numbers of `FUTEX_OP_SET` and the other operations, and then of `FUTEX_OP_CMP_EQ` and so on.
     let results = [operand, old.wrapping_add(operand), old | operand, old & !operand, old ^ operand];
     kernel.memory.write(address, results.get(encoded as usize >> 28 & 7).ok_or(Errno::NOSYS)?)?;
     let comparisons = [old == bound, old != bound, old < bound, old <= bound, old > bound, old >= bound];
     Ok(*comparisons.get(encoded as usize >> 24 & 15).ok_or(Errno::NOSYS)?)
 }
 
-/// Takes a lock that inherits priorities. An unlock wakes all waiters, and each tries again.
+/// Takes a priority-inheriting lock. An unlock wakes all waiters, and each of them tries again.
 fn lock(kernel: &mut Kernel, address: Address, word: WordId, waits: bool, deadline: Option<u64>) -> Outcome {
-    let (tid, state) = (kernel.tid(), kernel.memory.read::<u32>(address)?);
+    let tid = kernel.tid();
+    let state = kernel.memory.read::<u32>(address)?;
     kernel.futexes.remove(tid);
     if state & OWNER == 0 {
         kernel.memory.write(address, &(state | HAS_WAITERS | tid as u32))?;
@@ -183,13 +195,14 @@ pub(crate) fn get_robust_list(kernel: &mut Kernel, tid: Pid, head: Address, leng
 }
 
 impl Kernel {
-    /// Tells the others that a thread of the current process ends: those that wait for its locks, or to join it.
+    /// Wakes the threads that wait for an exiting thread of the current process, either for its robust locks or to join
+    /// it.
     pub(crate) fn release_futexes(&mut self, tid: Pid) {
         self.futexes.remove(tid);
         let Some(thread) = self.threads.get_mut(&tid) else { return };
-        let (list, cleared) =
-            (std::mem::take(&mut thread.robust_list), std::mem::take(&mut thread.clear_tid));
-        // Like Linux, it gives up at a bad pointer.
+        let list = std::mem::take(&mut thread.robust_list);
+        let cleared = std::mem::take(&mut thread.clear_tid);
+        // As on Linux, a bad pointer ends the cleanup without an error.
         if list != 0 {
             let _ = self.release_robust_locks(tid, list);
         }
@@ -199,11 +212,11 @@ impl Kernel {
     }
 
     fn release_robust_locks(&mut self, tid: Pid, head: Address) -> Result<()> {
-        const MOST_LOCKS: usize = 2048;
+        const LOCKS_MAX: usize = 2048;
         let [mut entry, offset, pending] = self.memory.read::<[u64; 3]>(head)?;
         let mut entries = Vec::from_iter((pending != 0).then_some(pending));
-        // The lowest bit of a link tells the kind of the lock.
-        while entry & !1 != head && entries.len() < MOST_LOCKS {
+        // The lowest bit of a link isn't part of the address. It marks a priority-inheriting lock.
+        while entry & !1 != head && entries.len() < LOCKS_MAX {
             entries.push(entry);
             entry = self.memory.read(entry & !1)?;
         }

@@ -1,12 +1,13 @@
-//! A program that starts again goes on from a snapshot, which was taken when the dynamic linker had relocated it.
+//! Skips dynamic linking when a program starts again, by resuming from a snapshot that was taken just after relocation.
 //!
-//! At that moment no constructor has run. The memory depends only on the files that the linker has read, on its own variables, on the
-//! places of the tables on the stack, and on the id of the thread. The snapshot is kept only if none of those files can change.
-//! Each start gets its own arguments, variables and random bytes; only the stack's canary and the guard of pointers repeat.
+//! At that moment, no constructor has run yet. The memory depends only on the files that the linker read, its
+//! environment variables, the positions of the tables on the stack, and the thread's id. The snapshot is kept only if
+//! none of those files can change. Each start gets its own arguments, variables and random bytes, and only the stack
+//! canary and pointer guard repeat.
 //!
 //! Snapshots outlast a restart of the node if the simulator keeps the host's process, which it does under `host_shortcuts`.
 
-use super::loader::{Facts, Program};
+use super::loader::{AuxiliaryEntries, Program};
 use super::{Pid, attributes::Limit};
 use crate::io::LinkerPath;
 use crate::kernel::Kernel;
@@ -18,21 +19,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use syscalls::Sysno;
 
-/// Of one host. Further programs are linked at each start.
-const MOST_SNAPSHOTS: usize = 24;
+/// The most snapshots that a host keeps. Any further programs are linked at every start.
+const SNAPSHOTS_MAX: usize = 24;
 
-/// The linker returns to this address, at which nothing can be mapped.
+/// The linker is made to return to this address. Nothing can be mapped there, so the return traps.
 const RETURN_TRAP: Address = 0x10;
 
 /// The entry of glibc's linker: `mov rdi, rsp` and `call _dl_start`. The constructors run after that call.
 const GLIBC_ENTRY: [u8; 4] = [0x48, 0x89, 0xe7, 0xe8];
 
-/// How the names of the linker's variables begin.
+/// The prefixes of the environment variables that affect the linker.
 const LINKER_VARIABLES: [&[u8]; 3] = [b"LD_", b"MALLOC_", b"GLIBC_TUNABLES="];
-/// With the others from `LD_`, it runs code of the user or keeps a pointer to their text.
+/// The `LD_` variables that are safe for a snapshot. With any other, the linker runs user code or keeps a pointer to
+/// its text.
 const PLAIN_VARIABLES: [&[u8]; 3] = [b"LD_LIBRARY_PATH=", b"LD_PRELOAD=", b"LD_BIND_NOW="];
 
-/// The calls of the linker whose effects are all in a [`Linked`].
+/// The system calls that the linker may make, because a [`Linked`] captures all their effects.
 const PLAIN_CALLS: &[Sysno] = {
     use Sysno::*;
     &[
@@ -64,24 +66,24 @@ const PLAIN_CALLS: &[Sysno] = {
 
 #[derive(Default)]
 pub(crate) struct LinkedPrograms {
-    /// The inodes of executables. Except on a client, most start only once, and need no snapshot.
+    /// The inodes of the executables that have started. Except on a client, most start only once and need no snapshot.
     started: BTreeSet<u64>,
     snapshots: BTreeMap<Key, Rc<Linked>>,
-    /// Those from before a restart of the node that no program has used since. Their keys count no changes.
+    /// The snapshots from before the node restarted that no program has used since. Their keys have `changes` set to 0.
     earlier: BTreeMap<Key, Rc<Linked>>,
 }
 
 impl LinkedPrograms {
-    /// The node is about to start again.
+    /// Moves the snapshots to `earlier`, because the node is about to restart.
     pub(crate) fn set_aside(&mut self) {
-        if MOST_SNAPSHOTS < self.earlier.len() + self.snapshots.len() {
+        if SNAPSHOTS_MAX < self.earlier.len() + self.snapshots.len() {
             self.earlier.clear();
         }
         let snapshots = std::mem::take(&mut self.snapshots).into_iter();
         self.earlier.extend(snapshots.map(|(key, linked)| (key.without_changes(), linked)));
     }
 
-    /// Those of the snapshots that are set aside.
+    /// The families of the snapshots that were set aside.
     pub(crate) fn families(&self) -> Vec<Family> {
         self.earlier.values().filter_map(|linked| linked.memory.family()).collect()
     }
@@ -93,20 +95,21 @@ pub(super) struct Key {
     inodes: Vec<u64>,
     /// The numbers of arguments and of variables.
     counts: [usize; 2],
-    /// The bytes that the stack has for their text.
+    /// The stack space reserved for their text, in bytes.
     pub(super) room: usize,
     linker_variables: Vec<Vec<u8>>,
     limits: [u64; 16],
     /// The user and the groups, which decide what the linker can read.
     ids: ([u32; 4], Vec<u32>),
-    /// How often a name that a linker has used in a writable root has changed.
+    /// How often a name that the linker used in a writable root has changed.
     changes: u64,
 }
 
+/// A snapshot of a linked program, with the thread state that is needed to resume it.
 struct Linked {
     memory: Snapshot,
     context: Context,
-    facts: Facts,
+    auxiliary: AuxiliaryEntries,
     clear_tid: Address,
     robust_list: Address,
     /// The virtual nanoseconds that linking has taken.
@@ -114,11 +117,11 @@ struct Linked {
     paths: Vec<LinkerPath>,
 }
 
-/// A thread on its way to a snapshot.
+/// The state of a thread that is being linked for a snapshot.
 pub(crate) struct Linking {
-    /// `None` once it has done what a snapshot cannot repeat.
+    /// The snapshot's key. It becomes `None` once the linker does something that a snapshot can't reproduce.
     key: Option<Key>,
-    facts: Facts,
+    auxiliary: AuxiliaryEntries,
     resumes_at: Address,
     paths: Vec<LinkerPath>,
 }
@@ -154,7 +157,7 @@ impl Kernel {
         let will_repeat =
             OPERATOR < self.machine.host || !self.linked.started.insert(program.executable.file.inode);
         program.key = Key::of(program, limits, self.io.linker_names.changes)
-            .filter(|_| will_repeat && !program.credentials.has_borrowed_ids());
+            .filter(|_| will_repeat && !program.credentials.is_set_id());
         let LinkedPrograms { snapshots, earlier, .. } = &self.linked;
         let linked = program
             .key
@@ -173,40 +176,45 @@ impl Kernel {
         self.linked.snapshots.get(key).cloned()
     }
 
-    /// Returns whether there is a snapshot of the program, from which the current thread then goes on.
+    /// Resumes the current thread from the program's snapshot. Returns false if there is none.
     pub(super) fn resume_linked(&mut self, program: &Program) -> Result<bool> {
         let Some(linked) = self.snapshot_of(program) else { return Ok(false) };
         self.trace_line(self.tid(), || "goes on after the dynamic linker of an earlier start".into());
         self.memory.restore(&linked.memory);
-        self.fill_stack(program, &linked.facts)?;
+        self.fill_stack(program, &linked.auxiliary)?;
         self.memory.write_optional(linked.clear_tid, &self.tid())?;
         self.clock.spend(linked.time);
         let thread = self.thread_mut();
-        (thread.clear_tid, thread.robust_list) = (linked.clear_tid, linked.robust_list);
-        (thread.context, thread.cpu_time) = (linked.context.clone(), linked.time);
+        thread.clear_tid = linked.clear_tid;
+        thread.robust_list = linked.robust_list;
+        thread.context = linked.context.clone();
+        thread.cpu_time = linked.time;
         Ok(true)
     }
 
-    /// For a program that has just been mapped. Without glibc's linker, the snapshot is taken at once.
-    pub(super) fn begin_linking(&mut self, program: &Program, facts: Facts) -> Result<()> {
+    /// Arranges a snapshot of a program that has just been mapped. Without glibc's linker, the snapshot is taken at
+    /// once.
+    pub(super) fn begin_linking(&mut self, program: &Program, auxiliary: AuxiliaryEntries) -> Result<()> {
         let Some(key) = program.key.clone() else { return Ok(()) };
         let mut registers = self.thread().context.registers;
         match self.memory.peek::<[[u8; 4]; 2]>(registers.rip) {
             Ok([GLIBC_ENTRY, distance]) if program.interpreter.is_some() => {
+                // Emulate the two instructions, but make the call return to `RETURN_TRAP`.
                 let resumes_at = registers.rip + 8;
                 registers.rip = resumes_at.wrapping_add_signed(i32::from_le_bytes(distance).into());
-                (registers.rdi, registers.rsp) = (registers.rsp, registers.rsp - 8);
+                registers.rdi = registers.rsp;
+                registers.rsp -= 8;
                 self.memory.write(registers.rsp, &RETURN_TRAP)?;
                 self.thread_mut().context.registers = registers;
                 self.thread_mut().linking =
-                    Some(Box::new(Linking { key: Some(key), facts, resumes_at, paths: Vec::new() }));
+                    Some(Box::new(Linking { key: Some(key), auxiliary, resumes_at, paths: Vec::new() }));
             }
-            _ => self.keep_linked(key, facts, Vec::new()),
+            _ => self.keep_linked(key, auxiliary, Vec::new()),
         }
         Ok(())
     }
 
-    /// Whether the current thread is on its way to a snapshot.
+    /// Whether the current thread is being linked for a snapshot.
     pub(crate) fn is_linking(&self) -> bool {
         self.threads.get(&self.tid()).is_some_and(|thread| thread.linking.is_some())
     }
@@ -217,7 +225,7 @@ impl Kernel {
         }
     }
 
-    /// Comes after each call of the current thread.
+    /// Cancels the pending snapshot if the current thread's last call can't be reproduced. It must follow every call.
     pub(crate) fn check_linker_call(&mut self, number: u64) {
         let is_changeable = self.io.has_used_changeable_path;
         if let Some(linking) = &mut self.thread_mut().linking
@@ -227,33 +235,35 @@ impl Kernel {
         }
     }
 
-    /// Returns whether the fault of the current thread is the return of the linker.
+    /// Takes the snapshot if the current thread's fault is the linker's return, and returns whether it was.
     pub(crate) fn end_linking(&mut self) -> bool {
         let thread = self.thread_mut();
         let has_returned = thread.context.registers.rip == RETURN_TRAP;
         let Some(linking) = thread.linking.take_if(|_| has_returned) else { return false };
         thread.context.registers.rip = linking.resumes_at;
         if let Some(key) = linking.key {
-            self.keep_linked(key, linking.facts, linking.paths);
+            self.keep_linked(key, linking.auxiliary, linking.paths);
         }
         true
     }
 
-    fn keep_linked(&mut self, key: Key, facts: Facts, paths: Vec<LinkerPath>) {
+    fn keep_linked(&mut self, key: Key, auxiliary: AuxiliaryEntries, paths: Vec<LinkerPath>) {
         let thread = self.thread();
-        let (clear_tid, robust_list, time) = (thread.clear_tid, thread.robust_list, thread.cpu_time);
-        // Otherwise the C library keeps the id in a place that the host does not know.
+        let clear_tid = thread.clear_tid;
+        let robust_list = thread.robust_list;
+        let time = thread.cpu_time;
+        // The thread's id must be at `clear_tid`, where a resumed start can replace it. Otherwise the C library keeps
+        // it in a place that the host doesn't know.
         let shows_id = clear_tid == 0 || self.memory.peek::<Pid>(clear_tid).is_ok_and(|id| id == self.tid());
         let snapshots = &self.linked.snapshots;
         if shows_id
-            && snapshots.len() < MOST_SNAPSHOTS
+            && snapshots.len() < SNAPSHOTS_MAX
             && !snapshots.contains_key(&key)
             && let Some(memory) = self.memory.take_snapshot()
         {
             let context = self.thread().context.clone();
-            self.linked
-                .snapshots
-                .insert(key, Rc::new(Linked { memory, context, facts, clear_tid, robust_list, time, paths }));
+            let linked = Linked { memory, context, auxiliary, clear_tid, robust_list, time, paths };
+            self.linked.snapshots.insert(key, Rc::new(linked));
         }
     }
 }

@@ -17,9 +17,9 @@ use std::rc::Rc;
 
 const SEGMENT_HEADER_SIZE: u64 = 56;
 
-/// All that `execve` has opened and read.
+/// A program that `execve` has opened and is ready to load.
 pub(crate) struct Program {
-    /// As the caller has named it.
+    /// The path as the caller wrote it.
     pub(super) path: Vec<u8>,
     pub(super) executable: Executable,
     /// The dynamic linker.
@@ -27,12 +27,12 @@ pub(crate) struct Program {
     pub(super) arguments: Vec<Vec<u8>>,
     pub(super) environment: Vec<Vec<u8>>,
     pub(super) credentials: Credentials,
-    /// `None` if it gets no snapshot.
+    /// The key of its snapshot, or `None` if it gets no snapshot.
     pub(super) key: Option<Key>,
 }
 
 /// The entries of the auxiliary vector that do not point into the stack.
-pub(super) type Facts = Vec<[u64; 2]>;
+pub(super) type AuxiliaryEntries = Vec<[u64; 2]>;
 
 impl Program {
     /// The strings at the top of the program's stack, each of which is followed by a zero byte.
@@ -46,7 +46,7 @@ impl Program {
     }
 }
 
-/// An ELF file whose headers make sense.
+/// An ELF file with validated headers.
 pub(super) struct Executable {
     pub(super) file: Rc<MappedFile>,
     header: FileHeader<LittleEndian>,
@@ -84,7 +84,9 @@ impl Executable {
         let interpreter = segments.iter().find(|segment| segment.p_type == PT_INTERP);
         let mut interpreter =
             interpreter.map(|segment| read(segment.p_offset, segment.p_filesz)).transpose()?;
-        interpreter.iter_mut().for_each(|path| path.truncate(memchr::memchr(0, path).unwrap_or(0)));
+        if let Some(path) = &mut interpreter {
+            path.truncate(memchr::memchr(0, path).unwrap_or(0));
+        }
         Ok(Self { file, header, segments, interpreter })
     }
 
@@ -92,7 +94,7 @@ impl Executable {
         self.segments.iter().filter(|segment| segment.p_type == PT_LOAD)
     }
 
-    /// Where the table of segments is in memory, without the base.
+    /// The address of the program headers in memory, relative to the load address.
     fn table_address(&self) -> Address {
         let offset = self.header.e_phoff;
         let holder =
@@ -131,7 +133,7 @@ impl Kernel {
         let first =
             interpreter.as_ref().map_or(entry, |file| interpreter_base.wrapping_add(file.header.e_entry));
         let [user, effective_user, group, effective_group] = program.credentials.shown_ids().map(u64::from);
-        let facts = vec![
+        let auxiliary = vec![
             [libc::AT_SYSINFO_EHDR, vdso::ADDRESS],
             [libc::AT_PHDR, base + executable.table_address()],
             [libc::AT_PHENT, SEGMENT_HEADER_SIZE],
@@ -144,16 +146,16 @@ impl Kernel {
             [libc::AT_EUID, effective_user],
             [libc::AT_GID, group],
             [libc::AT_EGID, effective_group],
-            [libc::AT_SECURE, program.credentials.has_borrowed_ids().into()],
+            [libc::AT_SECURE, program.credentials.is_set_id().into()],
             [libc::AT_HWCAP2, 0],
             [libc::AT_MINSIGSTKSZ, crate::signals::frame::LEAST_STACK],
         ];
         self.map_stack(program)?;
-        self.thread_mut().context = Context::new(first, self.fill_stack(program, &facts)?);
-        self.begin_linking(program, facts)
+        self.thread_mut().context = Context::new(first, self.fill_stack(program, &auxiliary)?);
+        self.begin_linking(program, auxiliary)
     }
 
-    /// Returns what is added to the file's addresses.
+    /// Maps a file's segments, and returns the load address that is added to the file's addresses.
     fn map_executable(&mut self, executable: &Executable, file: &Rc<MappedFile>) -> Result<Address> {
         let end = executable.loaded().map(|segment| segment.p_vaddr + segment.p_memsz).max().unwrap_or(0);
         let base = match executable.header.e_type {
@@ -164,16 +166,17 @@ impl Kernel {
             let bits = [(PF_R, PROT_READ), (PF_W, PROT_WRITE), (PF_X, PROT_EXEC)];
             let protection =
                 bits.iter().filter(|(flag, _)| segment.p_flags & flag != 0).map(|(_, bit)| bit).sum();
-            let (start, skipped) = (base + segment.p_vaddr, segment.p_vaddr % PAGE);
-            let (filled, end) = (start + segment.p_filesz, (start + segment.p_memsz).next_multiple_of(PAGE));
+            let start = base + segment.p_vaddr;
+            let skipped = segment.p_vaddr % PAGE;
+            let filled = start + segment.p_filesz;
+            let end = (start + segment.p_memsz).next_multiple_of(PAGE);
             let mut zeros = start - skipped;
             if segment.p_filesz != 0 {
                 zeros = filled.next_multiple_of(PAGE);
-                let (file, offset) = (Some(Rc::clone(file)), segment.p_offset - skipped);
-                self.map(
-                    start - skipped,
-                    Mapping { end: zeros, protection, is_shared: false, file, offset },
-                )?;
+                let file = Some(Rc::clone(file));
+                let offset = segment.p_offset - skipped;
+                let mapping = Mapping { end: zeros, protection, is_shared: false, file, offset };
+                self.map(start - skipped, mapping)?;
                 if segment.p_filesz < segment.p_memsz && protection & PROT_WRITE != 0 {
                     self.memory.poke(filled, &vec![0; (zeros - filled) as usize])?;
                 }
@@ -194,11 +197,12 @@ impl Kernel {
     }
 
     /// Writes the arguments, the variables and the auxiliary vector. Returns the stack pointer.
-    pub(super) fn fill_stack(&mut self, program: &Program, facts: &[[u64; 2]]) -> Result<Address> {
-        self.process_mut().auxiliary = facts.to_vec();
+    pub(super) fn fill_stack(&mut self, program: &Program, auxiliary: &[[u64; 2]]) -> Result<Address> {
+        self.process_mut().auxiliary = auxiliary.to_vec();
         let mut random = [0; 16];
         self.random.fill(&mut random);
-        let (mut text, mut offsets) = (Vec::new(), Vec::new());
+        let mut text = Vec::new();
+        let mut offsets = Vec::new();
         for string in program.strings(&random) {
             offsets.push(text.len() as u64);
             text.extend(string.iter().chain(&[0]));
@@ -214,7 +218,7 @@ impl Kernel {
         let (arguments, variables) = strings.split_at(program.arguments.len());
         let pointers = [libc::AT_RANDOM, *random, libc::AT_PLATFORM, *platform, libc::AT_EXECFN, *path, 0, 0];
         let count = [arguments.len() as u64];
-        let words = [&count, arguments, &[0], variables, &[0], facts.as_flattened(), &pointers].concat();
+        let words = [&count, arguments, &[0], variables, &[0], auxiliary.as_flattened(), &pointers].concat();
         let stack_pointer = (text_start - size_of_val(&words[..]) as u64) & !15;
         self.memory.write_bytes(stack_pointer, bytemuck::cast_slice(&words))?;
         Ok(stack_pointer)

@@ -1,4 +1,4 @@
-//! Implements processes and their threads.
+//! Defines the kernel's processes and threads. The submodules create, load, schedule and end them.
 
 pub(crate) mod creation;
 pub(crate) mod execution;
@@ -33,10 +33,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
-/// The id of a process or a thread. A process has that of its first thread. No id is used twice.
+/// The id of a process or thread. A process has the same id as its first thread, and no id is used twice.
 pub(crate) type Pid = i32;
 
-/// The first process of a container. On any other host it is no process, and yet the parent of the driver's processes and of orphans.
+/// The id of a container's first process. On other hosts no such process exists, but it still appears as the parent of
+/// the driver's processes and of orphans.
 pub(crate) const INIT: Pid = 1;
 
 #[derive(Debug)]
@@ -44,7 +45,7 @@ pub(crate) struct Process {
     /// The uptime at which it was created.
     pub(crate) started: u64,
     pub(crate) parent: Pid,
-    /// The process that the driver has started, and from which this one descends.
+    /// The id of the ancestor that the driver started, which identifies the job.
     pub(crate) job: Pid,
     pub(crate) group: Pid,
     pub(crate) session: Pid,
@@ -63,7 +64,7 @@ pub(crate) struct Process {
     pub(crate) timers: BTreeMap<i32, Timer>,
     /// If set, the process exits this way as soon as one of its threads is scheduled.
     pub(crate) killed: Option<Exit>,
-    /// `None` until it has ended.
+    /// How the process ended, or `None` while it is running.
     pub(crate) exit: Option<Exit>,
     pub(crate) last_writes: LastWrites,
     /// The signal that its parent gets when it ends, or 0.
@@ -84,7 +85,7 @@ pub(crate) struct Thread {
     pub(crate) pid: Pid,
     pub(crate) context: Context,
     pub(crate) credentials: Rc<Credentials>,
-    /// What must happen in its own address space before it runs.
+    /// Work that must be done in the thread's own address space before it runs.
     pub(crate) preparation: Option<Preparation>,
     linking: Option<Box<linked::Linking>>,
     pub(crate) call: Option<PendingCall>,
@@ -94,7 +95,7 @@ pub(crate) struct Thread {
     /// The word that becomes 0 when the thread ends.
     pub(crate) clear_tid: Address,
     pub(crate) robust_list: Address,
-    /// The virtual nanoseconds that its traps, its readings of the clock and its spin loops have taken.
+    /// The virtual nanoseconds that the thread's traps, clock reads and spin loops have taken.
     pub(crate) cpu_time: u64,
     /// How often the thread was found in a spin loop since its last system call.
     pub(crate) spins: u32,
@@ -105,9 +106,9 @@ pub(crate) struct Thread {
 
 pub(crate) enum Preparation {
     Load(Box<Program>),
-    /// Stores the thread's id here.
+    /// Stores the thread's id at this address.
     StoreTid(Address),
-    /// Notes where the thread waits, for the report of a deadlock.
+    /// Records where the thread is waiting, for a deadlock report.
     NoteStack,
 }
 
@@ -165,7 +166,7 @@ impl Kernel {
         if self.processes.contains_key(&INIT) { 0 } else { INIT }
     }
 
-    /// The process of a thread or process id. 0 stands for the current one.
+    /// The process that a thread or process id belongs to. The id 0 means the current process.
     pub(crate) fn find_pid(&self, id: Pid) -> Result<Pid> {
         let pid = if id == 0 { self.pid() } else { self.threads.get(&id).map_or(id, |thread| thread.pid) };
         if self.processes.contains_key(&pid) { Ok(pid) } else { Err(Errno::SRCH.into()) }
@@ -194,12 +195,12 @@ impl Kernel {
         process.cpu_time + process.threads.iter().map(|tid| self.threads[tid].cpu_time).sum::<u64>()
     }
 
-    /// All descriptors of the current process are below this.
+    /// The current process's limit on descriptor numbers.
     pub(crate) fn descriptor_limit(&self) -> u64 {
         self.process().limits[libc::RLIMIT_NOFILE as usize].soft
     }
 
-    /// The file `maps` of `/proc`.
+    /// The text of `/proc/PID/maps`.
     pub(crate) fn maps_text(&self, pid: Pid) -> String {
         self.live_space(pid).map(|space| self.memory.maps_text(space)).unwrap_or_default()
     }

@@ -1,14 +1,14 @@
-//! Which threads can run, and what the others wait for.
+//! Tracks which threads are ready and what the others are waiting for, and picks the next thread from the seed.
 
 use crate::machine::random::Random;
 use crate::outcome::{OnPause, Wait};
 use crate::process::Pid;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// One call in so many lets another thread run first.
+/// On average, one system call in this many triggers a new choice of thread.
 const SWITCH_ODDS: u64 = 8;
 
-/// Something for which threads can wait.
+/// Identifies an event that threads can wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Channel(u64);
 
@@ -17,11 +17,11 @@ impl Channel {
     pub(crate) const SIGNALS: Self = Self(0);
     /// Woken whenever a process ends, or leaves the memory of its parent.
     pub(crate) const CHILDREN: Self = Self(1);
-    /// Woken whenever the host gets a part of what has arrived during its pause.
+    /// Woken whenever the host receives some of the data that arrived during a pause.
     pub(crate) const WITHHELD: Self = Self(2);
 }
 
-/// What happens at a time.
+/// An event that is scheduled for a specific time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Alarm {
     Thread(Pid),
@@ -40,11 +40,11 @@ pub(crate) struct Scheduler {
     alarms: BTreeSet<(u64, Alarm)>,
     /// The thread that runs, or has run last.
     pub(crate) current: Pid,
-    /// Whether the current thread goes on without a new choice.
+    /// Whether the current thread continues without a new choice.
     keeps_current: bool,
     /// A thread that runs next only if no other can.
     yielding: Option<Pid>,
-    /// The yields since all threads have last waited.
+    /// The number of yields since the last time that all threads were waiting.
     yields: u32,
     last_channel: u64,
     random: Random,
@@ -75,7 +75,7 @@ impl Scheduler {
         Channel(self.last_channel)
     }
 
-    /// All threads that wait on the channel try their calls again.
+    /// Wakes all threads that wait on the channel, so that they try their calls again.
     pub(crate) fn wake(&mut self, channel: Channel) {
         while let Some(&(_, tid)) = self.listeners.range((channel, 0)..=(channel, Pid::MAX)).next() {
             self.wake_thread(tid);
@@ -104,7 +104,7 @@ impl Scheduler {
         self.keeps_current &= tid != self.current;
     }
 
-    /// The current thread waits.
+    /// Blocks the current thread until `wait` ends.
     pub(crate) fn park(&mut self, wait: Wait) {
         let tid = self.current;
         self.remove(tid);
@@ -113,7 +113,7 @@ impl Scheduler {
         self.waiting.insert(tid, wait);
     }
 
-    /// Returns whether the thread was waiting.
+    /// Cancels a thread's wait, and returns whether it was waiting.
     fn end_wait(&mut self, tid: Pid) -> bool {
         let Some(wait) = self.waiting.remove(&tid) else { return false };
         for channel in wait.channels {
@@ -130,13 +130,13 @@ impl Scheduler {
         self.waiting.get(&tid).map_or(&[], |wait| &wait.channels)
     }
 
-    /// The waiting threads whose calls do not simply go on after a pause.
+    /// The waiting threads whose calls fail or return early after a pause.
     pub(crate) fn interrupted_by_pause(&self) -> Vec<(Pid, OnPause)> {
         let effects = self.waiting.iter().map(|(tid, wait)| (*tid, wait.on_pause));
         effects.filter(|(_, effect)| *effect != OnPause::GoOn).collect()
     }
 
-    /// Whether a thread waits without a deadline, and on no other channel than these.
+    /// Whether a thread waits without a deadline, and only on these channels.
     pub(crate) fn waits_only_on(&self, tid: Pid, channels: &[Channel]) -> bool {
         let is_listed = |channel| channels.contains(channel);
         self.waiting
@@ -166,13 +166,13 @@ impl Scheduler {
         self.keeps_current &= self.random.below(SWITCH_ODDS) != 0;
     }
 
-    /// A random number below `bound`, for another choice of when a thread runs.
+    /// Draws a random number below `bound`, for other decisions about when a thread runs.
     pub(crate) fn draw(&mut self, bound: u64) -> u64 {
         self.random.below(bound)
     }
 
-    /// Lets another thread run, if one can. Returns the nanoseconds that this takes. They grow while the host stays busy,
-    /// so that threads which poll reach the time for which they wait.
+    /// Lets another thread run, if one can, and returns the nanoseconds that the yield takes. The cost grows while the
+    /// host stays busy, so that polling threads reach the time they are waiting for.
     pub(crate) fn yield_current(&mut self) -> u64 {
         self.keeps_current = false;
         self.yielding = Some(self.current);
@@ -180,7 +180,7 @@ impl Scheduler {
         1_000 << (self.yields / 16).min(8)
     }
 
-    /// The next thread is chosen anew.
+    /// Forces a new choice of the next thread.
     pub(crate) fn release_current(&mut self) {
         self.keeps_current = false;
     }

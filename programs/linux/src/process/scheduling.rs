@@ -1,4 +1,5 @@
-//! The processors and the policy of a thread. A program reads them back, but they do not change which thread runs.
+//! Implements the system calls for a thread's CPU affinity and scheduling policy. Programs can read these settings
+//! back, but they don't affect which thread runs.
 
 use super::Pid;
 use crate::kernel::Kernel;
@@ -6,10 +7,10 @@ use crate::memory::Address;
 use crate::outcome::{Errno, Outcome};
 use crate::time::clock::Timespec;
 
-/// A new thread inherits it.
+/// A thread's scheduling settings, which new threads inherit.
 #[derive(Clone, Copy)]
 pub(crate) struct Scheduling {
-    /// A bit for each allowed processor, also for those that the machine lacks.
+    /// One bit for each allowed processor, including processors that the machine doesn't have.
     pub(crate) affinity: u64,
     policy: i32,
 }
@@ -17,13 +18,13 @@ pub(crate) struct Scheduling {
 impl Scheduling {
     pub(crate) const DEFAULT: Self = Self { affinity: u64::MAX, policy: libc::SCHED_OTHER };
 
-    /// The one on which the thread seems to run.
+    /// The processor on which the thread appears to run.
     pub(crate) fn processor(self) -> u32 {
         self.affinity.trailing_zeros()
     }
 }
 
-/// 0 stands for the current thread.
+/// The settings of the thread `id`, where 0 means the current thread.
 fn scheduling_of(kernel: &mut Kernel, id: Pid) -> Result<&mut Scheduling, Errno> {
     let tid = match id {
         ..0 => return Err(Errno::INVAL),
@@ -53,7 +54,10 @@ pub(crate) fn sched_setaffinity(kernel: &mut Kernel, pid: Pid, size: u32, mask: 
     kernel.memory.read_into(mask, &mut bytes[..size.min(8) as usize])?;
     let affinity = u64::from_le_bytes(bytes) & kernel.machine.processor_mask();
     let scheduling = scheduling_of(kernel, pid).or(Err(Errno::SRCH))?;
-    scheduling.affinity = Some(affinity).filter(|mask| *mask != 0).ok_or(Errno::INVAL)?;
+    if affinity == 0 {
+        return Err(Errno::INVAL.into());
+    }
+    scheduling.affinity = affinity;
     Ok(0)
 }
 
@@ -77,7 +81,7 @@ pub(crate) fn sched_setparam(kernel: &mut Kernel, pid: Pid, parameters: Address)
     sched_setscheduler(kernel, pid, policy, parameters)
 }
 
-/// No thread has a fixed slice of time.
+/// Reports zero, because no thread has a fixed time slice.
 pub(crate) fn sched_rr_get_interval(kernel: &mut Kernel, pid: Pid, interval: Address) -> Outcome {
     scheduling_of(kernel, pid)?;
     kernel.memory.write(interval, &Timespec::default())?;

@@ -1,12 +1,12 @@
-//! Processes or threads by their ids.
+//! Provides the table in which the kernel looks up processes and threads by id.
 
 use super::Pid;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Index;
 
-/// Like a `BTreeMap`, but a lookup takes constant time. Each system call needs many.
+/// Like a `BTreeMap`, but with constant-time lookups, because every system call needs many of them.
 pub(crate) struct Table<T> {
-    /// By the distance from `first`. The ids of a node may begin in the thousands.
+    /// The items, indexed by id minus `first`, because a node's ids may begin in the thousands.
     slots: VecDeque<Option<Box<T>>>,
     first: Pid,
     ids: BTreeSet<Pid>,

@@ -1,4 +1,5 @@
-//! Instructions that trap. The host carries out those whose real results would not repeat, such as `rdtsc` and `cpuid`.
+//! Handles the faults of a program's instructions. The host emulates the ones whose real results wouldn't be
+//! reproducible, such as `rdtsc` and `cpuid`, and turns other faults into signals.
 
 use super::cpuid_sites::{CPUID, REPLACED_CPUID};
 use super::processor_model::Model;
@@ -9,7 +10,7 @@ use crate::real::{confinement, pages};
 
 /// The time stamp counter runs at 2 GHz.
 const CYCLES_PER_NANOSECOND: u64 = 2;
-// The numbers of two exceptions.
+// The processor's exception numbers.
 const INVALID_OPCODE: u64 = 6;
 const GENERAL_PROTECTION: u64 = 13;
 
@@ -19,7 +20,7 @@ const NOT_MAPPED: i32 = 1;
 #[derive(Debug)]
 pub(crate) struct Processor {
     pub(crate) model: Model,
-    /// `None` while the host has run no program.
+    /// Whether `cpuid` traps, or `None` until [`Self::trap_cpuid`] has tried.
     traps_cpuid: Option<bool>,
     pub(crate) replaced_sites: Sites,
 }
@@ -29,8 +30,8 @@ impl Processor {
         Self { model: Model::new(cores), traps_cpuid: None, replaced_sites: Sites::new() }
     }
 
-    /// Must come before the first program. A switch between real processes costs more if only one of them traps, so a host
-    /// without any program calls this only if the simulator traps too.
+    /// Turns on trapping of `cpuid`, which must happen before the first program runs. Switching between real processes
+    /// costs more if only one of them traps, so a host without programs calls this only if the simulator traps too.
     ///
     /// Returns whether `cpuid` traps. Otherwise it must be replaced.
     pub(crate) fn trap_cpuid(&mut self) -> bool {
@@ -39,12 +40,12 @@ impl Processor {
 }
 
 impl Kernel {
-    /// Carries out a failed instruction if it is the host's doing, and otherwise sends its signal.
+    /// Handles a fault that the host caused, emulating the instruction if necessary. Any other fault sends its signal.
     pub(crate) fn on_fault(&mut self, mut fault: Fault) {
         if self.end_linking() || self.on_breakpoint_fault(&fault) {
             return;
         }
-        // The real process may have spare zeros there.
+        // The real process may have spare zero pages at an address that the program sees as unmapped.
         if fault.is_of_page()
             && pages::is_mappable(&(fault.address..fault.address.saturating_add(1)))
             && self.memory.mapping_at(fault.address).is_none()
@@ -56,11 +57,12 @@ impl Kernel {
                 return;
             }
             // The page is beyond the end of its file.
-            (fault.signal, fault.code) = (libc::SIGBUS, libc::BUS_ADRERR);
+            fault.signal = libc::SIGBUS;
+            fault.code = libc::BUS_ADRERR;
         }
         let mut registers = self.thread().context.registers;
         let mut code = [0; 3];
-        // An instruction at the end of its mapping is shorter.
+        // The read may fail partway, if a shorter instruction is at the end of its mapping.
         let _ = self.memory.peek_into(registers.rip, &mut code);
         let is_cpuid = fault.exception == GENERAL_PROTECTION
             && (code.starts_with(&CPUID) || code.starts_with(&REPLACED_CPUID));
@@ -75,13 +77,16 @@ impl Kernel {
                 [registers.rax, registers.rbx, registers.rcx, registers.rdx] = answer.map(u64::from);
                 registers.rip += 2;
             }
+            // These are `rdtsc` and `rdtscp`.
             (GENERAL_PROTECTION, [0x0f, 0x31, _] | [0x0f, 0x01, 0xf9]) => {
                 let cycles = self.clock.uptime() * CYCLES_PER_NANOSECOND;
-                (registers.rax, registers.rdx) = (cycles & 0xffff_ffff, cycles >> 32);
+                registers.rax = cycles & 0xffff_ffff;
+                registers.rdx = cycles >> 32;
                 registers.rip += 2;
                 if code[1] == 0x01 {
                     // `rdtscp` also gives the number of the processor.
-                    (registers.rcx, registers.rip) = (0, registers.rip + 1);
+                    registers.rcx = 0;
+                    registers.rip += 1;
                 }
             }
             (INVALID_OPCODE, _) if let Some(after) = self.run_replaced(registers) => registers = after,

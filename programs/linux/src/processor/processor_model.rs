@@ -1,10 +1,10 @@
-//! The one processor that programs see on every real machine: x86-64-v3 with AES, like a Haswell of Intel.
+//! Defines the processor that programs see on every real machine: x86-64-v3 with AES, like an Intel Haswell.
 //!
-//! It has no feature whose results do not repeat, such as `rdrand` or transactional memory.
+//! It has no features with irreproducible results, such as `rdrand` or transactional memory.
 
 use std::arch::x86_64::{__cpuid_count, CpuidResult};
 
-/// `eax`, `ebx`, `ecx` and `edx`.
+/// The result of `cpuid`: `eax`, `ebx`, `ecx` and `edx`.
 type Answer = [u32; 4];
 
 const VENDOR: &str = "GenuineIntel";
@@ -29,7 +29,8 @@ const SAVED_COMPONENTS: [[u32; 2]; 6] =
 /// The most that `xsave` writes on any processor, which is with AMX.
 const SAVED_SIZE: u32 = 11_008;
 
-/// Bits in one register of an answer, with their names in `/proc/cpuinfo`. Linux does not show those without a name.
+/// The feature bits in one register of a `cpuid` result, with their names in `/proc/cpuinfo`. Linux doesn't show the
+/// unnamed ones.
 struct Features {
     leaf: (u32, u32),
     register: usize,
@@ -75,13 +76,13 @@ impl Model {
     }
 
     pub(crate) fn cpuid(&self, leaf: u32, subleaf: u32) -> Answer {
-        // For the other leaves, programs leave anything in `ecx`.
+        // The other leaves ignore `ecx`, so programs leave arbitrary values in it.
         let subleaf = if matches!(leaf, 4 | 7 | 0xb | 0xd) { subleaf } else { 0 };
         let mut answer = self.without_features(leaf, subleaf);
-        for (features, bits) in
-            FEATURES.iter().zip(self.present).filter(|(features, _)| features.leaf == (leaf, subleaf))
-        {
-            answer[features.register] |= bits;
+        for (features, bits) in FEATURES.iter().zip(self.present) {
+            if features.leaf == (leaf, subleaf) {
+                answer[features.register] |= bits;
+            }
         }
         answer
     }
@@ -96,7 +97,8 @@ impl Model {
                 0,
                 0,
             ],
-            // The codes of `CACHES`. A reference to leaf 4 would take glibc four times as many traps at each start.
+            // These descriptors encode `CACHES`. Referring to leaf 4 would cost glibc four times as many traps at each
+            // start.
             (2, _) => [0x2130_2c01, 0x29, 0, 0],
             (4, 0..4) => {
                 let (kind, level, size) = CACHES[subleaf as usize];
@@ -128,7 +130,7 @@ impl Model {
         }
     }
 
-    /// The file `/proc/cpuinfo`.
+    /// The text of `/proc/cpuinfo`.
     pub(crate) fn description(&self) -> String {
         let names = FEATURES.iter().zip(self.present).flat_map(|(features, present)| {
             features
@@ -137,7 +139,9 @@ impl Model {
                 .filter(move |(bit, name)| present >> bit & 1 == 1 && !name.is_empty())
                 .map(|(_, name)| *name)
         });
-        let (flags, cores, cache) = (Vec::from_iter(names).join(" "), self.cores, CACHES[3].2);
+        let flags = Vec::from_iter(names).join(" ");
+        let cores = self.cores;
+        let (.., cache) = CACHES[3];
         let describe = |number| {
             format!(
                 "processor\t: {number}\nvendor_id\t: {VENDOR}\ncpu family\t: {FAMILY}\nmodel\t\t: {MODEL}\nmodel name\t: {NAME}\n\
@@ -150,7 +154,7 @@ impl Model {
     }
 }
 
-/// Four bytes of a text, which goes on with zeros.
+/// The four bytes of `text` at word `index`, padded with zeros.
 fn word_of(text: &str, index: u32) -> u32 {
     u32::from_le_bytes(std::array::from_fn(|byte| {
         text.as_bytes().get(4 * index as usize + byte).copied().unwrap_or(0)

@@ -1,4 +1,5 @@
-//! Replaces `rdrand`, `rdseed` and `rdpid`, which no processor can trap, and `cpuid` on a processor that cannot trap that.
+//! Replaces and emulates `rdrand`, `rdseed` and `rdpid`, which no processor can trap. It also replaces `cpuid` if the
+//! real processor can't trap it.
 //!
 //! When a file is mapped as code, one byte of each such instruction is changed, so that it traps. The same
 //! bytes also occur inside of other instructions and in tables, where a change would corrupt the program. So each
@@ -16,7 +17,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::os::fd::AsFd;
 
-/// The three instructions have this opcode, and then a byte from [`LEAST_OPERAND`] on that names a register.
+/// All three instructions have this opcode, followed by a byte of at least [`LEAST_OPERAND`] that selects a register.
 const OPCODE: [u8; 2] = [0x0f, 0xc7];
 const LEAST_OPERAND: u8 = 0xf0;
 /// As the second byte of the opcode, this makes it `ud1`.
@@ -34,7 +35,8 @@ pub(crate) struct Site {
 pub(crate) type Sites = BTreeMap<(u64, u64, u64), Vec<Site>>;
 
 impl Kernel {
-    /// Maps a part of the current program, without these instructions.
+    /// Adds a mapping to the current program. If it is file-backed code, the irreproducible instructions in it are
+    /// replaced.
     pub(crate) fn map(&mut self, start: Address, mapping: Mapping) -> Result<()> {
         let Mapping { end, protection, is_shared, offset, .. } = mapping;
         let code = mapping.file.clone().filter(|_| protection & libc::PROT_EXEC != 0 && !is_shared);
@@ -64,9 +66,12 @@ impl Kernel {
         Ok(())
     }
 
-    /// Carries out the invalid instruction at `rip`, if it is a replaced one.
+    /// Emulates the invalid instruction at `rip` if it is a replaced one, and returns the registers after it.
     pub(crate) fn run_replaced(&mut self, mut registers: Registers) -> Option<Registers> {
-        let (mut extension, mut is_short, mut is_rdpid) = (0, false, false);
+        let mut extension = 0;
+        let mut is_short = false;
+        let mut is_rdpid = false;
+        // Skip the prefixes: operand size, the one that makes it `rdpid`, and REX.
         let operand = loop {
             match self.memory.peek::<[u8; 3]>(registers.rip).ok()? {
                 [0x0f, INVALID, operand @ LEAST_OPERAND..=u8::MAX] => break operand,
@@ -120,7 +125,7 @@ fn find_sites(file: &MappedFile, part: Range<u64>, traps_cpuid: bool) -> Vec<Sit
 fn is_instruction(bytes: &[u8], code: &Code<'_>, site: usize) -> bool {
     let Some(address) = code.address_of(site as u64) else { return false };
     let into_function = code.function_at(address).map(|function| (address - function.start) as usize);
-    // Outside of a known function, the decoder finds the borders of instructions by itself within a few of them.
+    // Outside a known function, the decoder synchronizes with the instruction boundaries within a few instructions.
     let start = site.saturating_sub(into_function.unwrap_or(128));
     let decoder = Decoder::with_ip(64, &bytes[start..], start as u64, DecoderOptions::NONE);
     let mut instructions = decoder.into_iter().skip_while(|instruction| instruction.next_ip() <= site as u64);
@@ -128,7 +133,8 @@ fn is_instruction(bytes: &[u8], code: &Code<'_>, site: usize) -> bool {
         instruction.next_ip() == site as u64 + 3
             && matches!(instruction.mnemonic(), Mnemonic::Rdrand | Mnemonic::Rdseed | Mnemonic::Rdpid)
     });
-    // There it could still be a table. Code goes on to test the carry, which tells whether it has got a number.
+    // Outside a known function, the bytes could still be data. Real code goes on to test the carry flag, which reports
+    // success.
     use Mnemonic::{Adc, Cmovae, Cmovb, Jae, Jb, Sbb, Setae, Setb};
     let mut next = instructions.take(3).map(|instruction| instruction.mnemonic());
     is_there

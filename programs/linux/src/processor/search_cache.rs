@@ -1,7 +1,9 @@
-//! What the hosts of one system have found in the code of its inputs, so that a restart need not read all of it again.
+//! Caches the results of searches in the code of input files, and shares them among all hosts of a system, so that a
+//! restart doesn't read the code again.
 //!
-//! It is a sparse file in memory, which belongs to the process that answers `hello`. A record lies at the hash of its key, and begins
-//! with a hash of key and content. So hosts need no lock: a torn or foreign record only counts as missing.
+//! The cache is a sparse memfd that belongs to the process that answers `hello`. A record's position is the hash of its
+//! key, and it begins with a checksum of its key and content. Hosts therefore need no lock, because a torn or colliding
+//! record simply counts as missing.
 
 use crate::memory::{MappedFile, PAGE};
 use rustix::fs::MemfdFlags;
@@ -17,13 +19,14 @@ pub(crate) const VARIABLE: &str = "SEAWORTHY_SEARCH_CACHE";
 
 const RECORDS: u64 = 1 << 16;
 
-/// Returns the path of a cache that lasts as long as this process.
+/// Creates a cache that lasts as long as this process, and returns its path.
 pub(crate) fn create() -> Option<String> {
     let file = rustix::fs::memfd_create(c"searches", MemfdFlags::CLOEXEC).ok()?;
     Some(format!("/proc/{}/fd/{}", std::process::id(), file.into_raw_fd()))
 }
 
-/// The result of `search`, which depends only on the bytes of the file and on the question.
+/// Returns the cached result of `search`, or runs it. The result must depend only on the file's bytes and on
+/// `question`.
 pub(crate) fn remembered<T: Serialize + DeserializeOwned>(
     file: &MappedFile,
     question: &[u64],
@@ -43,7 +46,8 @@ fn key_of(file: &MappedFile, question: &[u64]) -> Option<u64> {
 }
 
 fn get_or_insert<T: Serialize + DeserializeOwned>(cache: &File, key: u64, search: impl FnOnce() -> T) -> T {
-    let (mut record, position) = ([0; PAGE as usize], key % RECORDS * PAGE);
+    let mut record = [0; PAGE as usize];
+    let position = key % RECORDS * PAGE;
     let hash_of = |content: &[u8]| xxh3_64_with_seed(content, key).to_ne_bytes();
     if cache.read_exact_at(&mut record, position).is_ok()
         && record[..8] == hash_of(&record[8..])
@@ -51,7 +55,8 @@ fn get_or_insert<T: Serialize + DeserializeOwned>(cache: &File, key: u64, search
     {
         return known;
     }
-    let (found, (hash, content)) = (search(), record.split_at_mut(8));
+    let found = search();
+    let (hash, content) = record.split_at_mut(8);
     content.fill(b' ');
     // A result that does not fit, or cannot be written, is searched again next time.
     if serde_json::to_writer(&mut *content, &found).is_ok() {

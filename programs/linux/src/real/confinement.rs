@@ -7,7 +7,7 @@ use std::os::unix::process::CommandExt;
 
 const ARCH_SET_CPUID: u64 = 0x1012;
 
-/// Makes the program's instructions trap, in this process and its forks. The error is for the user.
+/// Makes the program's instructions trap, in this process and its forks. An error is a message for the user.
 pub(crate) fn confine() -> Result<(), String> {
     // SAFETY: It only reads the auxiliary vector.
     let can_set_fs = unsafe { libc::getauxval(libc::AT_HWCAP2) } & 2 != 0;
@@ -28,7 +28,7 @@ pub(crate) fn confine() -> Result<(), String> {
              run it outside of the sandbox or emulator, or allow the call `seccomp` there"
         )
     })?;
-    // The kernel reads no real clock.
+    // Trapping `rdtsc` doesn't affect the kernel, because it reads no real clock.
     set_counter_trap(true)
         .map_err(|error| format!("this machine forbids trapping `rdtsc`, which the host needs ({error})"))?;
     set_limit(libc::RLIMIT_NOFILE as u64, |[_, most]| most);
@@ -36,10 +36,10 @@ pub(crate) fn confine() -> Result<(), String> {
     Ok(())
 }
 
-/// Starts the host again if Linux has put it at addresses that programs need.
+/// Re-executes the host if Linux has placed it at addresses that programs need.
 ///
-/// With a huge limit on the stack, its libraries are too low. With 32 random bits, as on Ubuntu, its program is in [`HIGH_DATA`] one
-/// time in four.
+/// With a huge stack limit, the host's libraries are too low. With 32 bits of address randomization, as on Ubuntu, its
+/// executable lands in [`HIGH_DATA`] one time in four.
 pub(crate) fn leave_addresses_of_programs() {
     const USUAL_STACK: u64 = 8 << 20;
     const ATTEMPT: &str = "SEAWORTHY_HOST_ATTEMPT";
@@ -56,7 +56,7 @@ pub(crate) fn leave_addresses_of_programs() {
 }
 
 fn are_addresses_free() -> bool {
-    /// All of the host that lies around one of these addresses is nearer than this.
+    /// The host's memory around each of the sampled addresses extends less far than this.
     const MARGIN: u64 = 64 << 30;
     let heap = Box::new(0_u8);
     let addresses = [&raw const *heap as u64, confine as *const () as u64, libc::getpid as *const () as u64];
@@ -65,7 +65,7 @@ fn are_addresses_free() -> bool {
     })
 }
 
-/// Chooses a soft limit from the soft and the hard one.
+/// Sets a resource's soft limit to what `choose` returns for the current soft and hard limits.
 fn set_limit(resource: u64, choose: fn([u64; 2]) -> u64) {
     let mut old = [0_u64; 2];
     // SAFETY: Both structures are valid during the calls.
@@ -76,7 +76,7 @@ fn set_limit(resource: u64, choose: fn([u64; 2]) -> u64) {
     }
 }
 
-/// Only a call from the kernel's own addresses reaches Linux.
+/// Installs the seccomp filter, which lets a system call reach Linux only if it comes from the kernel's own addresses.
 fn install_filter() -> Result<u64, Errno> {
     const ARCHITECTURE: u32 = 4;
     const HIGH_HALF_OF_ADDRESS: u32 = 12;
@@ -86,13 +86,14 @@ fn install_filter() -> Result<u64, Errno> {
         rule(BPF_JMP | BPF_JEQ, cpu::X86_64, 0, 4),
         rule(BPF_LD | BPF_W | BPF_ABS, HIGH_HALF_OF_ADDRESS, 0, 0),
         rule(BPF_JMP | BPF_JGE, (PROGRAM_END >> 32) as u32, 0, 2),
-        // The page `vsyscall`.
+        // Calls from the `vsyscall` page trap too.
         rule(BPF_JMP | BPF_JEQ, u32::MAX, 1, 0),
         rule(BPF_RET, libc::SECCOMP_RET_ALLOW, 0, 0),
         rule(BPF_RET, libc::SECCOMP_RET_TRAP, 0, 0),
     ];
     let filter = libc::sock_fprog { len: rules.len() as u16, filter: rules.as_mut_ptr() };
-    // Before 5.16, Linux slows a filtered process down against speculation attacks. The host is no sandbox.
+    // Before 5.16, Linux slows down a filtered process to mitigate speculation attacks. The host isn't a sandbox, so it
+    // opts out.
     let flags = libc::SECCOMP_FILTER_FLAG_SPEC_ALLOW;
     // SAFETY: The filter is valid during the call, and allows all calls of the kernel.
     unsafe {
@@ -103,18 +104,18 @@ fn install_filter() -> Result<u64, Errno> {
 
 /// Makes `cpuid` trap in this process and its forks. Returns whether the processor can do that.
 pub(crate) fn trap_cpuid() -> bool {
-    // This crate has its own cache of features, which its first hash fills with `cpuid`.
+    // `sha2` runs `cpuid` on its first hash to fill its own feature cache, so trigger that before the trap is on.
     std::hint::black_box(<sha2::Sha256 as sha2::Digest>::digest([]));
     set_cpuid_trap(true).is_ok()
 }
 
 pub(super) fn set_cpuid_trap(is_on: bool) -> Result<u64, Errno> {
-    // SAFETY: It changes no memory.
+    // SAFETY: The call changes no memory.
     unsafe { call(libc::SYS_arch_prctl, [ARCH_SET_CPUID, (!is_on).into()]) }
 }
 
 pub(super) fn set_counter_trap(is_on: bool) -> Result<u64, Errno> {
     let mode = if is_on { libc::PR_TSC_SIGSEGV } else { libc::PR_TSC_ENABLE };
-    // SAFETY: It changes no memory.
+    // SAFETY: The call changes no memory.
     unsafe { call(libc::SYS_prctl, [libc::PR_SET_TSC as u64, mode as u64]) }
 }

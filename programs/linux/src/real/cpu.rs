@@ -12,7 +12,7 @@ use std::mem::offset_of;
 use std::ptr::null_mut;
 use std::sync::atomic::{AtomicPtr, AtomicU64, Ordering::Relaxed};
 
-/// In the order of Linux's signal frame.
+/// The general registers, in the order of Linux's signal frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Pod, Zeroable)]
 #[repr(C)]
 pub(crate) struct Registers {
@@ -48,14 +48,14 @@ impl Registers {
     }
 }
 
-/// All that the processor knows about a thread.
+/// The complete processor state of a thread.
 #[derive(Clone)]
 #[repr(C)]
 pub(crate) struct Context {
     pub(crate) registers: Registers,
     /// The address of the thread's local storage.
     pub(crate) fs: u64,
-    /// The base of the other segment, which only programs use.
+    /// The base of the `gs` segment, which only programs use.
     pub(crate) gs: u64,
     trap: Trap,
     pub(crate) floats: Floats,
@@ -77,7 +77,7 @@ pub(crate) enum Trap {
     Asked,
 }
 
-/// An instruction that has failed.
+/// A processor exception that an instruction caused.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fault {
     pub(crate) signal: i32,
@@ -95,12 +95,12 @@ impl Fault {
         self.is_of_page() && self.error & 2 != 0
     }
 
-    /// Whether the program has got to a page that it may not execute.
+    /// Whether the program tried to execute a page that isn't executable.
     pub(crate) fn is_fetch(&self) -> bool {
         self.is_of_page() && self.error & 0x10 != 0
     }
 
-    /// Whether the page at `address` does not allow what the program has tried.
+    /// Whether this is a page fault at `address`.
     pub(crate) fn is_of_page(&self) -> bool {
         self.signal == libc::SIGSEGV && self.exception == 14
     }
@@ -112,7 +112,7 @@ impl Fault {
 }
 
 pub(crate) const ARITHMETIC_FLAGS: u64 = 0x8d5;
-/// The flags that a program can set: arithmetic, direction, alignment check, and the one that shows `cpuid`.
+/// The flags that a program can set: the arithmetic flags, direction, alignment check, and the ID flag for `cpuid`.
 const PROGRAM_FLAGS: u64 = 0x24_0cd5;
 /// Interrupts are enabled, and a reserved bit is set.
 const FIXED_FLAGS: u64 = 0x202;
@@ -128,7 +128,8 @@ impl Context {
 /// Runs a thread until it traps.
 pub(crate) fn run(context: &mut Context) -> Trap {
     match run_with(context, FIXED_FLAGS) {
-        // The program has loaded flags that it saved while it was stepped. Real time decides about that, so it must not notice.
+        // The program restored flags that it saved while being single-stepped. That depends on real time, so it must
+        // not notice.
         Trap::Fault(Fault { signal: libc::SIGTRAP, exception: 1, .. }) => Trap::Tick,
         trap => trap,
     }
@@ -155,18 +156,19 @@ fn run_with(context: &mut Context, flags: u64) -> Trap {
     unsafe { enter(pointer) };
     context.registers.flags = context.registers.flags & PROGRAM_FLAGS | FIXED_FLAGS;
     if let Trap::Call = context.trap {
-        // The instruction has copied the flags, and the program must not notice that it was stepped.
+        // `syscall` copied the flags to `r11`, and the program must not see the trap flag there.
         context.registers.r11 = context.registers.flags;
     }
     context.trap
 }
 
 // Each real process has its own copy of these.
-/// Null while the kernel runs.
+/// The context of the running thread, or null while the kernel runs.
 static RUNNING: AtomicPtr<Context> = AtomicPtr::new(null_mut());
 static KERNEL_STACK: AtomicU64 = AtomicU64::new(0);
 static KERNEL_FS: AtomicU64 = AtomicU64::new(0);
 
+/// Switches to a thread's context. It returns when the signal handler calls [`leave`].
 #[unsafe(naked)]
 unsafe extern "C" fn enter(context: *mut Context) {
     naked_asm!(
@@ -209,7 +211,8 @@ unsafe extern "C" fn leave(context: *mut Context) -> ! {
     )
 }
 
-// A copy that may fault: the handler then skips the instruction, and the count of the remaining bytes is not zero.
+// A copy that is allowed to fault. The handler then skips the instruction, which leaves a nonzero count of remaining
+// bytes.
 global_asm!(
     ".pushsection .text",
     ".globl seaworthy_copy, seaworthy_copy_may_fault",
@@ -252,8 +255,8 @@ struct Frame {
 
 pub(super) const X86_64: u32 = 0xc000_003e;
 
-/// Linux leaves the program's flags to a handler. With the alignment check, any unaligned access of the kernel would fault, and
-/// so would `iretq` with the flag for nested tasks.
+/// Resets the flags before [`on_signal`], because Linux runs a handler with the program's flags. With the alignment
+/// check on, any unaligned access by the kernel would fault, and so would `iretq` with the nested task flag.
 #[unsafe(naked)]
 unsafe extern "C" fn handler() {
     naked_asm!("push {flags}; popfq; jmp {on_signal}", flags = const FIXED_FLAGS, on_signal = sym on_signal)
@@ -269,7 +272,7 @@ unsafe extern "C" fn on_signal(signal: i32, information: &Information, frame: &m
         libc::SIGSYS if information.architecture == X86_64 && information.address < PROGRAM_END => Trap::Call,
         libc::SIGSYS => Trap::ForeignCall,
         _ => {
-            let (code, address) = (information.code, information.address);
+            let Information { code, address, .. } = *information;
             Trap::Fault(Fault { signal, code, address, exception: frame.exception, error: frame.error & !1 })
         }
     };
@@ -313,7 +316,8 @@ pub(super) fn catch_traps() -> Result<(), Errno> {
     Ok(())
 }
 
-/// Starts [`Trap::Tick`], at every 4 ms of this real process's CPU time. A fork does not inherit it.
+/// Starts a timer that causes [`Trap::Tick`] after every 4 ms of this real process's CPU time. A fork doesn't inherit
+/// it.
 pub(super) fn start_ticks() {
     let period: [u64; 4] = [0, 4_000, 0, 4_000];
     // SAFETY: The call only reads the period.

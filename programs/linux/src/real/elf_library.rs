@@ -1,8 +1,10 @@
-//! The least ELF file in which the loaders of glibc, musl and Go find some functions.
+//! Builds a minimal ELF shared library in which the loaders of glibc, musl and Go can find some functions. The vDSO and
+//! the SDKs' library are made this way.
 
 use bytemuck::{bytes_of, cast_slice};
 use elf::abi::*;
 
+// The offsets of the file's parts.
 const SEGMENTS: u64 = 64;
 const DYNAMIC: u64 = 0x140;
 const HASH: u64 = 0x200;
@@ -17,11 +19,11 @@ const PAGE: u64 = 4096;
 pub(super) enum Form {
     /// A vDSO, which is mapped as one page, and whose symbols have the version `LINUX_2.6`.
     Vdso,
-    /// A dynamic linker loads it.
+    /// An ordinary library that a dynamic linker loads.
     File,
 }
 
-/// One page. `code` begins with the entry points of the `functions`, 8 bytes apart.
+/// Builds a library of one page. `code` begins with the entry points of the `functions`, 8 bytes apart.
 pub(super) fn library(form: Form, name: &str, functions: &[&str], code: &[u8]) -> Vec<u8> {
     let mut file = vec![0; PAGE as usize];
     let mut put = |offset: u64, bytes: &[u8]| file[offset as usize..][..bytes.len()].copy_from_slice(bytes);
@@ -45,7 +47,7 @@ pub(super) fn library(form: Form, name: &str, functions: &[&str], code: &[u8]) -
     assert!(SYMBOLS + 24 * u64::from(count + 1) <= NAMES, "too many functions");
     assert!(NAMES + names.len() as u64 <= CODE, "too long names");
     put(NAMES, &names);
-    // One bucket, whose chain has all symbols.
+    // The hash table has one bucket, whose chain contains all symbols.
     put(HASH, cast_slice(&Vec::from_iter([1, count + 1, 1, 0].into_iter().chain(2..=count))));
     let mut tags = vec![(DT_SONAME, 1), (DT_HASH, HASH), (DT_SYMTAB, SYMBOLS), (DT_SYMENT, 24)];
     tags.extend([(DT_STRTAB, NAMES), (DT_STRSZ, names.len() as u64)]);
@@ -76,7 +78,7 @@ fn segments(form: Form) -> Vec<[u64; 7]> {
             // glibc before 2.35 writes to the dynamic section, so the page is mapped a second time.
             segment(PT_LOAD, PF_R | PF_W, PAGE, PAGE),
             segment(PT_DYNAMIC, PF_R | PF_W, PAGE + DYNAMIC, HASH - DYNAMIC),
-            // Without it, the library would ask for an executable stack.
+            // Without this segment, the library would ask for an executable stack.
             segment(PT_GNU_STACK, PF_R | PF_W, 0, 0),
         ],
     }

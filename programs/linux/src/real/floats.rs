@@ -1,4 +1,5 @@
-//! The floating-point and vector registers of a thread, in the standard format of `xsave`.
+//! Stores a thread's floating-point and vector registers in the standard `xsave` format, and normalizes them so that
+//! they look the same on every processor.
 
 use std::arch::x86_64::{__cpuid_count, _xgetbv};
 use std::ops::Range;
@@ -9,10 +10,10 @@ pub(super) const COMPONENTS: u32 = 0b1110_0111 | 1 << 19;
 /// The last of these components ends here.
 pub(crate) const SIZE: usize = 2688;
 
-/// The components of the processor that programs see.
+/// The components of the simulated processor: x87, SSE and AVX.
 const UP_TO_AVX: u64 = 0b111;
 
-/// Processors differ in what they store here, and in the mask.
+/// Processors differ in what they store here and in [`CONTROL_MASK`].
 const LAST_X87_INSTRUCTION: Range<usize> = 6..24;
 const CONTROL: Range<usize> = 24..28;
 const CONTROL_MASK: Range<usize> = 28..32;
@@ -21,7 +22,8 @@ const LEGACY_END: usize = 416;
 /// The first word of the header has a bit for each component that is not in its initial state.
 const HEADER: Range<usize> = 512..576;
 
-/// The components of this processor, and the places of those after the header. It has no pointer into the shared heap.
+/// The components that this processor has, and the byte ranges of the ones after the header. It doesn't point into the
+/// shared heap.
 static LAYOUT: LazyLock<(u64, [Range<usize>; 20])> = LazyLock::new(|| {
     // SAFETY: `confinement` has checked that the processor has `xsave`.
     let present = unsafe { _xgetbv(0) } & u64::from(COMPONENTS);
@@ -35,12 +37,12 @@ static LAYOUT: LazyLock<(u64, [Range<usize>; 20])> = LazyLock::new(|| {
     (present, std::array::from_fn(place))
 });
 
-/// Asks the processor, while `cpuid` does not trap yet.
+/// Queries the processor for [`LAYOUT`]. It must be called before `cpuid` traps.
 pub(super) fn learn_layout() {
     LazyLock::force(&LAYOUT);
 }
 
-/// Always valid for `xrstor`.
+/// An `xsave` area that is always valid for `xrstor`.
 #[derive(Clone)]
 #[repr(C, align(64))]
 pub(crate) struct Floats(pub(super) [u8; SIZE]);
@@ -67,7 +69,8 @@ impl Floats {
     /// Encodes the registers identically on every processor. `xsave` itself may or may not skip a component that is all
     /// zeros.
     pub(crate) fn to_bytes(&self) -> [u8; SIZE] {
-        let (mut bytes, mut shown) = ([0; SIZE], UP_TO_AVX);
+        let mut bytes = [0; SIZE];
+        let mut shown = UP_TO_AVX;
         bytes[..LEGACY_END].copy_from_slice(&self.0[..LEGACY_END]);
         bytes[LAST_X87_INSTRUCTION].fill(0);
         bytes[CONTROL_MASK].copy_from_slice(&0xffff_u32.to_le_bytes());

@@ -1,4 +1,4 @@
-//! The kernel's heap, which all real processes of a host share at the same address.
+//! Implements the kernel's heap, which all real processes of a host share at the same address.
 //!
 //! It has no lock: the host has no threads, and its processes take turns.
 
@@ -11,15 +11,15 @@ use std::os::fd::IntoRawFd;
 use std::ptr::null_mut;
 use std::sync::atomic::{AtomicI32, AtomicPtr, Ordering::Relaxed};
 
-/// Only the pages in use take memory.
+/// The heap's reserved size. Only the pages in use take memory.
 const SIZE: usize = 16 << 30;
 /// The addresses that a host needs for its heap, its own code and a small program.
 const ADDRESSES_NEEDED: u64 = SIZE as u64 + (4 << 30);
 const PAGE: usize = 4096;
-/// The pages of a free block of this size go back to Linux.
+/// When a block of at least this size is freed, its pages go back to Linux.
 const LARGE: usize = 8 << 20;
 
-/// The global allocator of a program that may become a host. Until then, it is the `Usual` one.
+/// The global allocator of a program that may become a host. Until then, it forwards to the `Usual` allocator.
 #[derive(Debug)]
 pub struct Heap<Usual>(Usual);
 
@@ -31,10 +31,11 @@ pub const fn heap<Usual>(usual: Usual) -> Heap<Usual> {
 /// An allocator with a list of free blocks for each power of two.
 struct SharedHeap;
 
-/// The first page of the heap. Zeros are an empty heap.
+/// The first page of the heap. All zeros represent an empty heap.
 struct Header {
     used: usize,
-    /// By the logarithm of their size. The first word of a free block points to the next one.
+    /// The free lists, indexed by the logarithm of the block size. The first word of a free block points to the next
+    /// one.
     free: [*mut u8; 64],
 }
 
@@ -43,11 +44,12 @@ static HEADER: AtomicPtr<Header> = AtomicPtr::new(null_mut());
 /// The descriptor of the file in memory that holds the heap.
 static FILE: AtomicI32 = AtomicI32::new(-1);
 
-/// Takes all further blocks from the shared heap. The error is for the user.
+/// Switches all further allocations to the shared heap. An error is a message for the user.
 ///
-/// Earlier blocks may still be freed. One below [`PROGRAM_END`](super::PROGRAM_END) must not be read once a program runs, because that takes its place.
+/// Earlier blocks may still be freed. A block below [`PROGRAM_END`](super::PROGRAM_END) must not be read once a program
+/// runs, because the program takes its place.
 pub(crate) fn share() -> Result<(), String> {
-    // The folder has two links, and one for each thread.
+    // The folder has two links plus one for each thread.
     let links = rustix::fs::stat("/proc/self/task")
         .map_err(|error| format!("the host needs /proc: {error}"))?
         .st_nlink;
@@ -130,7 +132,8 @@ unsafe impl<Usual: GlobalAlloc> GlobalAlloc for Heap<Usual> {
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         // SAFETY: See `alloc`.
         unsafe {
-            // A block from before `share` stays: a program may have replaced it, or the state of its allocator.
+            // A block from before `share` is leaked, because a program may have overwritten it or its allocator's
+            // state.
             if header().is_null() {
                 self.0.dealloc(block, layout)
             } else if is_shared(block) {
@@ -159,7 +162,8 @@ fn block_size(size: usize, layout: Layout) -> usize {
 // SAFETY: A block is aligned to its size or to a page, and is either in one list or handed out. One thread runs at a time.
 unsafe impl GlobalAlloc for SharedHeap {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        let (heap, size) = (header(), block_size(layout.size(), layout));
+        let heap = header();
+        let size = block_size(layout.size(), layout);
         // SAFETY: The header is mapped if it is not null, and no other reference to it exists.
         let Some(header) = (unsafe { heap.as_mut() }).filter(|_| layout.align() <= PAGE) else {
             return null_mut();
@@ -189,7 +193,7 @@ unsafe impl GlobalAlloc for SharedHeap {
         }
     }
 
-    /// Also takes a block of another allocator, and leaves that where it is.
+    /// Also accepts a block from another allocator, which is copied but not freed.
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         let is_own = is_shared(block);
         if is_own && block_size(size, layout) == block_size(layout.size(), layout) {

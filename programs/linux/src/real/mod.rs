@@ -21,8 +21,8 @@ use rustix::io::Errno;
 /// Linux places a position-independent executable, its libraries and its stack above this address.
 pub(crate) const PROGRAM_END: u64 = 0x5500_0000_0000;
 
-/// Most versions of AddressSanitizer have their heap here, between the host's program and its libraries. A program may keep data there,
-/// but no code: the filter would take its calls for the kernel's.
+/// Most versions of AddressSanitizer put their heap here, between the host's executable and its libraries. A program
+/// may keep data there but no code, because the seccomp filter would mistake its system calls for the kernel's.
 pub(crate) const HIGH_DATA: std::ops::Range<u64> = 0x6000_0000_0000..0x6401_0000_0000;
 
 /// Makes a real system call.
@@ -32,7 +32,8 @@ pub(crate) const HIGH_DATA: std::ops::Range<u64> = 0x6000_0000_0000..0x6401_0000
 unsafe fn call<const COUNT: usize>(number: libc::c_long, arguments: [u64; COUNT]) -> Result<u64, Errno> {
     let [a, b, c, d, e, f] = std::array::from_fn(|index| arguments.get(index).copied().unwrap_or(0));
     let result: i64;
-    // SAFETY: The caller answers for the call's effects. The instruction itself changes only the listed registers.
+    // SAFETY: The caller is responsible for the call's effects. The instruction itself changes only the listed
+    // registers.
     unsafe {
         std::arch::asm!(
             "syscall",

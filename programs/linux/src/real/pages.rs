@@ -1,4 +1,5 @@
-//! The program's part of this real process's memory. Each function refuses addresses outside of it.
+//! Reads, writes, maps and protects the program's part of this real process's memory. Every function refuses addresses
+//! outside that part.
 
 use super::cpu::seaworthy_copy;
 use super::{HIGH_DATA, PROGRAM_END, call, vdso};
@@ -20,7 +21,7 @@ fn is_in_program(address: u64, length: usize) -> bool {
     address.checked_add(length as u64).is_some_and(|end| end <= PROGRAM_END || is_mappable(&(address..end)))
 }
 
-/// Returns how many bytes it has read before a fault.
+/// Copies from the program's memory, and returns how many bytes were read before any fault.
 pub(crate) fn read(address: u64, to: &mut [u8]) -> usize {
     if !is_in_program(address, to.len()) {
         return 0;
@@ -29,7 +30,7 @@ pub(crate) fn read(address: u64, to: &mut [u8]) -> usize {
     to.len() - unsafe { seaworthy_copy(to.as_mut_ptr(), address as *const u8, to.len()) }
 }
 
-/// Returns how many bytes it has written before a fault.
+/// Copies to the program's memory, and returns how many bytes were written before any fault.
 pub(crate) fn write(address: u64, from: &[u8]) -> usize {
     if !is_in_program(address, from.len()) {
         return 0;
@@ -55,7 +56,7 @@ fn own_memory(address: u64, length: usize) -> io::Result<File> {
     File::options().read(true).write(true).open("/proc/self/mem")
 }
 
-/// The start and the length.
+/// The start and length of a range, if it is mappable.
 fn checked(range: &Range<u64>) -> Result<(u64, u64), Errno> {
     if is_mappable(range) { Ok((range.start, range.end - range.start)) } else { Err(Errno::NOMEM) }
 }
@@ -64,7 +65,7 @@ fn check_protection(range: &Range<u64>, protection: i32) -> Result<(), Errno> {
     if protection & libc::PROT_EXEC == 0 || range.end <= PROGRAM_END { Ok(()) } else { Err(Errno::PERM) }
 }
 
-/// Replaces what is in `range` by a file from an offset, or by zeros.
+/// Maps a file from an offset, or zeros, over whatever is in `range`.
 pub(crate) fn map(
     range: &Range<u64>,
     protection: i32,
@@ -103,7 +104,8 @@ pub(crate) fn advise(range: &Range<u64>, advice: i32) -> Result<(), Errno> {
 /// Moves or resizes a mapping that has this protection.
 pub(crate) fn remap(from: &Range<u64>, to: &Range<u64>, protection: i32) -> Result<(), Errno> {
     check_protection(to, protection)?;
-    let ((old, old_length), (new, new_length)) = (checked(from)?, checked(to)?);
+    let (old, old_length) = checked(from)?;
+    let (new, new_length) = checked(to)?;
     let flags = if old == new { 0 } else { libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED };
     // SAFETY: Both ranges are the program's.
     unsafe { call(libc::SYS_mremap, [old, old_length, new_length, flags as u64, new]) }.map(drop)
@@ -123,8 +125,8 @@ pub(crate) fn fault_count() -> u64 {
 
 /// The bytes of a file, mapped for the kernel. It exists only in this real process, so it must not outlive a turn.
 ///
-/// It assumes that no process outside of the host changes the file meanwhile. Linux assumes the same of a library that a program
-/// has loaded. A copy would cost the size of the program for each stack and each stall.
+/// It assumes that no process outside the host changes the file meanwhile, as Linux does for a loaded library. Copying
+/// the file instead would cost the program's whole size for every backtrace and stall.
 pub(crate) struct FileView {
     address: u64,
     length: usize,
@@ -133,7 +135,8 @@ pub(crate) struct FileView {
 impl FileView {
     pub(crate) fn of(file: BorrowedFd<'_>) -> Result<Self, Errno> {
         let length = rustix::fs::fstat(file)?.st_size as u64;
-        let (protection, flags) = (libc::PROT_READ as u64, libc::MAP_PRIVATE as u64);
+        let protection = libc::PROT_READ as u64;
+        let flags = libc::MAP_PRIVATE as u64;
         // SAFETY: Linux chooses unused addresses.
         let address =
             unsafe { call(libc::SYS_mmap, [0, length, protection, flags, file.as_raw_fd() as u64]) }?;

@@ -1,6 +1,7 @@
-//! Gives a thread of the simulator the traps of a host, so that Linux need not switch them at each step.
+//! Makes a simulator thread trap the same instructions as a host, so that Linux doesn't have to switch those settings
+//! at every step.
 //!
-//! Nothing is emulated. When the thread meets a trap, the handler turns both off, and the instruction runs again.
+//! Nothing is emulated. When the thread hits a trap, the handler turns both traps off, and the instruction runs again.
 
 use super::{call, confinement};
 use std::cell::Cell;
@@ -9,11 +10,12 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 thread_local! {
-    /// It can be false although they are on, because a new thread inherits the traps.
+    /// Whether this thread turned the traps on. They can be on even if this is false, because a new thread inherits
+    /// them.
     static ARE_ON: Cell<bool> = const { Cell::new(false) };
 }
 
-/// The handler of `SIGSEGV` that ours has replaced. That of the standard library reports stack overflows.
+/// The `SIGSEGV` handler that ours replaced, such as the standard library's, which reports stack overflows.
 static REPLACED: OnceLock<libc::sigaction> = OnceLock::new();
 
 /// Turns the traps of `rdtsc` and `cpuid` on or off for this thread. They must be off while it starts a program.
@@ -24,7 +26,8 @@ pub fn set_traps(is_on: bool) {
     if is_on {
         REPLACED.get_or_init(install_handler);
     }
-    // The handler goes by the first trap, so the second is never on alone. Without them, steps are only slower.
+    // The handler checks only the `rdtsc` trap, so the `cpuid` trap is never on alone. A failure only makes steps
+    // slower.
     if confinement::set_counter_trap(is_on).is_ok() {
         let _ = confinement::set_cpuid_trap(is_on);
     }
@@ -49,7 +52,8 @@ fn install_handler() -> libc::sigaction {
     }
 }
 
-/// A real fault happens again when this returns, and at the latest the third time it reaches the replaced handler.
+/// Turns the traps off, or else restores the replaced handler. A real fault recurs after each return, so it reaches
+/// that handler by the third time.
 extern "C" fn on_fault(_: i32) {
     let mut mode = 0_i32;
     // SAFETY: The mode is valid during the call.

@@ -1,4 +1,4 @@
-//! The real processes of a host. Each holds one address space, and only one runs at a time.
+//! Passes control among a host's real processes. Each holds one address space, and only one runs at a time.
 //!
 //! They share the heap and the table of real descriptors. All are children of the first one, and die with it.
 
@@ -19,11 +19,11 @@ pub(crate) enum Handover {
     Pass { own: Turn, next: Turn },
     /// Lets another process run, and ends.
     Leave { next: Turn },
-    /// Makes a copy of itself, which waits for this turn.
+    /// Forks, and the child waits for this turn.
     Fork(Turn),
     /// Like `Fork`, but without the program's memory, whose pages a fork would have to protect one by one.
     ForkEmpty(Turn),
-    /// Makes a second host, with these standard streams and in this process group. Both go on.
+    /// Creates a second host with these standard streams, in this process group. Both hosts continue.
     Checkpoint { streams: [OwnedFd; 3], group: Option<u32> },
 }
 
@@ -48,7 +48,7 @@ impl Turn {
         let timeout = if is_first() { &raw const second as u64 } else { 0 };
         while self.0.swap(0, Ordering::SeqCst) == 0 {
             let arguments = [self.0.as_ptr() as u64, libc::FUTEX_WAIT as u64, 0, timeout];
-            // SAFETY: The word lives forever, and the timeout during the call.
+            // SAFETY: The word lives forever, and the timeout is valid during the call.
             if unsafe { call(libc::SYS_futex, arguments) } == Err(Errno::TIMEDOUT) {
                 reap();
             }
@@ -56,7 +56,8 @@ impl Turn {
     }
 }
 
-/// Calls `run` again and again, in whichever process has the turn. After a checkpoint, it gets the result.
+/// Calls `run` repeatedly, in whichever process has the turn. After a checkpoint, `run` receives the checkpoint's
+/// result.
 ///
 /// No reference to the state exists while another process changes it, or while it is copied.
 pub(crate) fn take_turns<State>(
@@ -83,7 +84,7 @@ pub(crate) fn take_turns<State>(
                 }
             }
             Handover::ForkEmpty(turn) => {
-                // Linux reports the gaps in the range, but advises all mappings.
+                // Linux returns an error for the gaps in the range, but still applies the advice to all mappings.
                 let advise_all = |advice| MAPPABLE.iter().for_each(|area| _ = pages::advise(area, advice));
                 advise_all(libc::MADV_DONTFORK);
                 if fork() {
@@ -100,7 +101,7 @@ pub(crate) fn take_turns<State>(
     }
 }
 
-/// Makes a second host before [`take_turns`]. Both go on.
+/// Creates a second host before [`take_turns`] has begun. Both hosts continue.
 pub(crate) fn copy_unstarted(streams: &[OwnedFd; 3], group: Option<u32>) -> Result<Side, Errno> {
     // SAFETY: There is no state yet. The caller uses its connection only before and after this call.
     unsafe { checkpointing::checkpoint_host(streams, group) }
@@ -117,7 +118,7 @@ pub(super) fn become_first() {
     cpu::start_ticks();
 }
 
-/// Returns whether this is the child.
+/// Forks a new real process of this host, and returns whether this is the child.
 fn fork() -> bool {
     let is_first = is_first();
     if is_first {
@@ -143,7 +144,7 @@ fn fork() -> bool {
     true
 }
 
-/// Collects the children that have ended. One that was killed may have had the turn, so the host cannot go on.
+/// Collects the children that have exited. If one was killed, it may have held the turn, so the host can't continue.
 fn reap() {
     let mut status = 0_i32;
     // SAFETY: The status is valid during the call.

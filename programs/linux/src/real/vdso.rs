@@ -1,4 +1,4 @@
-//! The library through which a program reads the virtual clocks without a trap, in place of Linux's vDSO.
+//! Provides a replacement for Linux's vDSO, through which a program reads the virtual clocks without a trap.
 
 use super::elf_library::{Form, library};
 use super::{PROGRAM_END, call};
@@ -10,10 +10,11 @@ use std::sync::atomic::AtomicU64;
 /// The library has one page here, and the [`ClockPage`] follows it.
 pub(crate) const ADDRESS: u64 = PROGRAM_END - 0x1_0000;
 const CLOCK_PAGE: u64 = ADDRESS + 4096;
-/// The virtual nanoseconds that a reading takes, so that a loop which polls the clock ends.
+/// The virtual nanoseconds that one clock read takes. Without this cost, a loop that polls the clock would never end.
 const READING_TIME: u64 = 50;
-/// Each further reading without a system call takes twice as long, so many times. The program has probably computed in between. It
-/// may be measuring how much work fits into some microseconds, as .NET does, and would otherwise raise that work without end.
+/// How many times the cost of a read doubles when no system call comes in between. The program has probably been
+/// computing, and may be measuring how much work fits in a few microseconds, as .NET does. Without the doubling, it
+/// would increase that work forever.
 const DOUBLINGS: u64 = 5;
 
 /// The time in nanoseconds, which all processes of a host share with the kernel.
@@ -24,7 +25,7 @@ pub(crate) struct ClockPage {
     pub(crate) monotonic_base: AtomicU64,
     /// What the wall clock adds to `now`.
     pub(crate) wall_base: AtomicU64,
-    /// Since the last system call. At each 512th, the thread lets the others run.
+    /// The number of clock reads since the last system call. At every 512th, the thread lets the others run.
     pub(crate) readings: AtomicU64,
     /// The answer of `getcpu` for the thread that runs.
     pub(crate) processor: AtomicU64,

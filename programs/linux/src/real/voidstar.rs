@@ -1,11 +1,13 @@
-//! The library through which the SDKs of Antithesis speak. It needs no C library, so it loads with glibc and with musl.
+//! Provides `libvoidstar.so`, the library through which the Antithesis SDKs send messages. It needs no C library, so it
+//! loads with both glibc and musl.
 
 use super::elf_library::{Form, library};
 use std::arch::global_asm;
 
 pub(crate) const NAME: &str = "libvoidstar.so";
 
-/// A system call that Linux lacks. It takes the address and the length of a message. Unlike a file, it needs no free descriptor.
+/// A system call number that Linux doesn't use. The call takes a message's address and length, and unlike a file, it
+/// needs no free descriptor.
 pub(crate) const MESSAGE_CALL: u64 = 0x5ea0;
 
 const FUNCTIONS: [&str; 7] = [
@@ -44,7 +46,8 @@ unsafe extern "C" {
 }
 
 pub(crate) fn file() -> Vec<u8> {
-    let (start, end) = (&raw const seaworthy_voidstar_start, &raw const seaworthy_voidstar_end);
+    let start = &raw const seaworthy_voidstar_start;
+    let end = &raw const seaworthy_voidstar_end;
     // SAFETY: The two symbols enclose the code, which never changes.
     let code = unsafe { std::slice::from_raw_parts(start, end as usize - start as usize) };
     library(Form::File, NAME, &FUNCTIONS, code)

@@ -1,4 +1,4 @@
-//! The frame on a thread's stack through which a handler begins and returns.
+//! Pushes the signal frame on a thread's stack when a handler starts, and pops it when the handler returns.
 
 use super::{Action, DEFAULT, SignalInfo, bit, name};
 use crate::kernel::Kernel;
@@ -10,13 +10,13 @@ use crate::real::floats::{self, Floats};
 use bytemuck::{Pod, Zeroable};
 use std::mem::offset_of;
 
-/// A function may use so many bytes below its stack pointer.
+/// How many bytes a function may use below its stack pointer.
 const RED_ZONE: u64 = 128;
-/// The bytes that a frame takes at most, with its alignment.
+/// The maximum size of a frame, including its alignment.
 pub(crate) const LEAST_STACK: u64 = (size_of::<Frame>() + floats::SIZE + 80) as u64;
 const DIRECTION_FLAG: u64 = 0x400;
 
-/// Linux's `stack_t`. Without a size, there is no such stack.
+/// Linux's `stack_t`. A size of 0 means that there is no alternate stack.
 #[derive(Clone, Copy, Debug, Default, Pod, Zeroable)]
 #[repr(C)]
 pub(super) struct AlternateStack {
@@ -31,7 +31,7 @@ impl AlternateStack {
         stack_pointer.wrapping_sub(self.start).wrapping_sub(1) < self.size
     }
 
-    /// As a thread with this stack pointer sees it.
+    /// The stack with the flags that a thread with this stack pointer sees.
     fn seen_from(self, stack_pointer: Address) -> Self {
         let state = if self.holds(stack_pointer) { libc::SS_ONSTACK } else { 0 };
         Self { flags: if self.size == 0 { libc::SS_DISABLE } else { state }, ..self }
@@ -64,7 +64,7 @@ struct Frame {
     information: SignalInfo,
 }
 
-/// A signal that stands for a crash unless its handler recovers, as those of Go and Java do.
+/// A signal that means a crash unless its handler recovers, as the handlers of Go and Java do.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct HandledFault {
     origin: Origin,
@@ -77,7 +77,8 @@ pub(super) struct HandledFault {
 impl Kernel {
     /// The signal of a crash, if the current thread is in its handler.
     pub(crate) fn handled_fault(&self) -> Option<(i32, Origin)> {
-        let (signals, rsp) = (&self.thread().signals, self.thread().context.registers.rsp);
+        let signals = &self.thread().signals;
+        let rsp = self.thread().context.registers.rsp;
         let HandledFault { origin, information, frame, is_blocked } = signals.fault?;
         // A handler can also leave by a jump or an exception. Then the thread has another stack, mask or frame.
         let stack = signals.alternate_stack;
@@ -88,7 +89,7 @@ impl Kernel {
         (is_below && is_intact && has_mask).then_some((information.signal, origin))
     }
 
-    /// Lets the current thread go on in the handler of a signal.
+    /// Makes the current thread continue in a signal's handler.
     pub(super) fn enter_handler(&mut self, information: &SignalInfo, fault: Option<&Fault>) {
         let signal = information.signal;
         let action = self.process().signals.action(signal);
@@ -105,15 +106,17 @@ impl Kernel {
                 Some(HandledFault { origin, information: *information, frame, is_blocked });
         }
         let registers = &mut thread.context.registers;
-        (registers.rip, registers.rsp, registers.rax) = (action.handler, frame, 0);
+        registers.rip = action.handler;
+        registers.rsp = frame;
+        registers.rax = 0;
         registers.rdi = signal as u64;
         registers.rsi = frame + offset_of!(Frame, information) as u64;
         registers.rdx = frame + offset_of!(Frame, context) as u64;
         registers.flags &= !DIRECTION_FLAG;
         thread.context.floats = Floats::initial();
         thread.signals.saved_mask = None;
-        let mask =
-            thread.signals.mask | action.mask | if action.has(libc::SA_NODEFER) { 0 } else { bit(signal) };
+        let own_bit = if action.has(libc::SA_NODEFER) { 0 } else { bit(signal) };
+        let mask = thread.signals.mask | action.mask | own_bit;
         self.set_signal_mask(mask);
         if action.has(libc::SA_RESETHAND) {
             self.process_mut().signals.actions[signal as usize - 1].handler = DEFAULT;
@@ -127,7 +130,8 @@ impl Kernel {
         fault: Option<&Fault>,
     ) -> Result<Address> {
         let thread = self.thread();
-        let (registers, stack) = (thread.context.registers, thread.signals.alternate_stack);
+        let registers = thread.context.registers;
+        let stack = thread.signals.alternate_stack;
         let changes_stack = action.has(libc::SA_ONSTACK) && stack.seen_from(registers.rsp).flags == 0;
         let top = if changes_stack {
             stack.start.wrapping_add(stack.size)
@@ -169,15 +173,16 @@ impl Kernel {
             address => Floats::from_bytes(self.memory.peek(address)?),
         };
         let context = &mut self.thread_mut().context;
-        (context.registers, context.floats) = (saved.registers, floats);
+        context.registers = saved.registers;
+        context.floats = floats;
         self.set_signal_mask(saved.mask);
         Ok(())
     }
 }
 
-/// If these registers are those at the return from a handler, gives the ones that the signal has interrupted.
+/// If `registers` are at the return from a signal handler, returns the registers that the signal interrupted.
 pub(crate) fn interrupted_registers(kernel: &Kernel, registers: &Registers) -> Option<Registers> {
-    /// `mov rax, 15` and `syscall`, as all C libraries and Go have it.
+    /// `mov rax, 15` and `syscall`, which all C libraries and Go use to return from a handler.
     const RESTORER: [u8; 9] = [0x48, 0xc7, 0xc0, 0x0f, 0, 0, 0, 0x0f, 0x05];
     kernel.memory.peek(registers.rip).ok().filter(|code: &[u8; 9]| *code == RESTORER)?;
     kernel.memory.peek(registers.rsp).ok().map(|saved: SavedContext| saved.registers)

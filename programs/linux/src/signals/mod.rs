@@ -18,13 +18,14 @@ use libc::{SIGCHLD, SIGCONT, SIGKILL, SIGSTOP, SIGTSTP, SIGTTIN, SIGTTOU, SIGURG
 use std::ops::RangeInclusive;
 
 pub(crate) const SIGNALS: RangeInclusive<i32> = 1..=64;
-/// From here on, a signal can be pending several times.
+/// The first real-time signal. Only these signals can be pending more than once.
 const FIRST_REAL_TIME: i32 = 32;
 const UNBLOCKABLE: u64 = bit(SIGKILL) | bit(SIGSTOP);
+// The handler values `SIG_DFL` and `SIG_IGN`.
 const DEFAULT: u64 = 0;
 const IGNORE: u64 = 1;
 
-/// A signal in a set.
+/// A signal's bit in a signal set.
 pub(crate) const fn bit(signal: i32) -> u64 {
     1 << (signal - 1)
 }
@@ -43,7 +44,7 @@ pub(crate) struct SignalInfo {
     pub(crate) error: i32,
     pub(crate) code: i32,
     padding: i32,
-    /// The sender, the child, or the id of a timer. With `user`, the address of a fault.
+    /// The sender, the child, or a timer's id. For a fault, this field and `user` together hold the address.
     pub(crate) pid: Pid,
     pub(crate) user: u32,
     /// The status of a child, or the sender's value.
@@ -73,12 +74,13 @@ impl SignalInfo {
     }
 
     fn origin(&self) -> Origin {
-        let is_of_process = [libc::SI_USER, libc::SI_TKILL, libc::SI_QUEUE].contains(&self.code);
-        if is_of_process { Origin::Process(self.pid) } else { Origin::Kernel }
+        let is_from_process = [libc::SI_USER, libc::SI_TKILL, libc::SI_QUEUE].contains(&self.code);
+        if is_from_process { Origin::Process(self.pid) } else { Origin::Kernel }
     }
 
     fn from_fault(fault: &Fault) -> Self {
-        let (pid, user) = (fault.address as Pid, (fault.address >> 32) as u32);
+        let pid = fault.address as Pid;
+        let user = (fault.address >> 32) as u32;
         Self { signal: fault.signal, code: fault.code, pid, user, ..Self::zeroed() }
     }
 }
@@ -118,7 +120,7 @@ impl Pending {
         }
     }
 
-    /// The oldest one with the lowest number in `set`.
+    /// Takes the oldest instance of the lowest pending signal in `set`.
     fn take(&mut self, set: u64) -> Option<SignalInfo> {
         let lowest = (self.set() & set).trailing_zeros() as i32 + 1;
         self.0.iter().position(|information| information.signal == lowest).map(|index| self.0.remove(index))
@@ -131,22 +133,26 @@ impl Pending {
 
 #[derive(Debug)]
 pub(crate) struct ProcessSignals {
-    /// From signal 1 on.
+    /// The action for each signal, starting with signal 1.
     actions: Vec<Action>,
     pending: Pending,
-    /// The set of those that the driver has ever sent to it.
-    of_driver: u64,
+    /// The set of signals that the driver has ever sent to the process.
+    sent_by_driver: u64,
 }
 
 impl Default for ProcessSignals {
     fn default() -> Self {
-        Self { actions: vec![Action::default(); SIGNALS.count()], pending: Pending::default(), of_driver: 0 }
+        Self {
+            actions: vec![Action::default(); SIGNALS.count()],
+            pending: Pending::default(),
+            sent_by_driver: 0,
+        }
     }
 }
 
 impl ProcessSignals {
     pub(crate) fn of_child(&self) -> Self {
-        Self { actions: self.actions.clone(), pending: Pending::default(), of_driver: 0 }
+        Self { actions: self.actions.clone(), pending: Pending::default(), sent_by_driver: 0 }
     }
 
     pub(crate) fn forget_handlers(&mut self) {
@@ -183,7 +189,7 @@ pub(crate) struct ThreadSignals {
     /// thread.
     is_chosen: bool,
     alternate_stack: AlternateStack,
-    /// The last one whose handler has not returned.
+    /// The most recent fault whose handler hasn't returned.
     fault: Option<HandledFault>,
 }
 
@@ -195,14 +201,17 @@ impl ThreadSignals {
     }
 
     pub(crate) fn forget_stacks(&mut self) {
-        (self.alternate_stack, self.fault) = (AlternateStack::default(), None);
+        self.alternate_stack = AlternateStack::default();
+        self.fault = None;
     }
 }
 
 impl Kernel {
-    /// Sends a signal to a process, or to one of its threads. The signal 0 and a process that has ended are allowed.
+    /// Sends a signal to a process, or to one of its threads. Signal 0 and a process that has ended are allowed, and do
+    /// nothing.
     pub(crate) fn send_signal(&mut self, pid: Pid, tid: Option<Pid>, information: SignalInfo) {
-        let (signal, is_ignored_by_init) = (information.signal, self.is_ignored_by_init(pid, &information));
+        let signal = information.signal;
+        let is_ignored_by_init = self.is_ignored_by_init(pid, &information);
         let Some(process) = self.processes.get_mut(&pid).filter(|_| SIGNALS.contains(&signal)) else {
             return;
         };
@@ -225,24 +234,26 @@ impl Kernel {
         }
     }
 
-    /// The first process of a container gets only the signals that it handles (pid_namespaces(7)). Two others end it all the same:
-    /// - one that the driver has sent, also if a handler raises it again, because an engine would go on to kill the process;
-    /// - its own SIGABRT, because `abort` would go on to an instruction that looks like a crash.
+    /// Whether a container's first process ignores a signal because it has no handler (pid_namespaces(7)). Two kinds of
+    /// signal end it anyway:
+    /// - One that the driver sent, even if a handler raises it again, because a container engine would go on to kill
+    ///   the process.
+    /// - Its own SIGABRT, because `abort` would go on to an instruction that looks like a crash.
     fn is_ignored_by_init(&self, pid: Pid, information: &SignalInfo) -> bool {
         let signal = information.signal;
         let init = self.processes.get(&pid).filter(|_| pid == INIT && SIGNALS.contains(&signal));
         init.is_some_and(|init| {
             let is_abort = signal == libc::SIGABRT && matches!(information.origin(), Origin::Process(INIT));
             init.signals.action(signal).handler == DEFAULT
-                && init.signals.of_driver & bit(signal) == 0
+                && init.signals.sent_by_driver & bit(signal) == 0
                 && !is_abort
         })
     }
 
-    /// Sends a signal from outside.
+    /// Sends a signal from the driver.
     pub(crate) fn signal_process(&mut self, pid: Pid, signal: i32) {
         if let Some(process) = self.processes.get_mut(&pid) {
-            process.signals.of_driver |= bit(signal);
+            process.signals.sent_by_driver |= bit(signal);
         }
         self.send_signal(pid, None, SignalInfo::from_process(signal, libc::SI_USER, self.driver_pid()));
     }
@@ -255,11 +266,12 @@ impl Kernel {
 
     /// Sends a signal to the current thread.
     pub(crate) fn raise(&mut self, signal: i32) {
-        let (pid, tid) = (self.pid(), self.tid());
+        let pid = self.pid();
+        let tid = self.tid();
         self.send_signal(pid, Some(tid), SignalInfo::from_process(signal, libc::SI_USER, pid));
     }
 
-    /// Chooses for each pending signal of a process the first thread that does not block it.
+    /// For each of a process's pending signals, chooses and wakes the first thread that doesn't block it.
     pub(crate) fn offer_pending_signals(&mut self, pid: Pid) {
         let process = &self.processes[&pid];
         let mut unoffered = process.signals.pending.set();
@@ -276,7 +288,7 @@ impl Kernel {
         }
     }
 
-    /// The sets in the file `status` of a thread, with their names.
+    /// The signal sets that a thread's `status` file in `/proc` shows, with their names.
     pub(crate) fn signal_sets(&self, tid: Pid, process: &ProcessSignals) -> [(&'static str, u64); 5] {
         let thread = self.threads.get(&tid).map(|thread| &thread.signals);
         let with = |handler| {
@@ -300,7 +312,7 @@ impl Kernel {
         self.thread_mut().signals.pending.take(set).or_else(|| self.process_mut().signals.pending.take(set))
     }
 
-    /// The signals that the current thread takes before it goes on.
+    /// The unblocked signals that the current thread must take before it continues.
     fn due_signals(&self) -> u64 {
         let signals = &self.thread().signals;
         (if signals.is_chosen { self.pending_signals() } else { signals.pending.set() }) & !signals.mask
@@ -323,7 +335,8 @@ impl Kernel {
 
     fn set_signal_mask(&mut self, mask: u64) {
         let thread = self.thread_mut();
-        (thread.signals.mask, thread.signals.is_chosen) = (mask & !UNBLOCKABLE, true);
+        thread.signals.mask = mask & !UNBLOCKABLE;
+        thread.signals.is_chosen = true;
         let pid = thread.pid;
         if self.processes[&pid].signals.pending.set() & mask != 0 {
             self.offer_pending_signals(pid);
@@ -364,7 +377,9 @@ impl Kernel {
         let information = self.take_signal(due).expect("a due signal is pending");
         let signal = information.signal;
         if self.process().signals.ignores(signal) || self.is_ignored_by_init(self.pid(), &information) {
-        } else if self.process().signals.action(signal).handler != DEFAULT {
+            return false;
+        }
+        if self.process().signals.action(signal).handler != DEFAULT {
             self.enter_handler(&information, None);
         } else if [SIGSTOP, SIGTSTP, SIGTTIN, SIGTTOU].contains(&signal) {
             self.give_up(&format!("stopping a process with {}", name(signal)));

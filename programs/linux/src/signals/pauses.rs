@@ -1,14 +1,15 @@
-//! The calls that a pause interrupts.
+//! Interrupts the system calls that Linux doesn't restart after a process has been paused.
 //!
-//! Linux takes a thread out of its call to stop or freeze it, and restarts most calls afterwards. A [`Wait`](crate::outcome::Wait) says
-//! whether its call is one of the others. As with `docker pause`, programs receive neither SIGCONT nor SIGCHLD.
+//! Linux takes a thread out of its call to stop or freeze it, and restarts most calls afterwards. Each
+//! [`Wait`](crate::outcome::Wait) says whether its call is an exception. As with `docker pause`, programs receive
+//! neither SIGCONT nor SIGCHLD.
 
 use crate::kernel::Kernel;
 use crate::machine::boot::HostFault;
 use crate::outcome::{Errno, OnPause, Result};
 
 impl Kernel {
-    /// A pause has ended. No thread has run since it began, so each still waits in the call that it interrupted.
+    /// Handles the end of a pause. No thread has run since it began, so each is still in the call that it interrupted.
     pub(crate) fn on_continued(&mut self) {
         let interrupted = self.scheduler.interrupted_by_pause();
         if !interrupted.is_empty() {

@@ -1,4 +1,4 @@
-//! The calls that send signals, wait for them, and say what they do.
+//! Implements the system calls that send, block and wait for signals, and that install their handlers.
 
 use super::{Action, SIGNALS, SignalInfo, UNBLOCKABLE, bit};
 use crate::kernel::Kernel;
@@ -21,13 +21,8 @@ pub(crate) fn sigaction(kernel: &mut Kernel, signal: i32, new: Address, old: Add
         if signals.ignores(signal) {
             signals.pending.discard(signal);
             for tid in &kernel.processes[&pid].threads {
-                kernel
-                    .threads
-                    .get_mut(tid)
-                    .expect("the process has this thread")
-                    .signals
-                    .pending
-                    .discard(signal);
+                let thread = kernel.threads.get_mut(tid).expect("the process has this thread");
+                thread.signals.pending.discard(signal);
             }
         }
     }
@@ -89,7 +84,8 @@ pub(crate) fn sigtimedwait(
 }
 
 pub(crate) fn kill(kernel: &mut Kernel, target: Pid, signal: i32) -> Outcome {
-    let (own, group) = (kernel.pid(), kernel.process().group);
+    let own = kernel.pid();
+    let group = kernel.process().group;
     let pids = match target {
         1.. => vec![kernel.find_pid(target)?],
         0 => kernel.pids(|process| process.group == group),
@@ -97,7 +93,7 @@ pub(crate) fn kill(kernel: &mut Kernel, target: Pid, signal: i32) -> Outcome {
         _ => kernel.pids(|process| process.group == target.wrapping_neg()),
     };
     let information = from_caller(kernel, signal, libc::SI_USER);
-    // One receiver is enough for a success.
+    // The call succeeds if at least one process receives the signal.
     let outcomes = pids.into_iter().map(|pid| send(kernel, pid, None, information));
     outcomes.reduce(Outcome::or).unwrap_or(Err(Errno::SRCH.into()))
 }
@@ -134,7 +130,7 @@ pub(crate) fn tgsigqueueinfo(
     send(kernel, pid, Some(tid), information)
 }
 
-/// The signal 0 only checks that the receiver exists.
+/// Checks permissions and sends a signal. Signal 0 only checks that the receiver exists.
 fn send(kernel: &mut Kernel, pid: Pid, tid: Option<Pid>, information: SignalInfo) -> Outcome {
     if pid <= 0 || tid.is_some_and(|tid| tid <= 0) {
         return Err(Errno::INVAL.into());

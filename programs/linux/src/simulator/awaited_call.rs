@@ -5,7 +5,7 @@ use seaworthy_wire::host::Call;
 use seaworthy_wire::host::machine::{AwaitedCall, MachineChange};
 
 impl Kernel {
-    /// The current thread has completed a call.
+    /// Counts a call that the current thread has completed, and ends the step if it is the awaited one.
     pub(crate) fn count_for_awaited_call(&mut self) {
         if self.awaited_call.is_none() || self.process().job != self.server_job {
             return;
@@ -17,7 +17,8 @@ impl Kernel {
         };
         *left = left.saturating_sub(1);
         if *left == 0 {
-            (self.awaited_call, self.has_made_awaited_call) = (None, true);
+            self.awaited_call = None;
+            self.has_made_awaited_call = true;
             self.output.call(&Call::Machine { change: MachineChange::MadeAwaitedCall });
         }
     }

@@ -14,7 +14,7 @@ use serde_json::json;
 use std::collections::{BTreeMap, VecDeque};
 use std::os::fd::OwnedFd;
 
-/// A checkpoint while the real processes make their images.
+/// A checkpoint in progress, while the real processes capture their images.
 pub(crate) struct PendingCheckpoint {
     request: CheckpointRequest,
     spaces_left: VecDeque<SpaceId>,
@@ -23,7 +23,7 @@ pub(crate) struct PendingCheckpoint {
 
 impl Kernel {
     pub(crate) fn on_checkpoint(&mut self, request: CheckpointRequest) {
-        // Two hosts would write to the one file of a trace.
+        // Refuse if calls are traced to a file, because both hosts would write to it.
         match self.memory.spaces_to_checkpoint().filter(|_| !matches!(self.trace, Trace::File(_))) {
             Some(spaces) => {
                 self.checkpoint =
@@ -33,7 +33,8 @@ impl Kernel {
         }
     }
 
-    /// Does the part of one real process, or hands over to it.
+    /// Captures the next address space, or first hands over to its real process. After the last one, it asks for the
+    /// fork.
     pub(crate) fn continue_checkpoint(&mut self, mut checkpoint: PendingCheckpoint) -> Option<Handover> {
         if let Some(handover) = self.memory.pass_to(checkpoint.spaces_left[0]) {
             self.checkpoint = Some(checkpoint);
@@ -64,18 +65,18 @@ impl Kernel {
     }
 }
 
-/// Copies a host that has had no `start`. The simulator starts all further hosts in this way.
+/// Copies a host that hasn't received `start`. The simulator launches all further hosts this way.
 pub(crate) fn launch(request: &CheckpointRequest) -> Result<Side, Errno> {
     turns::copy_unstarted(&prepare(request)?, request.group)
 }
 
-/// Only the original answers.
+/// Tells the simulator the result of a checkpoint. Only the original host answers.
 pub(crate) fn answer(connection: &mut Connection, result: Result<Side, Errno>) {
     match result {
         Ok(Side::Checkpoint) => {}
         Ok(Side::Original { copy, bytes }) => {
-            connection
-                .send_value(&json!({"copied": true, "process": copy, "memory": bytes + private_bytes()}));
+            let memory = bytes + private_bytes();
+            connection.send_value(&json!({"copied": true, "process": copy, "memory": memory}));
         }
         Err(_) => connection.send_value(&json!({"copied": false})),
     }
@@ -87,7 +88,7 @@ fn prepare(
 ) -> Result<[OwnedFd; 3], Errno> {
     let mut set = CpuSet::new();
     cores.iter().for_each(|core| set.set(*core));
-    // On other cores, the host is only slower.
+    // A failure is harmless, because the host is only slower on other cores.
     let _ = sched_setaffinity(None, &set);
     let open = |path, flags| rustix::fs::open(path, flags, Mode::empty());
     Ok([open(stdin, OFlags::RDONLY)?, open(stdout, OFlags::WRONLY)?, open(stderr, OFlags::WRONLY)?])

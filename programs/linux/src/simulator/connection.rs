@@ -1,4 +1,4 @@
-//! The kernel's conversation with the simulator: one output and one input for each step.
+//! Exchanges lines of JSON with the simulator: one input and one output for each step.
 
 use super::protocol::{Input, InputKind, Inspect};
 use crate::io;
@@ -42,7 +42,7 @@ impl Connection {
         serde_json::from_slice(&self.received[..self.line_length]).expect("the simulator sends valid inputs")
     }
 
-    /// After a large step, they would be most of what a checkpoint needs.
+    /// Shrinks the buffers, which would otherwise dominate a checkpoint's memory after a large step.
     pub(crate) fn free_buffers(&mut self) {
         self.received.drain(..std::mem::take(&mut self.line_length));
         self.received.shrink_to_fit();
@@ -74,7 +74,7 @@ impl Connection {
 }
 
 impl Kernel {
-    /// The next step begins at `deadline` at the latest.
+    /// Sends the step's output, and asks for the next step to begin no later than `deadline`.
     pub(crate) fn end_step(&mut self, deadline: Option<u64>) {
         io::before_output(self);
         self.inspect_step();
@@ -87,7 +87,7 @@ impl Kernel {
         self.awaits_input = true;
     }
 
-    /// Begins the next step, a checkpoint, an order, or a reset.
+    /// Receives the next input, which begins a step, a checkpoint, an inspection order or a reset.
     pub(crate) fn take_input(&mut self) {
         self.connection.receive();
         let input: Input = self.connection.parse();
@@ -107,7 +107,8 @@ impl Kernel {
         self.stalls.begin_step(self.step_began, &input);
         self.step_began = input.now * 1_000;
         self.clock.advance_to(self.step_began);
-        (self.holds_timers, self.has_made_awaited_call) = (false, false);
+        self.holds_timers = false;
+        self.has_made_awaited_call = false;
         if input.kind == InputKind::Request {
             self.hooks.on_request(self, self.connection.parse());
         }
@@ -140,7 +141,7 @@ impl Kernel {
             HostEvent::Continued => self.on_continued(),
             HostEvent::WallClock { offset } => {
                 self.clock.set_wall_offset(offset);
-                // Each call that waits for a time of the wall clock computes its deadline again.
+                // Wake every thread, so that calls that wait for a wall-clock time recompute their deadlines.
                 self.scheduler.wake_all();
             }
             HostEvent::Accepted { .. }

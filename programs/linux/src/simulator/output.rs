@@ -1,4 +1,4 @@
-//! The output of a step, while it is collected.
+//! Collects a step's output for the simulator, such as calls, log lines and marks, and encodes it as one line of JSON.
 
 use crate::machine::shown_folder::append_with_real_paths;
 use seaworthy_wire::blocks::{BlockReport, START_OF_OUTPUT};
@@ -8,13 +8,13 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 
-/// How many printed lines explain an exit.
+/// How many of the last printed lines are reported to explain an exit.
 const LAST_LINES: usize = 30;
 /// A longer line is cut into several.
 const LONGEST_LINE: usize = 16 << 10;
-/// What a line counts at least against the limit of the log.
+/// The minimum number of bytes that a line counts against the log limit.
 const LEAST_LINE_COST: usize = 100;
-/// The fields whose text only people read. It is no part of the fingerprint, so it can have paths that they can open.
+/// The fields whose text only people read. It doesn't affect the fingerprint, so it can contain real paths.
 const FOR_PEOPLE: [&str; 8] =
     ["log", "notes", "unmet", "failures", "deadlock", "exit", "error", "unsupported"];
 
@@ -33,7 +33,7 @@ pub(crate) enum Ending {
 pub(crate) struct Output {
     /// The system file's folder on the real machine.
     pub(crate) real_folder: PathBuf,
-    /// The items of each field that is a list, as JSON with a comma before each.
+    /// The items of each list field, as JSON with a comma before each item.
     lists: BTreeMap<&'static str, Vec<u8>>,
     fields: BTreeMap<&'static str, Value>,
     ending: Option<Ending>,
@@ -44,10 +44,10 @@ pub(crate) struct Output {
     last_lines: VecDeque<String>,
     /// The end of what the programs have printed since the stop signal. `None` before that signal.
     since_stop: Option<VecDeque<u8>>,
-    /// The bytes in `lists`.
+    /// The counted size of `lists` in bytes, which decides when a busy step ends.
     size: usize,
     sends: u64,
-    /// The names of assertions, with the results that the simulator knows.
+    /// The assertion results that the simulator has already received, by name.
     results: BTreeSet<(String, bool)>,
 }
 
@@ -74,7 +74,7 @@ impl Output {
         self.sends += u64::from(matches!(call, Call::Send { .. } | Call::Datagram { .. }));
         let size = self.size;
         self.push("calls", call);
-        // It is text for people too. The size stays, because it must not depend on the real path.
+        // These calls contain text for people too. `size` isn't updated, because it must not depend on the real path.
         if let (Call::Assert { .. } | Call::Test { .. }, Some(list)) = (call, self.lists.get_mut("calls")) {
             let assertion = list.split_off(list.len() - (self.size - size));
             append_with_real_paths(list, &assertion, &self.real_folder);
@@ -86,7 +86,7 @@ impl Output {
         self.sends
     }
 
-    /// Notes the result of an assertion. Returns whether no output has had it.
+    /// Records an assertion's result, and returns whether it is new.
     pub(crate) fn note_result(&mut self, name: &str, holds: bool) -> bool {
         self.results.insert((name.to_owned(), holds))
     }
@@ -104,12 +104,12 @@ impl Output {
         self.size += list.len() - before;
     }
 
-    /// Sets a field of this output only.
+    /// Sets a field for this step's output only.
     pub(crate) fn set(&mut self, field: &'static str, value: Value) {
         self.fields.insert(field, value);
     }
 
-    /// Makes this output the last one. The first reason counts.
+    /// Makes this output the host's last. If it is called several times, the first reason wins.
     pub(crate) fn end(&mut self, ending: Ending) {
         self.ending.get_or_insert(ending);
     }
@@ -122,7 +122,7 @@ impl Output {
         self.size
     }
 
-    /// Between two steps only.
+    /// Releases unused buffer space. Call it only between two steps.
     pub(crate) fn free_buffers(&mut self) {
         self.lists.values_mut().for_each(Vec::shrink_to_fit);
     }
@@ -159,7 +159,7 @@ impl Output {
         self.last_lines.push_back(line);
     }
 
-    /// Shows a line in a recorded run. It does not count as printed.
+    /// Adds a line to a recorded run's log, without counting it as the programs' output.
     pub(crate) fn log(&mut self, line: &str) {
         self.record("log", line);
     }
@@ -175,7 +175,7 @@ impl Output {
         }
     }
 
-    /// Adds an item that must not change the run. The size decides when a step ends.
+    /// Like `push`, but doesn't count the item's size, for items that must not affect when the step ends.
     pub(crate) fn push_uncounted(&mut self, field: &'static str, item: &impl Serialize) {
         let size = self.size;
         self.push(field, item);
@@ -189,7 +189,7 @@ impl Output {
         Vec::from_iter(lines).join("\n")
     }
 
-    /// The node has received its stop signal.
+    /// Starts collecting what the programs print after the node's stop signal.
     pub(crate) fn begin_stop(&mut self) {
         self.since_stop = Some(VecDeque::new());
     }
@@ -205,7 +205,7 @@ impl Output {
         exit
     }
 
-    /// Appends the line of this step, and begins the next step. `deadline` is in microseconds.
+    /// Appends this step's output to `line`, and resets for the next step. `deadline` is in microseconds.
     pub(crate) fn finish(
         &mut self,
         deadline: Option<u64>,
@@ -237,9 +237,12 @@ impl Output {
         line.extend_from_slice(b",\"hash\":");
         // The protocol's numbers are below 2^53.
         append(line, &(hash >> 11));
-        let append_value = |line: &mut Vec<u8>, field: &str, json: &[u8]| match FOR_PEOPLE.contains(&field) {
-            true => append_with_real_paths(line, json, &self.real_folder),
-            false => line.extend_from_slice(json),
+        let append_value = |line: &mut Vec<u8>, field: &str, json: &[u8]| {
+            if FOR_PEOPLE.contains(&field) {
+                append_with_real_paths(line, json, &self.real_folder);
+            } else {
+                line.extend_from_slice(json);
+            }
         };
         for (field, list) in self.lists.iter_mut().filter(|(_, list)| !list.is_empty()) {
             for part in [b",\"", field.as_bytes(), b"\":["] {

@@ -1,5 +1,5 @@
-//! The lines of the protocol of servers, as `docs/process-protocol.md#servers` describes them. Times are microseconds.
-//! The calls and events in them are those of `seaworthy_wire::host`.
+//! Defines the messages of the server protocol, which `docs/process-protocol.md#servers` describes. Times are in
+//! microseconds, and the calls and events come from `seaworthy_wire::host`.
 
 use seaworthy_printed::signature::Frame;
 use seaworthy_terms::CodePlace;
@@ -9,7 +9,8 @@ use seaworthy_wire::inspection::Order;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// Any input, without the fields of `start`, `request`, `copy` and `inspect`.
+/// The fields that all inputs share. The specific fields of `start`, `request`, `copy` and `inspect` are parsed
+/// separately.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Input {
     #[serde(rename = "type")]
@@ -23,7 +24,7 @@ pub(crate) struct Input {
     pub(crate) fires: Vec<String>,
     /// The code location from the rule that fires `stall`.
     pub(crate) place: Option<CodePlace>,
-    /// In place of that of the start.
+    /// Overrides the setting from `start`.
     pub(crate) keeps_log: Option<bool>,
 }
 
@@ -77,7 +78,7 @@ pub(crate) struct Request {
     pub(crate) to: u64,
 }
 
-/// The input with which `replay` looks into a host.
+/// The input with which `replay` inspects a host.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Inspect {
     pub(crate) order: Order,
@@ -89,7 +90,7 @@ pub(crate) struct CheckpointRequest {
     pub(crate) stdin: String,
     pub(crate) stdout: String,
     pub(crate) stderr: String,
-    /// Without one, it leads a new group.
+    /// The process group to join. Without one, the checkpoint leads a new group.
     pub(crate) group: Option<u32>,
     /// Whether the simulator's thread traps `rdtsc` and `cpuid`.
     #[serde(default)]
@@ -99,16 +100,16 @@ pub(crate) struct CheckpointRequest {
     pub(crate) cores: Vec<usize>,
 }
 
-/// A process of a node that may have failed. The simulator decides that.
+/// A report of a process that may have failed. The simulator decides whether it did.
 #[derive(Debug, Serialize)]
 pub(crate) struct Failure {
     pub(crate) kind: FailureKind,
     pub(crate) program: String,
-    /// As a shell reports it.
+    /// The exit code, as a shell reports it.
     pub(crate) code: i32,
-    /// What has happened, and below it the stack. Empty for a plain exit.
+    /// What happened, followed by the stack. It is empty for a plain exit.
     pub(crate) text: String,
-    /// The frames of its own code, from the innermost on. Empty for a plain exit.
+    /// The frames in the program's own code, innermost first. The list is empty for a plain exit.
     pub(crate) frames: Vec<Frame>,
     /// The process's last writes to stdout and stderr.
     pub(crate) printed: Vec<String>,

@@ -1,7 +1,7 @@
-//! Finds the counters of a loop: words of memory to which it adds, and on which it never depends.
+//! Finds a spin loop's counters, which are words of memory that the loop adds to but never depends on.
 //!
-//! Such a counter, for example the statistics of a lock, cannot end the loop. But it tells how long the loop has really run.
-//! [`rounds_to_skip`] takes that away.
+//! Such a counter, for example a lock's statistics, can't end the loop, but its value reveals how long the loop ran in
+//! real time. [`rounds_to_skip`] removes that dependence.
 
 use crate::memory::Address;
 use crate::real::cpu::Context;
@@ -9,27 +9,31 @@ use iced_x86::{Instruction, InstructionInfoFactory, InstructionInfoOptions, Mnem
 use rangemap::RangeSet;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The bytes of a counter. A narrower one would overflow.
+/// The size of a counter in bytes. A narrower one would overflow.
 pub(super) const SIZE: u64 = 8;
-/// A loop is taken forward to a multiple of so many rounds. Half as many take several minutes.
+/// A loop is advanced to a multiple of this many rounds. Running even half as many would take several minutes.
 const PERIOD: i128 = 1 << 42;
-/// What an instruction such as `xsave` may use, whose size the decoder does not know.
+/// The assumed operand size for an instruction such as `xsave`, whose size the decoder doesn't know.
 const LARGEST_OPERAND: u64 = 16 << 10;
 
-/// What the instructions so far have done with memory.
+/// How the instructions so far have used memory.
 pub(super) struct Uses {
     decoder: InstructionInfoFactory,
     added_to: BTreeSet<Address>,
     /// The memory that anything else has read or written.
     used: RangeSet<Address>,
-    /// The flags that still describe the sum in a word, as the decoder numbers them.
+    /// For each word, the flags that still hold the result of adding to it, as the decoder numbers them.
     flags: BTreeMap<Address, u32>,
 }
 
 impl Uses {
     pub(super) fn new() -> Self {
-        let (added_to, used, flags) = Default::default();
-        Self { decoder: InstructionInfoFactory::new(), added_to, used, flags }
+        Self {
+            decoder: InstructionInfoFactory::new(),
+            added_to: BTreeSet::new(),
+            used: RangeSet::new(),
+            flags: BTreeMap::new(),
+        }
     }
 
     pub(super) fn counters(&self) -> Vec<Address> {
@@ -41,11 +45,11 @@ impl Uses {
         words.iter().any(|word| self.flags.contains_key(word))
     }
 
-    /// Takes note of an instruction that has begun in this context.
+    /// Records the memory and flags that an instruction uses when it runs in `context`.
     pub(super) fn note(&mut self, instruction: &Instruction, context: &Context) {
         use Mnemonic::{Add, And, Cmp, Dec, Inc, Or, Sub, Test, Xor};
         let mnemonic = instruction.mnemonic();
-        // Others, such as a shift, may leave the flags as they are.
+        // Other instructions, such as a shift, may leave the flags unchanged.
         let sets_flags = matches!(mnemonic, Add | Sub | Cmp | Test | And | Or | Xor | Inc | Dec);
         self.flags.retain(|word, flags| {
             if *flags & instruction.rflags_read() != 0 {
@@ -72,22 +76,24 @@ impl Uses {
     }
 }
 
-/// For a segment, its base. `None` for a vector of addresses.
+/// A register's value for address calculation, which is the base for a segment. Returns `None` for a vector register.
 fn value_of(register: Register, context: &Context) -> Option<u64> {
     match register {
         Register::FS => Some(context.fs),
         Register::GS => Some(context.gs),
         _ if register.is_segment_register() => Some(0),
         _ if register.is_gpr64() || register.is_gpr32() => {
-            Some(*{ context.registers }.by_number()[register.number()])
+            let mut registers = context.registers;
+            Some(*registers.by_number()[register.number()])
         }
         _ => None,
     }
 }
 
-/// The further rounds after which a counter has a value that does not depend on how many it has had in real time.
+/// How many rounds to skip so that a counter's value no longer depends on how many rounds ran in real time.
 ///
-/// `step` is what a round adds, and not 0. It gives `None` near the middle of a period, where real time would choose the side.
+/// `step` is the nonzero amount that one round adds. Returns `None` near the middle of a period, where real time would
+/// decide which way to round.
 pub(super) fn rounds_to_skip(value: i64, step: i64) -> Option<i64> {
     let rounds = i128::from(value).div_euclid(step.into());
     let past_nearest = (rounds + PERIOD / 2).rem_euclid(PERIOD) - PERIOD / 2;

@@ -25,16 +25,16 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-/// The instructions that are stepped for each tick. Stepping so many takes about a fortieth of a tick.
+/// How many instructions are single-stepped per tick. That many take about a fortieth of a tick.
 const STEPS_PER_TICK: u64 = 16;
-/// A round that writes to more pages is no spin loop.
-const MOST_PAGES: usize = 32;
-/// The first pause of a spinning thread, in nanoseconds. It doubles up to 2^9 times this while the thread spins on.
+/// A loop whose round writes to more pages doesn't count as a spin loop.
+const WRITTEN_PAGES_MAX: usize = 32;
+/// The first pause of a spinning thread, in nanoseconds. It doubles up to nine times while the thread keeps spinning.
 const FIRST_PAUSE: u64 = 20_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct SpinSearch {
-    /// Since the last trap.
+    /// The number of ticks since the last trap.
     ticks: u64,
     /// The instructions in the longest round so far. A program tends to spin in the same loop again.
     longest_round: u64,
@@ -46,10 +46,11 @@ impl SpinSearch {
     }
 }
 
-/// The error is the trap that has ended the search. `Trap::Tick` means that nothing was found.
+/// The result of a search step. The error is the trap that ended the search, and `Trap::Tick` means that no loop was
+/// found.
 type Search<T> = Result<T, Trap>;
 
-/// What is known about a round while it is stepped.
+/// What is known about one round, or iteration, of a loop while it is single-stepped.
 struct Round {
     uses: Uses,
     /// The words that do not count as a change.
@@ -58,11 +59,12 @@ struct Round {
     written: BTreeMap<Address, u64>,
 }
 
-/// The hash of the general registers, and that of the floats and the memory, which only breaks a tie.
+/// A hash of the general registers, and a hash of the vector registers and memory, which only breaks ties.
 type StateHash = (u64, u64);
 
 impl Kernel {
-    /// Returns `None` if the current thread spins, and otherwise the trap to handle.
+    /// Occasionally searches for a spin loop. Returns `None` if the current thread spins, and otherwise the trap to
+    /// handle.
     pub(crate) fn on_tick(&mut self) -> Option<Trap> {
         self.spin_search.ticks += 1;
         let SpinSearch { ticks, longest_round } = self.spin_search;
@@ -83,7 +85,8 @@ impl Kernel {
     /// Lets the other threads run for a while.
     pub(crate) fn park_spinning(&mut self) {
         let thread = self.thread_mut();
-        let (pause, place) = (FIRST_PAUSE << thread.spins.min(9), thread.context.registers.rip);
+        let pause = FIRST_PAUSE << thread.spins.min(9);
+        let place = thread.context.registers.rip;
         thread.spins = thread.spins.saturating_add(1);
         self.memory.fingerprint.add(place);
         self.trace_line(self.tid(), || format!("spins at {place:#x}"));
@@ -93,7 +96,7 @@ impl Kernel {
 
     /// Succeeds if the current thread is in a round of at most `limit` instructions that changes nothing but counters.
     fn find_loop(&mut self, limit: u64) -> Search<()> {
-        // Decoding is slow, and watching the memory is slower. So the registers must repeat first.
+        // Decoding is slow and watching memory is slower, so first check that the registers repeat.
         self.repeat_registers(limit, |kernel| kernel.step(None))?;
         let mut uses = Uses::new();
         self.repeat_registers(limit, |kernel| {
@@ -123,7 +126,8 @@ impl Kernel {
         self.step_until(limit, |kernel| step(kernel).map(|()| registers(kernel) == first))
     }
 
-    /// Steps until registers and memory are as at the beginning. Returns the hash of each state of that round.
+    /// Steps until the registers and memory are back in their initial state. Returns the hash of each state in that
+    /// round.
     fn measure_round(&mut self, limit: u64, round: &mut Round) -> Search<Vec<StateHash>> {
         let now = self.clock.now();
         let mut hashes = vec![self.state_hash(round)];
@@ -142,7 +146,7 @@ impl Kernel {
         Ok(hashes.into_iter().map(|(registers, rest)| (registers, rest ^ base)).collect())
     }
 
-    /// Takes a loop of this length forward. Each counter comes with what a round adds to it.
+    /// Fast-forwards a loop of `length` instructions. Each counter comes with the amount that one round adds.
     fn skip_rounds(&mut self, counters: &[(Address, i64)], length: usize) -> Search<()> {
         let Some(&(first, step)) = counters.first() else { return Ok(()) };
         let rounds = counters::rounds_to_skip(self.value_at(first), step).ok_or(Trap::Tick)?;
@@ -150,7 +154,7 @@ impl Kernel {
             let value = self.value_at(*word).wrapping_add(rounds.wrapping_mul(*step));
             self.memory.poke(*word, &value.to_ne_bytes()).expect("the loop has written it");
         }
-        // The flags may still describe an old value.
+        // Run one more round, because the flags may still describe an old value.
         self.take_steps(length)
     }
 
@@ -162,7 +166,7 @@ impl Kernel {
         self.memory.peek(word).expect("the loop has added to it")
     }
 
-    /// Of the instruction that runs next.
+    /// Records the uses of the instruction that runs next.
     fn note_instruction(&self, uses: &mut Uses) {
         let context = &self.thread().context;
         uses.note(&self.instruction_at(context.registers.rip), context);
@@ -170,12 +174,13 @@ impl Kernel {
 
     pub(crate) fn instruction_at(&self, address: Address) -> Instruction {
         let mut code = [0; 15];
-        // An instruction at the end of its mapping is shorter.
+        // The read may fail partway, if a shorter instruction is at the end of its mapping.
         let _ = self.memory.peek_into(address, &mut code);
         Decoder::with_ip(64, &code, address, DecoderOptions::NONE).decode()
     }
 
-    /// A `pushf` that is stepped stores the flag for stepping too. The program would get SIGTRAP when it loads that.
+    /// Clears the trap flag that a single-stepped `pushf` has stored. Otherwise the program would get SIGTRAP on
+    /// restoring it.
     pub(crate) fn hide_trap_flag(&mut self, before: &Registers) {
         let top = self.thread().context.registers.rsp;
         if top < before.rsp
@@ -188,12 +193,12 @@ impl Kernel {
         }
     }
 
-    /// Runs so many instructions, unless one traps.
+    /// Runs `count` instructions, unless one of them traps.
     pub(crate) fn take_steps(&mut self, mut count: usize) -> Search<()> {
         while 0 < count {
             match self.step(None) {
                 Ok(()) => count -= 1,
-                // Protecting all has also protected the watched pages again.
+                // `protect_all` made the watched pages read-only again too.
                 Err(Trap::Fault(fault))
                     if fault.is_write() && self.memory.allow_watched_write(fault.address) => {}
                 Err(trap) => return Err(trap),
@@ -211,7 +216,8 @@ impl Kernel {
         Err(Trap::Tick)
     }
 
-    /// Runs one instruction. With a round, all memory is read-only, and this allows and records the writes.
+    /// Runs one instruction. If a `round` is given, all memory is read-only, and this function allows and records the
+    /// writes.
     fn step(&mut self, mut round: Option<&mut Round>) -> Search<()> {
         loop {
             let before = self.thread().context.registers;
@@ -227,7 +233,7 @@ impl Kernel {
                     let protection = mapping.map_or(0, |mapping| mapping.protection);
                     // If the fault is the program's own, it happens again after the search.
                     if protection & libc::PROT_WRITE == 0
-                        || written.len() == MOST_PAGES
+                        || written.len() == WRITTEN_PAGES_MAX
                         || written.contains_key(&page)
                     {
                         return Err(Trap::Tick);
@@ -242,12 +248,13 @@ impl Kernel {
         }
     }
 
-    /// Memory counts by how it differs from that at the beginning of the round.
+    /// Hashes the thread's state. Memory contributes only its difference from the start of the round.
     fn state_hash(&self, Round { uses, counters, written }: &Round) -> StateHash {
         let context = &self.thread().context;
-        let registers = match uses.has_flags_of(counters) {
-            true => context.registers.without_arithmetic_flags(),
-            false => context.registers,
+        let registers = if uses.has_flags_of(counters) {
+            context.registers.without_arithmetic_flags()
+        } else {
+            context.registers
         };
         let memory =
             written.iter().fold(0, |sum, (page, first)| sum ^ first ^ self.page_hash(*page, counters));
@@ -263,7 +270,7 @@ impl Kernel {
     }
 }
 
-/// Gives each range those bits of its protection that are in `mask`.
+/// Sets each range's real protection to its normal one, limited to the bits in `mask`.
 fn protect_all(ranges: &[(Range<Address>, i32)], mask: i32) {
     for (range, protection) in ranges {
         pages::protect(range, protection & mask).expect("the real machine can protect a whole mapping");

@@ -1,9 +1,11 @@
-//! What one firing of `stall` or `short_stall` waits for.
+//! Decides where one firing of the `stall` or `short_stall` fault point pauses a thread, and for how long.
 //!
-//! It selects some sites by a hash of their places in their files, and stalls the first thread that gets to one. So a site that
-//! is passed once has about the same chance as one in a hot loop, and the choice stays when `shrink` removes other firings.
-//! A firing with a place selects one site there instead, if the program has that function.
-//! A short firing also shuns the places of earlier stalls, and may select system calls in place of sites.
+//! A firing selects some [sites](super::sites) by hashing their file offsets, and stalls the first thread that reaches
+//! one. A site that runs once therefore has about the same chance as one in a hot loop, and the choice doesn't change
+//! when `shrink` removes other firings.
+//!
+//! If the firing's rule names a place and the program has that function, the firing selects one site there instead. A
+//! short firing also avoids the places of earlier stalls, and may select system calls instead of sites.
 
 use super::sites::{Function, Kind};
 use super::visits::{Spot, Visits};
@@ -12,12 +14,22 @@ use crate::memory::{CodePage, PAGE};
 use seaworthy_terms::CodePlace;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+/// How often a thread that no other could overtake passes a selected site before it stalls there.
 const LONE_PASSES: u64 = 32;
 
-/// A short stall lasts at most this part of the longest election timeout.
+/// A short stall lasts at most the longest election timeout divided by this.
 const SHORT_STALLS_PER_TIMEOUT: u64 = 16;
 
-/// Where a firing stalls a thread, unless it has found its place.
+/// One firing in this many lets threads pass its sites a few times first, to reach the later rounds of a loop.
+const LATER_PASS_ODDS: u64 = 4;
+/// If a function has both its own sites and inlined copies, one aimed firing in this many picks an inlined one.
+const INLINED_SITE_ODDS: u64 = 2;
+/// If a place lies between two sites, one aimed firing in this many picks the later one.
+const LATER_SITE_ODDS: u64 = 8;
+/// In one run in this many, stalls ignore the lengths that their places specify.
+const DRAWN_LENGTH_ODDS: u64 = 4;
+
+/// What kind of place a firing stalls a thread at, unless it is aimed at a specific site.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reach {
     Sites,
@@ -34,40 +46,44 @@ pub(super) struct Firing {
     pub(super) reach: Reach,
     /// Which evaluation of the fault point this is, counted since the host started.
     pub(super) number: u64,
-    /// The time after which it waits no longer.
+    /// The time after which the firing expires.
     pub(super) deadline: u64,
-    /// How often threads may still pass its sites. That reaches the later rounds of a loop.
+    /// How many more times threads may pass its sites without stalling, so that it can reach the later rounds of a
+    /// loop.
     passes_left: u64,
     /// Like `passes_left`, for a thread that no other could overtake. This saves the firing for a later phase of the
     /// program.
     lone_passes_left: u64,
     /// The length of the stall, in nanoseconds.
     pub(super) length: u64,
+    /// The seed of the hashes that select pages and sites.
     key: u64,
-    /// About so many pages of each file are selected, so that a large program costs no more than a small one.
+    /// Roughly how many pages of each file are selected, so that a large program costs no more than a small one.
     pages: u64,
-    /// In these pages, one site in so many is selected, of this kind or a rarer one.
+    /// In these pages, one site in this many is selected, among those of `kind` or a rarer kind.
     one_in: u64,
     kind: Kind,
     pub(super) place: Option<CodePlace>,
-    /// The site for its place: the inode of a file, and an offset in it.
+    /// The site chosen for `place`, as a file's inode and an offset in that file.
     target: Option<(u64, u64)>,
 }
 
 impl Firing {
-    /// `timeout` is the longest election timeout.
+    /// Draws the firing for evaluation `number`. `timeout` is the longest election timeout.
     pub(super) fn new(seed: u64, number: u64, now: u64, timeout: u64, place: Option<CodePlace>) -> Self {
         let mut random = Random::new(seed, &format!("stall {number}"));
-        // Nothing tells how many sites a program passes, so the share of the selected ones varies widely.
+        // There is no way to know how many sites a program passes, so the selected share varies widely. The four kinds
+        // have the weights 1, 2, 3 and 3.
         let (kind, least_pages, one_in) = match random.below(9) {
             0 => (Kind::Store, 32, 4 << random.below(7)),
             1 | 2 => (Kind::Call, 32, 4 << random.below(7)),
             3..6 => (Kind::Lock, 32, 2 << random.below(6)),
             _ => (Kind::Publication, 256, 1 << random.below(3)),
         };
-        // What is published too early does its harm when a periodic task or a crash comes in between, which takes long.
+        // A value that is published too early causes harm only when a periodic task or a crash intervenes, so those
+        // stalls last longer.
         let halvings = random.below(if kind == Kind::Publication { 3 } else { 8 });
-        let most_passes = if random.below(4) == 0 { 2 << random.below(7) } else { 1 };
+        let most_passes = if random.below(LATER_PASS_ODDS) == 0 { 2 << random.below(7) } else { 1 };
         Self {
             is_short: false,
             reach: Reach::Sites,
@@ -85,9 +101,10 @@ impl Firing {
         }
     }
 
-    /// Turns it into a firing of `short_stall`. `gap` is that of the server's [pace](super::pace).
+    /// Turns this into a firing of `short_stall`. `gap` is the typical gap in the server's [pace](super::pace).
     pub(super) fn shortened(self, seed: u64, gap: u64, timeout: u64) -> Self {
         let mut random = Random::new(self.key, "short");
+        // Out of 16 firings, 2 follow generated code, 3 stall at system calls, and 11 stall at sites.
         let (reach, kind, one_in) = match random.below(16) {
             0 => (Reach::GeneratedCode { needs_input: true }, self.kind, 1),
             1 => (Reach::GeneratedCode { needs_input: false }, self.kind, 4 << random.below(3)),
@@ -132,19 +149,20 @@ impl Firing {
         self.target.is_some()
     }
 
-    /// Chooses a site of the function that `place` names. If the function has changed, those near the offset are the likeliest.
+    /// Chooses a site in the function that `place` names. If the function has changed, sites near the offset are
+    /// preferred.
     pub(super) fn aim(&mut self, file: u64, function: Function, place: &CodePlace) {
         let Function { start, is_unchanged, mut sites, inlined } = function;
         let mut random = Random::new(self.key, "place");
         let site = match place.offset {
-            _ if sites.is_empty() || !inlined.is_empty() && random.below(2) == 0 => {
+            _ if sites.is_empty() || !inlined.is_empty() && random.below(INLINED_SITE_ODDS) == 0 => {
                 inlined[random.below(inlined.len() as u64) as usize]
             }
             None => start + sites[random.below(sites.len() as u64) as usize],
             Some(offset) if is_unchanged => {
                 let before = sites.partition_point(|site| *site <= offset).saturating_sub(1);
                 // Between two sites, the thread was in a library. The stall may belong after that call.
-                let is_after = sites[before] != offset && random.below(8) == 0;
+                let is_after = sites[before] != offset && random.below(LATER_SITE_ODDS) == 0;
                 start + sites[(before + usize::from(is_after)).min(sites.len() - 1)]
             }
             Some(offset) => {
@@ -156,7 +174,7 @@ impl Firing {
         self.target = Some((file, site));
     }
 
-    /// Counts a pass of one of its sites. Returns whether the thread stalls there.
+    /// Counts a thread passing one of the selected sites, and returns whether it stalls there.
     pub(super) fn is_due(&mut self, is_alone: bool) -> bool {
         let left = if is_alone { &mut self.lone_passes_left } else { &mut self.passes_left };
         std::mem::replace(left, left.saturating_sub(1)) == 0
@@ -166,12 +184,12 @@ impl Firing {
         if let Some((file, offset)) = self.target {
             return (file, offset - offset % PAGE) == (page.file.inode, page.offset);
         }
-        // A small program must not vanish beside its libraries, nor a large one beside its many small ones.
-        let among = page.of_mapping.max(page.of_space / 8);
+        // A small program must not be drowned out by its libraries, nor a large one by its many small libraries.
+        let among = page.mapping_pages.max(page.space_pages / 8);
         self.needs_sites() && xxh3_64_with_seed(&page.offset.to_le_bytes(), !self.key) % among < self.pages
     }
 
-    /// A site is given by its distance from the start of its page.
+    /// Whether the firing selects a site, which is given by its distance from the start of its page and its kind.
     pub(super) fn selects(&self, page: &CodePage, (distance, kind): (u64, Kind), visits: &Visits) -> bool {
         if let Some(target) = self.target {
             return target == (page.file.inode, page.offset + distance);
@@ -184,10 +202,10 @@ impl Firing {
     }
 }
 
-/// The nanoseconds of a stall: mostly those of its place, if that has any, and otherwise those that are `drawn`.
+/// The length of a stall in nanoseconds. It is usually the one that its place specifies, if any, and otherwise `drawn`.
 fn length_of(seed: u64, place: Option<&CodePlace>, drawn: u64, timeout: u64) -> u64 {
     let given = place.and_then(|place| place.microseconds);
-    let given = given.filter(|_| Random::new(seed, "lengths of stalls").below(4) != 0);
+    let given = given.filter(|_| Random::new(seed, "lengths of stalls").below(DRAWN_LENGTH_ODDS) != 0);
     let length = given.map_or(drawn, |given| given.saturating_mul(1_000).min(timeout / 2));
     length.max(1).next_multiple_of(100_000)
 }

@@ -1,8 +1,9 @@
 //! Implements the `stall` and `short_stall` fault points, which pause one thread between two instructions while the
 //! others keep running.
 //!
-//! A node evaluates these points once per step. A [`Firing`] then sets breakpoints, and waits for a thread to reach one
-//! of them. The breakpoints take no virtual time and draw no random numbers, so only the stall itself changes the run.
+//! Once per step, a node *asks* the simulator whether these points fire. A [`Firing`] then sets breakpoints, and waits
+//! for a thread to reach one of them. The breakpoints take no virtual time and draw no random numbers, so only the
+//! stall itself changes the run.
 
 mod firing;
 mod sites;
@@ -31,48 +32,52 @@ use sites::Sites;
 use std::collections::{BTreeMap, VecDeque};
 use visits::{Spot, Visits};
 
-/// A short program is over within its first step. So a firing in that step only makes the host ask so often before it begins.
+/// A short program finishes within its first step. So if a point fires at the start, the host asks this many more times
+/// before it runs any thread.
 const EARLY_QUESTIONS: u32 = 48;
-/// A further firing replaces the oldest one of its fault point.
-const MOST_FIRINGS: usize = 64;
-const MOST_SHORT_FIRINGS: usize = 16;
-/// With more at once, few threads would be left to overtake them.
-const MOST_SHORT_STALLS: usize = 2;
-/// A page that the program reads so often has a table among its code, and loses its breakpoints until the next firing.
-const MOST_READS: u32 = 16;
+// The most firings that can wait at once, for each fault point. A further one replaces the oldest.
+const FIRINGS_MAX: usize = 64;
+const SHORT_FIRINGS_MAX: usize = 16;
+/// The most short stalls at once. With more, few threads would be left to overtake the stalled ones.
+const SHORT_STALLS_MAX: usize = 2;
+/// A page that the program reads this often has a table among its code, and loses its breakpoints until the next
+/// firing.
+const READS_MAX: u32 = 16;
 
 #[derive(Default)]
 pub(crate) struct Stalls {
     pub(crate) seed: u64,
     /// The longest election timeout, in nanoseconds.
     timeout: u64,
-    /// The fault points that it asks.
+    /// The fault points that this host asks about.
     points: &'static [&'static str],
-    /// Whether this step asks.
+    /// Whether the current step asks about them.
     asks: bool,
     /// Whether another host has ever sent data to this one.
     is_networked: bool,
+    /// How many steps have asked so far.
     questions: u64,
+    /// Whether a point fired at the start, which triggers the [`EARLY_QUESTIONS`].
     asks_early: bool,
     early_questions_left: u32,
-    /// The oldest first.
+    /// The firings that are waiting for a thread, oldest first.
     firings: VecDeque<Firing>,
-    /// When the latest stalls end.
+    /// The end times of the recent stalls. `short_ends` has the same for short stalls.
     ends: Vec<u64>,
     short_ends: Vec<u64>,
-    /// The time at which the [`preemptions`] so far are within their share.
+    /// The time at which the [`preemptions`] so far will be back within their share.
     preempted_until: u64,
     pace: Pace,
     visits: Visits,
     sites: Sites,
-    /// By the address of their page, since the last firing.
+    /// How often each guarded page was read since the last firing, by address.
     reads: BTreeMap<Address, u32>,
 }
 
 /// An ongoing stall of one thread.
 pub(crate) struct Stall {
     end: u64,
-    /// `None` for a preemption. Only a recorded run has the text.
+    /// Where the thread stalls. It is `None` for a preemption, and empty unless the run is recorded.
     place: Option<String>,
 }
 
@@ -93,28 +98,27 @@ impl Stalls {
         }
     }
 
-    /// The fault points of this step.
+    /// The fault points that this step asks about.
     pub(crate) fn asked(&self) -> &'static [&'static str] {
         if self.asks { self.points } else { &[] }
     }
 
-    /// Whether the step must end before a thread runs.
+    /// Whether the step must end before any thread runs, because early questions remain.
     pub(crate) fn asks_again(&self) -> bool {
         0 < self.early_questions_left
     }
 
-    /// `previous` is the time of the step before.
+    /// Expires old firings and adds the ones in `input`. `previous` is the time of the previous step.
     pub(crate) fn begin_step(&mut self, previous: u64, input: &Input) {
         let now = input.now * 1_000;
-        // Threads that poll for a stalled one make many steps. If these asked, each stall would cause further ones, and removing
-        // it would change the numbers of all later questions.
+        // Threads that poll for a stalled one cause many steps. If those steps asked, each stall would cause further
+        // ones, and removing it would renumber all later questions.
         self.asks = !input.events.is_empty() || self.ends.iter().all(|end| *end <= previous);
         let mut ends = self.ends.iter().chain(&self.short_ends);
         self.pace.follows_stall = input.events.is_empty() && ends.any(|end| previous < *end && *end <= now);
-        self.is_networked |= input
-            .events
-            .iter()
-            .any(|event| matches!(event, HostEvent::Received { .. } | HostEvent::Datagram { .. }));
+        let carries_data =
+            |event: &HostEvent| matches!(event, HostEvent::Received { .. } | HostEvent::Datagram { .. });
+        self.is_networked |= input.events.iter().any(carries_data);
         self.questions += u64::from(self.asks);
         self.early_questions_left = self.early_questions_left.saturating_sub(1);
         self.firings.retain(|firing| now <= firing.deadline);
@@ -122,17 +126,17 @@ impl Stalls {
             let firing = Firing::new(self.seed, self.questions, now, self.timeout, input.place.clone());
             match *point {
                 SHORT_STALL => {
-                    self.add(firing.shortened(self.seed, self.pace.gap(), self.timeout), MOST_SHORT_FIRINGS)
+                    self.add(firing.shortened(self.seed, self.pace.gap(), self.timeout), SHORT_FIRINGS_MAX)
                 }
-                _ => self.add(firing, MOST_FIRINGS),
+                _ => self.add(firing, FIRINGS_MAX),
             }
         }
     }
 
     fn add(&mut self, firing: Firing, most: usize) {
-        let mut of_point =
+        let mut same_point =
             (0..self.firings.len()).filter(|other| self.firings[*other].is_short == firing.is_short);
-        if let Some(oldest) = of_point.nth_back(most - 1) {
+        if let Some(oldest) = same_point.nth_back(most - 1) {
             self.firings.remove(oldest);
         }
         self.firings.push_back(firing);
@@ -195,15 +199,19 @@ impl Kernel {
         true
     }
 
-    /// The page that has caused a fault by being closed, or execute-only.
+    /// The guarded page that caused a fault, by being closed or execute-only.
     fn page_in_the_way(&self, fault: &Fault) -> Option<CodePage> {
         let page = self.memory.code_page(fault.address).filter(|_| fault.is_of_page())?;
         let breakpoints = self.memory.breakpoints_in(page.address);
-        breakpoints.map_or(fault.is_fetch(), |mut all| all.next().is_some()).then_some(page)
+        let is_in_the_way = match breakpoints {
+            Some(mut addresses) => addresses.next().is_some(),
+            None => fault.is_fetch(),
+        };
+        is_in_the_way.then_some(page)
     }
 
     fn open_with_breakpoints(&mut self, page: &CodePage) {
-        let is_table = self.stalls.reads.get(&page.address).is_some_and(|reads| MOST_READS <= *reads);
+        let is_table = self.stalls.reads.get(&page.address).is_some_and(|reads| READS_MAX <= *reads);
         let mut addresses = Vec::new();
         if !self.can_stall() {
             // If it starts a thread later, the page must be closed again.
@@ -219,6 +227,7 @@ impl Kernel {
         self.memory.open_page(page.address, &addresses);
     }
 
+    /// Handles a thread that has reached a breakpoint: stalls it if a firing is due, and otherwise lets it pass.
     fn at_site(&mut self, page: &CodePage, distance: u64) {
         self.memory.close_page(page.address);
         let sites = self.stalls.sites.in_page(page, &self.memory);
@@ -236,7 +245,7 @@ impl Kernel {
         }
     }
 
-    /// Runs one instruction, for which this page and any other that it needs are ordinary. No other thread slips through meanwhile.
+    /// Runs one instruction with the breakpoints removed from the pages that it needs. No other thread runs meanwhile.
     fn step_without_breakpoints(&mut self, page: Address) {
         let mut pages = vec![page];
         self.memory.open_page(page, &[]);
@@ -249,13 +258,15 @@ impl Kernel {
                 result => break result.err(),
             }
         };
-        pages.into_iter().for_each(|page| self.memory.close_page(page));
+        for page in pages {
+            self.memory.close_page(page);
+        }
         if let Some(trap @ (Trap::Call | Trap::ForeignCall | Trap::Fault(_))) = trap {
             self.on_trap(trap);
         }
     }
 
-    /// The firing is spent also if too many other threads stall.
+    /// Stalls the current thread, unless too many others are stalled already. The firing is used up either way.
     fn stall_unless_crowded(&mut self, firing: &Firing, spot: Spot) {
         let now = self.clock.now();
         if let Some(place) = firing.place.clone().filter(|_| firing.is_aimed()) {
@@ -264,10 +275,11 @@ impl Kernel {
         self.stalls.ends.retain(|end| now < *end);
         self.stalls.short_ends.retain(|end| now < *end);
         let Stalls { ends, short_ends, is_networked, .. } = &self.stalls;
-        let is_crowded = match firing.is_short {
-            true => MOST_SHORT_STALLS <= short_ends.len(),
-            // The runtimes of servers have one worker per processor. If all stalled, nothing could overtake them.
-            false => *is_networked && self.machine.processors.max(2) as usize - 1 <= ends.len(),
+        let is_crowded = if firing.is_short {
+            SHORT_STALLS_MAX <= short_ends.len()
+        } else {
+            // Server runtimes have one worker per processor. If all of them stalled, nothing could overtake them.
+            *is_networked && self.machine.processors.max(2) as usize - 1 <= ends.len()
         };
         if !is_crowded {
             self.stall(firing, spot);
@@ -275,18 +287,25 @@ impl Kernel {
     }
 
     fn stall(&mut self, firing: &Firing, spot: Spot) {
-        let (now, length, is_short) = (self.clock.now(), firing.length, firing.is_short);
-        // Otherwise the first stalls of a short program would use up the time of all other firings.
+        let now = self.clock.now();
+        let Firing { length, is_short, .. } = *firing;
+        // Extend the other firings' deadlines, or the first stalls of a short program would use up all their time.
         if self.stalls.asks_early && !self.stalls.is_networked {
             self.stalls.firings.iter_mut().for_each(|firing| firing.deadline += length);
         }
-        let (tid, end, rip) = (self.tid(), now + length, self.thread().context.registers.rip);
-        [tid as u64, end, rip].into_iter().for_each(|word| self.memory.fingerprint.add(word));
+        let tid = self.tid();
+        let end = now + length;
+        let rip = self.thread().context.registers.rip;
+        for word in [tid as u64, end, rip] {
+            self.memory.fingerprint.add(word);
+        }
         self.trace_line(tid, || format!("stalls at {rip:#x}"));
         let place = if self.output.is_recorded() { self.source_place() } else { String::new() };
         let length = std::time::Duration::from_nanos(length);
         self.output.record("notes", &format!("a thread stalls for {length:?} at {place}"));
-        if let Some(mut place) = self.output.is_recorded().then(|| self.code_place()).flatten() {
+        if self.output.is_recorded()
+            && let Some(mut place) = self.code_place()
+        {
             place.microseconds = Some(firing.length / 1_000);
             let later_questions = self.stalls.questions - firing.number;
             self.output.record("stalls", &StallReport::Begun { later_questions, place, is_short });
@@ -300,7 +319,7 @@ impl Kernel {
         self.thread_mut().stall = Some(Stall { end, place: Some(place) });
     }
 
-    /// Lets the current thread wait until its stall is over. Its signals wait too, as for a thread without a processor.
+    /// Keeps the current thread waiting until its stall is over. Its signals wait too, as for a descheduled thread.
     pub(crate) fn continue_stall(&mut self, stall: Stall) {
         if self.clock.now() < stall.end {
             let wait = Wait::forever().until(stall.end);

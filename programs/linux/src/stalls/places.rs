@@ -1,4 +1,4 @@
-//! Leads a firing to the place that its rule names, also in a program that has been built again.
+//! Aims each firing at the place that its rule names, even if the program has been rebuilt since.
 
 use super::Stalls;
 use crate::kernel::Kernel;
@@ -6,7 +6,7 @@ use seaworthy_terms::PlaceUse;
 use seaworthy_wire::stalls::StallReport;
 
 impl Kernel {
-    /// Looks in the current process for the places that no other one has had.
+    /// Searches the current process's code for the places of the firings that aren't aimed yet.
     pub(super) fn find_places(&mut self) {
         let Stalls { sites, firings, .. } = &mut self.stalls;
         for firing in firings.iter_mut().filter(|firing| !firing.is_aimed()) {

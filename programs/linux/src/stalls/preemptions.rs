@@ -1,25 +1,27 @@
-//! Lets other nodes run between two calls that use a shared volume.
+//! Sometimes pauses a thread after a system call that uses a shared volume, so that other nodes can run in between.
 //!
-//! A step of a host has thousands of calls, and nothing else runs during it. So without these waits, a read and the write after it
-//! would need no lock. Like the choice of a thread, they are no fault: they follow the seed of the host.
+//! One step of a host can contain thousands of calls, and nothing else runs during it. Without these waits, a read
+//! followed by a write would never need a lock. Like the choice of thread, they aren't a fault, and depend only on the
+//! host's seed.
 
 use super::Stall;
 use crate::kernel::Kernel;
 
-/// One call in so many is followed by a wait.
+/// One call in this many is followed by a wait.
 const ODDS: u64 = 8;
-/// In nanoseconds. A wait is this long, or is doubled up to four times.
+/// The shortest wait, in nanoseconds. It is doubled up to [`DOUBLINGS_MAX`] times.
 const SHORTEST: u64 = 1_000_000;
-const MOST_DOUBLINGS: u64 = 4;
-/// In the long run, the waits of a host take at most one part in so many of its time.
+const DOUBLINGS_MAX: u64 = 4;
+/// In the long run, waits take at most one part in this many of a host's time.
 const SHARE: u64 = 8;
-/// The nanoseconds of waits by which a host may be ahead of that share.
+/// How many nanoseconds of waits a host may exceed that share by.
 const ADVANCE: u64 = 32_000_000;
 
 impl Kernel {
-    /// The current thread has completed a call.
+    /// Possibly preempts the current thread, which has just completed a call.
     pub(crate) fn offer_preemption(&mut self) {
-        let (now, thread) = (self.clock.now(), self.thread());
+        let now = self.clock.now();
+        let thread = self.thread();
         if !self.io.shared_volumes.is_used_by_call
             || thread.stall.is_some()
             || thread.followed.is_some()
@@ -28,7 +30,7 @@ impl Kernel {
         {
             return;
         }
-        let length = SHORTEST << self.scheduler.draw(MOST_DOUBLINGS + 1);
+        let length = SHORTEST << self.scheduler.draw(DOUBLINGS_MAX + 1);
         self.stalls.preempted_until = self.stalls.preempted_until.max(now) + length * SHARE;
         self.trace_line(self.tid(), || format!("is preempted for {length} ns"));
         self.thread_mut().stall = Some(Stall { end: now + length, place: None });

@@ -1,7 +1,8 @@
-//! Finds the instructions at which a thread can stall. It decodes only the functions in the pages for which it is asked.
+//! Finds the *sites*, which are the instructions at which a thread can stall. It decodes only the functions in the
+//! requested pages.
 //!
-//! A breakpoint in a table, or within an instruction, would change what the program computes. So a function has sites only
-//! if the file tells its bounds, and all of its bytes make sense as instructions.
+//! A breakpoint in a data table, or in the middle of an instruction, would change what the program computes. A function
+//! therefore has sites only if the file records its bounds, and all its bytes decode as instructions.
 
 use crate::code::{Code, Unindexed, decode, is_all_code};
 use crate::memory::{Address, CodePage, MappedFile, Memory, PAGE};
@@ -14,16 +15,16 @@ use std::os::fd::AsFd;
 use std::rc::{Rc, Weak};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// A function of another file counts as a lock if its name has one of these, in any case.
+/// An imported function counts as a lock if its name contains one of these, ignoring case.
 const LOCK_NAMES: [&str; 8] = ["mutex", "rwlock", "_lock", "unlock", "cond", "sem_", "mtx_", "cnd_"];
-/// A function of the same file counts as a lock if an atomic instruction is among its first ones,
+/// A function in the same file counts as a lock if an atomic instruction is among this many of its first ones.
 const FIRST_INSTRUCTIONS: usize = 40;
-/// or if one of these first instructions calls a lock,
+/// It also counts if it wraps a lock, by calling one within this many instructions.
 const FIRST_OF_WRAPPER: usize = 16;
-/// through at most so many functions.
-const MOST_WRAPPERS: u8 = 4;
+/// The most wrappers that may lead to a lock.
+const WRAPPERS_MAX: u8 = 4;
 
-/// From the most common to the rarest.
+/// The kinds of site, from the most common to the rarest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Kind {
     /// A store to memory other than the stack.
@@ -36,23 +37,23 @@ pub(super) enum Kind {
     Publication,
 }
 
-/// What is known about the files that are mapped. It only saves time.
+/// A cache of the sites in each mapped file.
 #[derive(Default)]
 pub(super) struct Sites(Vec<(Weak<MappedFile>, Option<FileSites>)>);
 
 /// The stall sites of one file. Addresses are the file's own, without the base at which it is loaded.
 struct FileSites {
     unindexed: Unindexed,
-    /// The words through which it calls the locks of other files.
+    /// The import slots through which the file calls the locks of other files.
     imported_locks: BTreeSet<Address>,
-    /// By the address of a function, and the number of wrappers that may follow.
+    /// Whether each function is a lock, by its address and the number of wrappers that may still follow.
     locks: BTreeMap<(Address, u8), bool>,
     /// The starts of the functions whose sites are in `sites`.
     decoded: BTreeSet<Address>,
     sites: BTreeMap<Address, Kind>,
-    /// The pages whose functions are all decoded, by their offsets: the address of each, and the hash of its bytes.
+    /// The address and content hash of each page whose functions are all decoded, by file offset.
     pages: BTreeMap<u64, Option<(Address, u64)>>,
-    /// By the name and the size that a rule has asked for.
+    /// The functions that rules have asked for, by name and size.
     named: BTreeMap<(String, Option<u64>), Option<Function>>,
 }
 
@@ -61,15 +62,16 @@ struct FileSites {
 pub(super) struct Function {
     /// The function's offset in the file.
     pub(super) start: u64,
+    /// Whether the function still has the size that the rule recorded.
     pub(super) is_unchanged: bool,
-    /// By their distance from the start, in order.
+    /// The sites as distances from the function's start, in order.
     pub(super) sites: Vec<u64>,
-    /// If it has changed: its sites within other functions, by their offsets in the file.
+    /// The file offsets of its sites in inlined copies, which are looked up only if the function has changed.
     pub(super) inlined: Vec<u64>,
 }
 
 impl Sites {
-    /// The sites of a page, by their distance from its start. It has none if the program has changed it.
+    /// The sites in a page, as distances from its start. There are none if the program has modified the page.
     pub(super) fn in_page(&mut self, page: &CodePage, memory: &Memory) -> Vec<(u64, Kind)> {
         let Some(file) = self.of_file(&page.file) else { return Vec::new() };
         if !file.pages.contains_key(&page.offset) {
@@ -83,7 +85,7 @@ impl Sites {
         file.sites.range(start..start + PAGE).map(|(address, kind)| (address - start, *kind)).collect()
     }
 
-    /// The function of a place. Of several with its name, it is the nearest in size.
+    /// The function that a place names. If several have that name, it is the one closest in size.
     pub(super) fn in_function(&mut self, file: &Rc<MappedFile>, place: &CodePlace) -> Option<Function> {
         let known = self.of_file(file)?;
         let key = (place.function.clone(), place.size);
@@ -107,7 +109,8 @@ impl Sites {
 
 impl FileSites {
     fn new(file: &MappedFile) -> Option<Self> {
-        // The dynamic linker has a part in the first call of each function, and would take most stalls of a short program.
+        // Skip the dynamic linker. It runs at each function's first call, and would take most stalls of a short
+        // program.
         if memchr::memmem::find(&file.path, b"/ld-linux").is_some() {
             return None;
         }
@@ -152,11 +155,13 @@ impl FileSites {
         let change = |range: &Range<Address>| (range.end - range.start).abs_diff(place.size.unwrap_or(0));
         let mut found = Function::default();
         if let Some(range) = code.functions_named(&place.function).into_iter().min_by_key(change) {
-            (found.start, found.is_unchanged) = (code.offset_of(range.start)?, change(&range) == 0);
+            found.start = code.offset_of(range.start)?;
+            found.is_unchanged = change(&range) == 0;
             found.sites.extend(sites_in(&range).iter().map(|site| site - range.start));
         }
-        if let Some(source) =
-            place.line.as_ref().and_then(|line| line.split(':').next()).filter(|_| !found.is_unchanged)
+        let source = place.line.as_ref().and_then(|line| line.split(':').next());
+        if let Some(source) = source
+            && !found.is_unchanged
         {
             let parts = code.inlined_parts(&place.function, source).unwrap_or_default();
             found.inlined.extend(parts.iter().flat_map(sites_in).filter_map(|site| code.offset_of(site)));
@@ -165,7 +170,8 @@ impl FileSites {
     }
 
     fn add_function(&mut self, code: &Code<'_>, function: &Range<Address>) {
-        // Within Go's runtime, a stall stops all goroutines. Its library would take most stalls of a server.
+        // Skip Go's runtime, where a stall stops all goroutines, and its library, which would take most of a server's
+        // stalls.
         if !self.decoded.insert(function.start) || code.is_standard_go(function.start) {
             return;
         }
@@ -177,14 +183,18 @@ impl FileSites {
         for instruction in &instructions {
             let is_call = instruction.mnemonic() == Mnemonic::Call;
             let is_lock =
-                is_atomic(instruction) || is_call && self.enters_lock(code, instruction, MOST_WRAPPERS);
-            let kind = match () {
-                () if is_lock => Some(Kind::Lock),
-                () if is_call || instruction.ip() == function.start => Some(Kind::Call),
-                () => is_store(instruction).then_some(Kind::Store),
+                is_atomic(instruction) || is_call && self.enters_lock(code, instruction, WRAPPERS_MAX);
+            let kind = if is_lock {
+                Some(Kind::Lock)
+            } else if is_call || instruction.ip() == function.start {
+                Some(Kind::Call)
+            } else {
+                is_store(instruction).then_some(Kind::Store)
             };
+            // The instruction after a lock is a site too. If both kinds apply, the rarer one wins.
+            let kind = kind.max(after_previous);
             let after = if instruction.mnemonic() == Mnemonic::Xchg { Kind::Publication } else { Kind::Lock };
-            let kind = kind.max(std::mem::replace(&mut after_previous, is_lock.then_some(after)));
+            after_previous = is_lock.then_some(after);
             // The program's own breakpoint must reach its handler.
             if let Some(kind) = kind.filter(|_| instruction.mnemonic() != Mnemonic::Int3) {
                 self.sites.insert(instruction.ip(), kind);

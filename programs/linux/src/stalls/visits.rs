@@ -1,20 +1,21 @@
-//! Where short stalls have been, so that further ones prefer other places.
+//! Counts the short stalls at each place, so that later ones prefer other places.
 
 use crate::memory::CodePage;
 use crate::real::cpu::Registers;
 use std::collections::BTreeMap;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// The hash of a place.
+/// A hash that identifies a place where a thread can stall.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Spot(u64);
 
 impl Spot {
     pub(super) fn of_site(page: &CodePage, distance: u64) -> Self {
-        Self(Self(page.offset + distance).hash(page.of_mapping))
+        Self(Self(page.offset + distance).hash(page.mapping_pages))
     }
 
-    /// Many functions share the code of a system call or of an interpreter. The depth of the stack tells most of them apart.
+    /// The spot where a thread is. Many functions share the code of a system call or an interpreter, so the stack depth
+    /// is included to tell them apart.
     pub(super) fn of_thread(registers: &Registers, is_in_call: bool) -> Self {
         Self(Self(registers.rip - u64::from(is_in_call)).hash(registers.rsp % crate::memory::PAGE))
     }
@@ -24,7 +25,7 @@ impl Spot {
     }
 }
 
-/// The stalls at each place since the start of the host.
+/// The number of short stalls at each spot since the host started.
 #[derive(Default)]
 pub(super) struct Visits {
     counts: BTreeMap<Spot, u64>,
@@ -37,8 +38,8 @@ impl Visits {
         self.total += 1;
     }
 
-    /// Whether the firing with this key takes a place. Each takes a new one, and one in four takes one with the mean number of stalls.
-    /// So a program with few places goes on stalling.
+    /// Whether the firing with this key accepts a spot. Every firing accepts a new spot, and one in four accepts a spot
+    /// with the average number of stalls, so that a program with few spots keeps stalling.
     pub(super) fn allow(&self, spot: Spot, key: u64) -> bool {
         self.counts.get(&spot).is_none_or(|count| {
             let mean = self.total / self.counts.len() as u64;

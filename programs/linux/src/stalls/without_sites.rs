@@ -1,7 +1,8 @@
-//! The short stalls that need no breakpoint: at system calls, and in code that a program has generated.
+//! Implements the short stalls that need no breakpoint: at system calls, and in code that a program generated at run
+//! time.
 //!
-//! Nothing tells where the instructions of generated code begin, and its program rewrites it. So a firing *follows* a thread from
-//! a system call on, one instruction at a time, and stalls it after atomic ones.
+//! The instruction boundaries of generated code are unknown, and the program rewrites it. So a firing *follows* a
+//! thread by single-stepping it from a system call, and stalls it after atomic instructions.
 
 use super::firing::{Firing, Reach};
 use super::sites::is_atomic;
@@ -11,13 +12,15 @@ use crate::memory::Mapping;
 use crate::real::cpu::{Registers, Trap};
 use iced_x86::Instruction;
 
-/// A thread is followed for so many instructions. Each costs about as much as a system call.
-const MOST_INSTRUCTIONS: u64 = 50_000;
-/// Or through so many system calls, or for so many stalls.
-const MOST_CALLS: u64 = 3;
-const MOST_STALLS: u64 = 32;
-/// After so many instructions in a row in the code of files, it probably compiles or collects garbage, and is left alone.
-const MOST_IN_FILES: u64 = 4_000;
+/// A thread is followed for at most this many instructions. Each costs about as much as a system call.
+const INSTRUCTIONS_MAX: u64 = 50_000;
+/// It is followed through at most this many system calls.
+const CALLS_MAX: u64 = 3;
+/// It stalls at most this many times while it is followed.
+const STALLS_MAX: u64 = 32;
+/// After this many consecutive instructions in file-backed code, the thread is probably compiling or collecting
+/// garbage, so it is no longer followed.
+const IN_FILES_MAX: u64 = 4_000;
 
 const READS: [i64; 4] = [libc::SYS_read, libc::SYS_readv, libc::SYS_recvfrom, libc::SYS_recvmsg];
 
@@ -32,10 +35,10 @@ pub(crate) struct Followed {
 
 impl Followed {
     fn goes_on(&self, now: u64) -> bool {
-        self.instructions < MOST_INSTRUCTIONS
-            && self.in_files < MOST_IN_FILES
-            && self.calls <= MOST_CALLS
-            && self.stalls < MOST_STALLS
+        self.instructions < INSTRUCTIONS_MAX
+            && self.in_files < IN_FILES_MAX
+            && self.calls <= CALLS_MAX
+            && self.stalls < STALLS_MAX
             && now <= self.firing.deadline + self.stalls * self.firing.length
     }
 }
@@ -49,7 +52,8 @@ fn is_generated(mapping: &Mapping) -> bool {
 }
 
 impl Kernel {
-    /// The current thread has begun a system call, or has `completed` the one with this number.
+    /// Possibly stalls the current thread, which has either begun a system call or `completed` the one with this
+    /// number.
     pub(crate) fn offer_stall_at_call(&mut self, completed: Option<u64>) {
         if self.process().job != self.server_job {
             return;
@@ -62,11 +66,8 @@ impl Kernel {
         let spot = Spot::of_thread(registers, completed.is_none());
         let has_read = completed.is_some_and(|number| READS.contains(&number.cast_signed()))
             && 0 < registers.rax.cast_signed();
-        let due = self
-            .stalls
-            .firings
-            .iter()
-            .position(|firing| firing.selects_spot(spot, has_read, &self.stalls.visits));
+        let selects = |firing: &Firing| firing.selects_spot(spot, has_read, &self.stalls.visits);
+        let due = self.stalls.firings.iter().position(selects);
         let due =
             due.filter(|_| self.can_stall() || completed.is_some() && self.io.shared_volumes.is_used_by_call);
         let Some(firing) = due.and_then(|position| self.stalls.firings.remove(position)) else { return };
@@ -93,9 +94,10 @@ impl Kernel {
                 return self.on_trap(trap);
             }
             let registers = &self.thread().context.registers;
-            // Each round of an instruction with `rep` counts, because their number per step depends on the processor.
+            // Count each repetition of a `rep` instruction, because the number per single step depends on the
+            // processor.
             let repeats = registers.rcx < rounds && has_rep(&self.instruction_at(address));
-            let count = if repeats { (rounds - registers.rcx).min(MOST_INSTRUCTIONS) } else { 1 };
+            let count = if repeats { (rounds - registers.rcx).min(INSTRUCTIONS_MAX) } else { 1 };
             followed.instructions += count;
             followed.in_files = if in_generated { 0 } else { followed.in_files + count };
             if may_stall

@@ -1,4 +1,4 @@
-//! Virtual time in nanoseconds, and the calls that read it or sleep.
+//! Keeps the host's virtual time, in nanoseconds, and implements the system calls that read clocks and sleep.
 
 use crate::kernel::Kernel;
 use crate::memory::Address;
@@ -31,7 +31,7 @@ impl Clock {
         clock
     }
 
-    /// The time since the beginning of the run. All deadlines have this scale.
+    /// The time since the beginning of the run. All deadlines use this scale.
     pub(crate) fn now(&self) -> u64 {
         self.page.now.load(Relaxed)
     }
@@ -41,12 +41,12 @@ impl Clock {
         self.page.wall_base.load(Relaxed) + self.now()
     }
 
-    /// The time since the machine has started.
+    /// The time since the machine booted.
     pub(crate) fn uptime(&self) -> u64 {
         self.page.monotonic_base.load(Relaxed).wrapping_add(self.now())
     }
 
-    /// A wall clock or a monotonic one, by its id.
+    /// Reads a wall or monotonic clock by its id.
     pub(crate) fn read(&self, clock: i32) -> Result<u64> {
         match clock {
             CLOCK_REALTIME | CLOCK_REALTIME_COARSE | CLOCK_TAI => Ok(self.wall()),
@@ -57,19 +57,19 @@ impl Clock {
         }
     }
 
-    /// When a clock will show `time`, unless it is set before.
+    /// The deadline at which `clock` will show `time`, unless it is set in the meantime.
     pub(crate) fn deadline_at(&self, clock: i32, time: u64) -> Result<u64> {
         Ok(time.saturating_add(self.now()).saturating_sub(self.read(clock)?))
     }
 
-    /// Lets a trap take some time, and returns the time afterwards.
+    /// Advances the time by the duration of a trap, and returns the new time.
     pub(crate) fn spend(&mut self, duration: u64) -> u64 {
         self.page.readings.store(0, Relaxed);
         self.advance_to(self.now() + duration);
         self.now()
     }
 
-    /// The vDSO reads the number of the processor from the page of the clocks.
+    /// Publishes the current processor's number in the clock page, where the vDSO reads it.
     pub(crate) fn show_processor(&self, processor: u32) {
         self.page.processor.store(processor.into(), Relaxed);
     }
@@ -79,9 +79,8 @@ impl Clock {
     }
 
     pub(crate) fn set_wall_offset(&mut self, microseconds: i64) {
-        self.page
-            .wall_base
-            .store(self.date.saturating_add_signed(microseconds.saturating_mul(1_000)), Relaxed);
+        let base = self.date.saturating_add_signed(microseconds.saturating_mul(1_000));
+        self.page.wall_base.store(base, Relaxed);
     }
 }
 
@@ -104,7 +103,7 @@ impl Timespec {
         Self { seconds: (nanoseconds / SECOND) as i64, nanoseconds: (nanoseconds % SECOND) as i64 }
     }
 
-    /// At most `i64::MAX`, so that the sum with a time does not overflow.
+    /// Validates and converts the value. The result is at most `i64::MAX`, so that adding it to a time can't overflow.
     pub(crate) fn nanoseconds(self) -> Result<u64> {
         if self.seconds < 0 || !(0..SECOND as i64).contains(&self.nanoseconds) {
             return Err(Errno::INVAL.into());
@@ -137,19 +136,20 @@ impl Usage {
     }
 }
 
-/// Whether a clock counts the CPU time of a thread or a process. A negative id names which.
+/// Whether a clock counts CPU time. A negative clock id encodes a specific thread or process.
 pub(crate) fn is_cpu_clock(clock: i32) -> bool {
     clock < 0 || clock == libc::CLOCK_PROCESS_CPUTIME_ID || clock == libc::CLOCK_THREAD_CPUTIME_ID
 }
 
+/// Reads any clock, including the CPU-time clocks.
 pub(crate) fn read_any(kernel: &Kernel, clock: i32) -> Result<u64> {
-    let (is_of_thread, id) = match clock {
+    let (is_thread_clock, id) = match clock {
         libc::CLOCK_PROCESS_CPUTIME_ID => (false, 0),
         libc::CLOCK_THREAD_CPUTIME_ID => (true, 0),
         ..0 => (clock & 4 != 0, !(clock >> 3)),
         _ => return kernel.clock.read(clock),
     };
-    let time = if is_of_thread {
+    let time = if is_thread_clock {
         kernel.threads.get(&if id == 0 { kernel.tid() } else { id }).map(|thread| thread.cpu_time)
     } else {
         kernel.find_process(id).ok().map(|process| kernel.cpu_time(process))

@@ -1,6 +1,6 @@
-//! Timers that send a signal: `alarm`, interval timers and POSIX timers.
+//! Implements the timers that send a signal: `alarm`, interval timers and POSIX timers.
 //!
-//! Computing takes no virtual time. So a timer of CPU time counts only calls, readings of the clock, and spin loops.
+//! Computation takes no virtual time, so a CPU-time timer counts only system calls, clock reads and spin loops.
 
 use super::clock::{self, SECOND, Timespec, Timeval};
 use crate::kernel::Kernel;
@@ -11,7 +11,7 @@ use crate::process::scheduler::Alarm;
 use crate::signals::{self, SignalInfo};
 use bytemuck::{Pod, Zeroable};
 
-/// The CPU time that it takes to read a timer of CPU time, so that a loop which computes and polls it soon ends.
+/// The CPU time that reading a CPU-time timer costs, so that a loop that computes and polls the timer ends soon.
 const POLLING_TIME: u64 = SECOND / 1_000;
 
 #[derive(Clone, Copy, Debug)]
@@ -19,9 +19,9 @@ pub(crate) struct Timer {
     clock: i32,
     /// The signal to send, whose number is 0 if the timer sends none.
     information: SignalInfo,
-    /// The one thread that gets the signal.
+    /// The specific thread that receives the signal, if any.
     thread: Option<Pid>,
-    /// On the scale of [`Kernel::time_of`].
+    /// When the timer expires, on the scale of [`Kernel::time_of`].
     expiry: Option<u64>,
     interval: u64,
     /// How many expiries the last signal stands for, besides its own.
@@ -48,16 +48,16 @@ impl Timer {
         self.expiry.is_some() && clock::is_cpu_clock(self.clock)
     }
 
-    /// The interval, and the time until the expiry. That is at least `unit` while the timer is set.
+    /// The interval, and the time until the next expiry. The latter is at least `unit` while the timer is armed.
     fn setting(&self, now: u64, unit: u64) -> [u64; 2] {
         [self.interval, self.expiry.map_or(0, |expiry| expiry.saturating_sub(now).max(unit))]
     }
 }
 
 impl Kernel {
-    /// The CPU time of a timer of the current process, or else the time since the beginning of the run.
+    /// The current time on a timer's clock: CPU time, or else the time since the beginning of the run.
     fn time_of(&self, timer: &Timer) -> u64 {
-        // The clock of a thread that has ended reaches no expiry.
+        // The clock of a thread that has ended reads 0, so its timer never expires.
         if clock::is_cpu_clock(timer.clock) {
             clock::read_any(self, timer.clock).unwrap_or(0)
         } else {
@@ -92,7 +92,8 @@ impl Kernel {
         let Some(expiry) = timer.expiry.take_if(|expiry| *expiry <= now) else { return };
         if let Some(overruns) = (now - expiry).checked_div(timer.interval) {
             let next = expiry.saturating_add((overruns + 1) * timer.interval);
-            (timer.overruns, timer.expiry) = (overruns, Some(next));
+            timer.overruns = overruns;
+            timer.expiry = Some(next);
             if !timer.counts_cpu() {
                 self.scheduler.set_alarm(next, Alarm::Timer(pid, id));
             }
@@ -108,13 +109,14 @@ impl Kernel {
     fn set_timer(&mut self, id: i32, expiry: Option<u64>, interval: u64) -> Result<()> {
         let alarm = Alarm::Timer(self.pid(), id);
         let timer = self.timer(id)?;
-        let (old, is_of_cpu) = (timer.expiry, clock::is_cpu_clock(timer.clock));
-        (timer.expiry, timer.interval) = (expiry, interval);
+        let is_cpu_timer = clock::is_cpu_clock(timer.clock);
+        let old = std::mem::replace(&mut timer.expiry, expiry);
+        timer.interval = interval;
         if let Some(time) = old {
             self.scheduler.cancel_alarm(time, alarm);
         }
         match expiry {
-            Some(_) if is_of_cpu => self.does_without("the time of its computing in a timer of CPU time"),
+            Some(_) if is_cpu_timer => self.does_without("the time of its computing in a timer of CPU time"),
             Some(time) => {
                 self.note_timer(time);
                 self.scheduler.set_alarm(time, alarm);
@@ -124,7 +126,8 @@ impl Kernel {
         Ok(())
     }
 
-    /// The id of an interval timer. These are negative, and the timer exists from its first use.
+    /// The id of an interval timer, which is created on first use. These ids are negative, unlike those of POSIX
+    /// timers.
     fn interval_timer(&mut self, kind: i32) -> Result<i32> {
         let (clock, signal) = match kind {
             libc::ITIMER_REAL => (libc::CLOCK_MONOTONIC, libc::SIGALRM),
@@ -139,7 +142,8 @@ impl Kernel {
 }
 
 pub(crate) fn alarm(kernel: &mut Kernel, seconds: u32) -> Outcome {
-    let (id, now) = (kernel.interval_timer(libc::ITIMER_REAL)?, kernel.clock.now());
+    let id = kernel.interval_timer(libc::ITIMER_REAL)?;
+    let now = kernel.clock.now();
     let [_, left] = kernel.timer(id)?.setting(now, SECOND);
     kernel.set_timer(id, (seconds != 0).then(|| now + u64::from(seconds) * SECOND), 0)?;
     Ok((left + SECOND / 2) / SECOND)
@@ -154,7 +158,8 @@ pub(crate) fn getitimer(kernel: &mut Kernel, kind: i32, old: Address) -> Outcome
 
 pub(crate) fn setitimer(kernel: &mut Kernel, kind: i32, new: Address, old: Address) -> Outcome {
     let [interval, value] = kernel.memory.read_optional::<[Timeval; 2]>(new)?.unwrap_or_default();
-    let (interval, value) = (interval.nanoseconds()?, value.nanoseconds()?);
+    let interval = interval.nanoseconds()?;
+    let value = value.nanoseconds()?;
     if old != 0 {
         getitimer(kernel, kind, old)?;
     }
@@ -165,7 +170,8 @@ pub(crate) fn setitimer(kernel: &mut Kernel, kind: i32, new: Address, old: Addre
 }
 
 pub(crate) fn timer_create(kernel: &mut Kernel, clock: i32, event: Address, id_address: Address) -> Outcome {
-    /// The C library's id for the CPU time of the calling thread. That of a certain thread has its id above the last three bits.
+    /// The C library's clock id for the calling thread's CPU time. A specific thread's id goes above the low three
+    /// bits.
     const OF_CALLER: i32 = -2;
     clock::read_any(kernel, clock)?;
     let clock = if [OF_CALLER, libc::CLOCK_THREAD_CPUTIME_ID].contains(&clock) {
@@ -199,7 +205,8 @@ pub(crate) fn timer_settime(kernel: &mut Kernel, id: i32, flags: i32, new: Addre
     let timer = posix_timer(kernel, id)?;
     let now = kernel.time_of(&timer);
     let [interval, value] = kernel.memory.read_optional::<[Timespec; 2]>(new)?.ok_or(Errno::INVAL)?;
-    let (interval, value) = (interval.nanoseconds()?, value.nanoseconds()?);
+    let interval = interval.nanoseconds()?;
+    let value = value.nanoseconds()?;
     let expiry = match flags & libc::TIMER_ABSTIME {
         0 => now + value,
         _ if clock::is_cpu_clock(timer.clock) => value,

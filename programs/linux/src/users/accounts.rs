@@ -1,8 +1,8 @@
-//! Looks up the key `user` in `/etc/passwd` and `/etc/group`.
+//! Resolves the system file's `user` key, such as `app` or `1000:1000`, against `/etc/passwd` and `/etc/group`.
 
 use super::Credentials;
 
-/// Returns the credentials and the home directory. A number needs no account, and then has the group 0.
+/// Returns the credentials and the home directory. A numeric user needs no account, and has group 0 without one.
 pub(crate) fn look_up(key: &str, users: &str, groups: &str) -> Result<(Credentials, String), String> {
     let (user, group) = key.split_once(':').unwrap_or((key, ""));
     let (user_id, account) = find(if user.is_empty() { "0" } else { user }, users).ok_or_else(|| {

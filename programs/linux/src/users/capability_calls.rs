@@ -1,4 +1,4 @@
-//! The calls that read and change the capabilities of a thread.
+//! Implements the system calls that read and change a thread's capabilities: `capget`, `capset` and parts of `prctl`.
 
 use super::capability::SETPCAP;
 use super::{Credentials, KEEP_CAPABILITIES, NO_AMBIENT_RAISE, permit};
@@ -7,10 +7,10 @@ use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
 use crate::process::Pid;
 
-/// The highest number of a capability.
+/// The highest capability number.
 const LAST: u64 = 40;
 
-/// The bytes of three sets, of which the lower words come first.
+/// The size of one 32-bit half of all three sets. The lower half comes first.
 const HALF_SIZE: u64 = 12;
 
 pub(crate) fn capget(kernel: &mut Kernel, header: Address, sets: Address) -> Outcome {
@@ -18,7 +18,8 @@ pub(crate) fn capget(kernel: &mut Kernel, header: Address, sets: Address) -> Out
     if sets == 0 {
         return Ok(0);
     }
-    let (halves, id) = (halves.ok_or(Errno::INVAL)?, kernel.memory.read::<Pid>(header + 4)?);
+    let halves = halves.ok_or(Errno::INVAL)?;
+    let id = kernel.memory.read::<Pid>(header + 4)?;
     let thread = kernel.threads.get(&if id == 0 { kernel.tid() } else { id }).ok_or(Errno::SRCH)?;
     let Credentials { effective, permitted, inheritable, .. } = *thread.credentials;
     for half in 0..halves {
@@ -42,13 +43,16 @@ pub(crate) fn capset(kernel: &mut Kernel, header: Address, sets: Address) -> Out
         let addable = if own.may(SETPCAP) { own.bounding } else { own.bounding & own.permitted };
         permit(inheritable & !(own.inheritable | addable) == 0)?;
         permit(permitted & !own.permitted == 0 && effective & !permitted == 0)?;
-        [own.effective, own.permitted, own.inheritable] = new;
+        own.effective = effective;
+        own.permitted = permitted;
+        own.inheritable = inheritable;
         own.ambient &= permitted & inheritable;
         Ok(0)
     })
 }
 
-/// How many words a set has in the version of a header. An unknown version is replaced with the latest one.
+/// How many 32-bit words a set has in the header's version. For an unknown version, it writes the latest one to the
+/// header and returns `None`.
 fn halves(kernel: &mut Kernel, header: Address) -> Result<Option<u64>> {
     const LATEST: u32 = 0x2008_0522;
     match kernel.memory.read::<u32>(header)? {
@@ -72,9 +76,10 @@ pub(crate) const OPERATIONS: [i32; 9] = [
 ];
 
 pub(crate) fn control(kernel: &mut Kernel, operation: i32, value: u64) -> Outcome {
-    // Other operations leave anything in this register, so it is no part of the fingerprint.
+    // Most operations leave an arbitrary value in this register, so it isn't part of the fingerprint.
     let third_argument = kernel.thread().context.registers.rdx;
     kernel.change_credentials(|own| {
+        // Each odd bit locks the bit below it.
         let locks = own.secure_bits & 0xaa;
         let locked = locks | locks >> 1;
         match (operation, value) {

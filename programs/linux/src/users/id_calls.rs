@@ -1,4 +1,4 @@
-//! The calls that read and set the ids of users and groups.
+//! Implements the system calls that get and set a thread's user ids, group ids and supplementary groups.
 
 use super::capability::{OF_FILES, SETGID, SETUID};
 use super::{Ids, KEEP_CAPABILITIES, NO_SETUID_FIXUP, permit};
@@ -6,7 +6,7 @@ use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
 
-/// The id -1.
+/// The id -1, which leaves an id as it is.
 const UNCHANGED: u32 = u32::MAX;
 const GROUPS_MAX: u32 = 65_536;
 
@@ -35,8 +35,8 @@ pub(crate) fn setresuid(kernel: &mut Kernel, real: u32, effective: u32, saved: u
 }
 
 pub(crate) fn setfsuid(kernel: &mut Kernel, id: u32) -> Outcome {
-    let before = kernel.credentials().user.of_files;
-    change_user(kernel, |ids, is_privileged| Ok(ids.with_id_of_files(id, is_privileged)))
+    let before = kernel.credentials().user.filesystem;
+    change_user(kernel, |ids, is_privileged| Ok(ids.with_filesystem_id(id, is_privileged)))
         .map(|_| before.into())
 }
 
@@ -65,8 +65,8 @@ pub(crate) fn setresgid(kernel: &mut Kernel, real: u32, effective: u32, saved: u
 }
 
 pub(crate) fn setfsgid(kernel: &mut Kernel, id: u32) -> Outcome {
-    let before = kernel.credentials().group.of_files;
-    change_group(kernel, |ids, is_privileged| Ok(ids.with_id_of_files(id, is_privileged)))
+    let before = kernel.credentials().group.filesystem;
+    change_group(kernel, |ids, is_privileged| Ok(ids.with_filesystem_id(id, is_privileged)))
         .map(|_| before.into())
 }
 
@@ -109,10 +109,11 @@ fn change_group(kernel: &mut Kernel, change: impl FnOnce(Ids, bool) -> Result<Id
     })
 }
 
-/// The capabilities come and go with the id 0.
+/// Changes the user ids, and drops or restores capabilities when they change from or to root.
 fn change_user(kernel: &mut Kernel, change: impl FnOnce(Ids, bool) -> Result<Ids>) -> Outcome {
     kernel.change_credentials(|own| {
-        let (old, new) = (own.user, change(own.user, own.may(SETUID))?);
+        let old = own.user;
+        let new = change(old, own.may(SETUID))?;
         own.user = new;
         if own.secure_bits & NO_SETUID_FIXUP != 0 {
             return Ok(0);
@@ -120,11 +121,12 @@ fn change_user(kernel: &mut Kernel, change: impl FnOnce(Ids, bool) -> Result<Ids
         if old.has(0) && !new.has(0) {
             own.ambient = 0;
             if own.secure_bits & KEEP_CAPABILITIES == 0 {
-                (own.permitted, own.effective) = (0, 0);
+                own.permitted = 0;
+                own.effective = 0;
             }
         }
         for (old, new, set) in
-            [(old.effective, new.effective, u64::MAX), (old.of_files, new.of_files, OF_FILES)]
+            [(old.effective, new.effective, u64::MAX), (old.filesystem, new.filesystem, OF_FILES)]
         {
             match (old, new) {
                 (0, 1..) => own.effective &= !set,
@@ -137,14 +139,16 @@ fn change_user(kernel: &mut Kernel, change: impl FnOnce(Ids, bool) -> Result<Ids
 }
 
 impl Ids {
+    /// Applies `setuid` or `setgid`.
     fn with_one(self, id: u32, is_privileged: bool) -> Result<Self> {
         if id == UNCHANGED {
             return Err(Errno::INVAL.into());
         }
         permit(is_privileged || [self.real, self.saved].contains(&id))?;
-        Ok(if is_privileged { Self::all(id) } else { Self { effective: id, of_files: id, ..self } })
+        Ok(if is_privileged { Self::all(id) } else { Self { effective: id, filesystem: id, ..self } })
     }
 
+    /// Applies `setreuid` or `setregid`.
     fn with_two(self, real: u32, effective: u32, is_privileged: bool) -> Result<Self> {
         permit(is_privileged || [UNCHANGED, self.real, self.effective].contains(&real))?;
         let new = self.with_three([real, effective, UNCHANGED], is_privileged)?;
@@ -152,6 +156,7 @@ impl Ids {
         Ok(if keeps_saved { new } else { Self { saved: new.effective, ..new } })
     }
 
+    /// Applies `setresuid` or `setresgid`.
     fn with_three(self, ids: [u32; 3], is_privileged: bool) -> Result<Self> {
         permit(is_privileged || ids.iter().all(|id| *id == UNCHANGED || self.has(*id)))?;
         let or = |id, old| if id == UNCHANGED { old } else { id };
@@ -163,7 +168,11 @@ impl Ids {
     }
 
     /// Changes the id used for files, if that is allowed. A refusal isn't reported.
-    fn with_id_of_files(self, id: u32, is_privileged: bool) -> Self {
-        if id != UNCHANGED && (is_privileged || self.has(id)) { Self { of_files: id, ..self } } else { self }
+    fn with_filesystem_id(self, id: u32, is_privileged: bool) -> Self {
+        if id != UNCHANGED && (is_privileged || self.has(id)) {
+            Self { filesystem: id, ..self }
+        } else {
+            self
+        }
     }
 }

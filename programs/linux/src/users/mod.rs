@@ -28,10 +28,10 @@ pub(crate) mod capability {
     /// The capabilities that follow the file system user id.
     pub(super) const OF_FILES: u64 = 0x1_0800_021f;
     /// The capabilities that Docker grants a container.
-    pub(super) const OF_CONTAINERS: u64 = 0xa804_25fb;
+    pub(super) const CONTAINER_DEFAULTS: u64 = 0xa804_25fb;
 }
 
-/// The secure bits. The next higher bit locks each.
+// The secure bits. Each is locked by the next higher bit.
 const NO_ROOT: u64 = 1;
 const NO_SETUID_FIXUP: u64 = 1 << 2;
 const KEEP_CAPABILITIES: u64 = 1 << 4;
@@ -41,14 +41,14 @@ pub(crate) struct Users {
     /// The driver's credentials, which every command starts with.
     pub(crate) first: Rc<Credentials>,
     /// Replaces `first` while the driver starts a command that has its own user.
-    pub(crate) of_command: Option<Rc<Credentials>>,
+    pub(crate) command_override: Option<Rc<Credentials>>,
     /// The home directory of the user of `first`, if the root has its own accounts.
     pub(crate) home: Option<String>,
     /// Whether the kernel acts for the current thread, and not for the driver.
     pub(crate) is_in_call: bool,
 }
 
-/// Each thread has its own.
+/// A thread's ids and capability sets.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Credentials {
     pub(crate) user: Ids,
@@ -70,19 +70,19 @@ pub(crate) struct Ids {
     pub(crate) real: u32,
     pub(crate) effective: u32,
     pub(crate) saved: u32,
-    pub(crate) of_files: u32,
+    pub(crate) filesystem: u32,
 }
 
 impl Default for Users {
     fn default() -> Self {
         let first = Credentials { bounding: 0, ..Credentials::new([USER; 2], Vec::new()) };
-        Self { first: Rc::new(first), of_command: None, home: None, is_in_call: false }
+        Self { first: Rc::new(first), command_override: None, home: None, is_in_call: false }
     }
 }
 
 impl Ids {
     fn all(id: u32) -> Self {
-        Self { real: id, effective: id, saved: id, of_files: id }
+        Self { real: id, effective: id, saved: id, filesystem: id }
     }
 
     pub(crate) fn has(&self, id: u32) -> bool {
@@ -92,13 +92,15 @@ impl Ids {
 
 impl Credentials {
     pub(crate) fn new([user, group]: Owner, groups: Vec<u32>) -> Self {
-        let (user, group, bounding) = (Ids::all(user), Ids::all(group), capability::OF_CONTAINERS);
+        let user = Ids::all(user);
+        let group = Ids::all(group);
+        let bounding = capability::CONTAINER_DEFAULTS;
         Self { user, group, groups, bounding, ..Self::default() }.after_exec([None; 2])
     }
 
     /// The owner of the files that these credentials create.
     pub(crate) fn owner(&self) -> Owner {
-        [self.user.of_files, self.group.of_files]
+        [self.user.filesystem, self.group.filesystem]
     }
 
     pub(crate) fn may(&self, capability: u64) -> bool {
@@ -106,12 +108,12 @@ impl Credentials {
     }
 
     pub(crate) fn is_in_group(&self, group: u32) -> bool {
-        self.group.of_files == group || self.groups.contains(&group)
+        self.group.filesystem == group || self.groups.contains(&group)
     }
 
     /// Whether these credentials have the rights of a file's owner.
     pub(crate) fn acts_as(&self, [user, _]: Owner) -> bool {
-        self.user.of_files == user || self.may(capability::FOWNER)
+        self.user.filesystem == user || self.may(capability::FOWNER)
     }
 
     pub(crate) fn may_signal(&self, Self { user: other, .. }: &Self) -> bool {
@@ -122,30 +124,33 @@ impl Credentials {
     /// The credentials that `access` uses to check a path.
     pub(crate) fn of_real_user(&self) -> Self {
         let mut real = self.clone();
-        (real.user.of_files, real.group.of_files) = (self.user.real, self.group.real);
+        real.user.filesystem = self.user.real;
+        real.group.filesystem = self.group.real;
         if self.secure_bits & NO_SETUID_FIXUP == 0 {
             real.effective = if self.user.real == 0 { self.permitted } else { 0 };
         }
         real
     }
 
-    /// The real and the effective user, and the same for the group.
+    /// The real user, effective user, real group and effective group, in that order.
     pub(crate) fn shown_ids(&self) -> [u32; 4] {
         [self.user.real, self.user.effective, self.group.real, self.group.effective]
     }
 
-    pub(crate) fn has_borrowed_ids(&self) -> bool {
+    /// Whether the effective ids differ from the real ones, as in a set-user-ID program.
+    pub(crate) fn is_set_id(&self) -> bool {
         self.user.real != self.user.effective || self.group.real != self.group.effective
     }
 
-    /// `given` has the user and the group of a program with the set-user-ID or the set-group-ID bit.
+    /// The credentials after `execve`. `given` has the user and group that a set-user-ID or set-group-ID program
+    /// grants.
     pub(crate) fn after_exec(&self, given: [Option<u32>; 2]) -> Self {
         let mut new = self.clone();
         for (ids, given) in [&mut new.user, &mut new.group].into_iter().zip(given) {
             let effective = given.filter(|_| !self.gains_no_privileges).unwrap_or(ids.effective);
             *ids = Ids { real: ids.real, ..Ids::all(effective) };
         }
-        if new.has_borrowed_ids() {
+        if new.is_set_id() {
             new.ambient = 0;
         }
         let is_root = self.secure_bits & NO_ROOT == 0 && new.user.has(0);
@@ -163,11 +168,12 @@ impl Kernel {
     /// The credentials that the kernel is currently acting for.
     pub(crate) fn credentials(&self) -> &Credentials {
         let caller = self.threads.get(&self.tid()).filter(|_| self.users.is_in_call);
-        caller
-            .map_or(self.users.of_command.as_ref().unwrap_or(&self.users.first), |thread| &thread.credentials)
+        caller.map_or(self.users.command_override.as_ref().unwrap_or(&self.users.first), |thread| {
+            &thread.credentials
+        })
     }
 
-    /// For a process that is gone, those of the caller.
+    /// A process's credentials, or the caller's if that process is gone.
     pub(crate) fn credentials_of(&self, pid: Pid) -> &Credentials {
         self.processes.get(&pid).map_or(self.credentials(), |process| &process.credentials)
     }
@@ -180,7 +186,7 @@ impl Kernel {
         self.thread_mut().credentials = credentials;
     }
 
-    /// Nothing changes if `change` fails.
+    /// Applies `change` to the current thread's credentials, which stay unchanged if it fails.
     fn change_credentials(&mut self, change: impl FnOnce(&mut Credentials) -> Outcome) -> Outcome {
         let mut credentials = self.credentials().clone();
         change(&mut credentials).inspect(|_| self.set_credentials(credentials))

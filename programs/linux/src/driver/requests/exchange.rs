@@ -1,4 +1,5 @@
-//! One use of a request: its statements in turn, until its outcome is known.
+//! Performs one request from the system file: sends its statements in order, follows redirects, and decides the
+//! outcome.
 
 use super::link::{Link, Links};
 use super::meaning::{Expected, Meaning, Outcome};
@@ -14,19 +15,20 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::rc::Rc;
 
-/// How often a request begins again: after a redirect, or as a read whose kept connection was stale.
+/// How often a request may start over, either after a redirect or because a read found its reused connection stale.
 const RESTARTS_MAX: u32 = 5;
 
-/// What a request is sent for.
+/// The target and purpose of a request.
 pub(in crate::driver) struct Question {
     pub(in crate::driver) node: u64,
     pub(in crate::driver) expected: Expected,
     pub(in crate::driver) only_reads: bool,
-    /// Besides those of the node and of the shell.
+    /// The variables in addition to the node's and the shell's.
     pub(in crate::driver) variables: BTreeMap<String, Value>,
     pub(in crate::driver) accesses: Vec<Access>,
 }
 
+/// A request in progress.
 pub(in crate::driver) struct Exchange {
     script: Rc<Script>,
     question: Question,
@@ -37,11 +39,11 @@ pub(in crate::driver) struct Exchange {
     restarts: u32,
     /// `None` before the first statement, and after the end.
     link: Option<Link>,
-    /// One for each step that has succeeded.
+    /// The result of each step that has succeeded.
     results: Vec<Content>,
     /// Whether one of those steps may have changed data.
     has_effect: bool,
-    /// The outcome of a failed transaction, during the rollback that saves its connection.
+    /// The outcome of a failed transaction, held while a rollback makes its connection reusable.
     decided: Option<Outcome>,
 }
 
@@ -54,9 +56,9 @@ impl Question {
 
 impl Exchange {
     pub(in crate::driver) fn new(kernel: &Kernel, script: &Rc<Script>, question: Question) -> Self {
+        let expects_no_value = question.variables.get("FROM").is_none_or(Value::is_null);
         Self {
-            steps: script
-                .steps(&question.accesses, question.variables.get("FROM").is_none_or(Value::is_null)),
+            steps: script.steps(&question.accesses, expects_no_value),
             address: (kernel.machine.names.address_of(question.node), script.port).into(),
             script: Rc::clone(script),
             question,
@@ -69,7 +71,8 @@ impl Exchange {
         }
     }
 
-    /// `None` while it waits. If it `is_overdue`, it waits no longer.
+    /// Makes as much progress as possible, and returns the outcome once it is known. If `is_overdue`, it gives up
+    /// instead of waiting.
     pub(in crate::driver) fn advance(
         &mut self,
         kernel: &mut Kernel,
@@ -113,9 +116,10 @@ impl Exchange {
         self.restarts += 1;
     }
 
+    /// The outcome after a failure. It is a refusal only if the server can't have applied anything.
     fn failed(&self, cause: String) -> Outcome {
-        let is_unheard = !self.has_effect && !self.link.as_ref().is_some_and(Link::has_sent_statement);
-        if is_unheard { Outcome::Refused(cause) } else { Outcome::Unknown(cause) }
+        let has_no_effect = !self.has_effect && !self.link.as_ref().is_some_and(Link::has_sent_statement);
+        if has_no_effect { Outcome::Refused(cause) } else { Outcome::Unknown(cause) }
     }
 
     /// Takes the reply to the current statement, and enqueues the next one.
@@ -165,7 +169,7 @@ impl Exchange {
         self.results.push(content);
     }
 
-    /// `None` if the exchange goes on.
+    /// Handles an error reply. Returns `None` if the exchange continues with a redirect or a rollback.
     fn on_error(
         &mut self,
         kernel: &mut Kernel,
@@ -181,18 +185,20 @@ impl Exchange {
             other => other,
         };
         let may_repeat = self.question.only_reads || matches!(outcome, Outcome::Refused(_));
-        // The answer of another node does not say whether this one leads.
-        if let Some(redirect) =
-            error.redirect.filter(|_| may_repeat && self.question.expected != Expected::Leads)
+        // A leader check doesn't follow redirects, because another node's answer doesn't say whether this one leads.
+        if may_repeat
+            && self.question.expected != Expected::Leads
+            && let Some(redirect) = error.redirect
             && let Some((authority, path)) = self.target_of(redirect, shell)
-            && let Some(address) =
-                self.destination(kernel, &authority).filter(|_| self.restarts < RESTARTS_MAX)
+            && let Some(address) = self.destination(kernel, &authority)
+            && self.restarts < RESTARTS_MAX
         {
-            (self.address, self.path) = (address, path);
+            self.address = address;
+            self.path = path;
             self.restart(kernel, links);
             return Ok(None);
         }
-        // Only PostgreSQL keeps such a connection. A new one would cost it a process.
+        // Roll back to keep the connection. This applies only to PostgreSQL, where a new connection costs a process.
         let Some(link) = self.link.as_mut().filter(|link| link.is_in_transaction && !link.is_spent) else {
             return Ok(Some(outcome));
         };
@@ -201,7 +207,7 @@ impl Exchange {
         Ok(None)
     }
 
-    /// The host with its port to which the current statement is redirected, and for HTTP the path.
+    /// The host and port to which the current statement is redirected, and also the path for HTTP.
     fn target_of(&self, redirect: Redirect, shell: &Shell) -> Option<(String, Option<String>)> {
         let location = match redirect {
             Redirect::Node(authority) => return Some((authority, None)),
@@ -216,7 +222,7 @@ impl Exchange {
         http::follow(&location, self.address, &sent).map(|(authority, path)| (authority, Some(path)))
     }
 
-    /// `None` unless it is a node.
+    /// Resolves a host and optional port. Returns `None` unless the host is a node.
     fn destination(&self, kernel: &Kernel, authority: &str) -> Option<SocketAddr> {
         let (host, port) = match authority.split_once(':') {
             Some((host, port)) => (host, port.parse().ok()?),
@@ -258,7 +264,8 @@ impl Exchange {
     }
 
     fn answer(&mut self, connection: &Connection) -> Result<Value, String> {
-        let (results, meaning) = (std::mem::take(&mut self.results), self.meaning(connection));
+        let results = std::mem::take(&mut self.results);
+        let meaning = self.meaning(connection);
         if self.script.request.read.is_some() {
             let reads = self
                 .steps
@@ -271,7 +278,8 @@ impl Exchange {
             };
             return reads.map(list).collect();
         }
-        let (mut last_value, mut last_count) = (None, None);
+        let mut last_value = None;
+        let mut last_count = None;
         for result in results {
             match result {
                 Content::Value(value) => last_value = Some(value),

@@ -1,4 +1,4 @@
-//! HTTP/1.1 (RFC 9112).
+//! Encodes HTTP/1.1 requests and parses their responses (RFC 9112), for the requests in a system file.
 
 use super::wire::{Content, Failure, Parsed, Redirect, Reply, ServerError, take, take_line, text};
 use base64::Engine;
@@ -9,7 +9,7 @@ use seaworthy_wire::requests::{Body, Connection, HttpRequest, Values};
 use std::net::SocketAddr;
 use url::{Position, Url};
 
-/// With the dot, because `..` is no data in a path.
+/// The characters to percent-encode. They include the dot, because `..` has a special meaning in a path.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'~');
 
 const HEADERS_MAX: usize = 100;
@@ -22,7 +22,7 @@ pub(super) fn path_of(request: &HttpRequest, values: Values<'_>) -> String {
     request.path.escaped(values, percent_encoded)
 }
 
-/// `path` is that of a redirect.
+/// Encodes a request for `address`. After a redirect, `path` replaces the request's own path.
 pub(super) fn encode(
     request: &HttpRequest,
     values: Values<'_>,
@@ -64,7 +64,8 @@ pub(super) fn encode(
     Ok((head + "\r\n" + &body).into_bytes())
 }
 
-/// `has_ended` says that the server has closed the connection in order, which ends a body without a length.
+/// Parses one response. `has_ended` means that the server closed the connection cleanly, which ends a body that has no
+/// length.
 pub(super) fn parse(bytes: &[u8], request: &HttpRequest, has_ended: bool) -> Parsed {
     let mut rest = bytes;
     let head = loop {
@@ -169,10 +170,11 @@ fn redirect(location: &str) -> Result<Redirect, Failure> {
     Ok(Redirect::Location(location.into()))
 }
 
-/// The host with its port, and the path with its query, to which a `location` leads from `path` at `address`. `None` unless it is HTTP.
+/// Resolves the `location` header of a response to `path` at `address`. Returns the new host and port, and the new path
+/// and query, or `None` if the scheme isn't HTTP.
 pub(super) fn follow(location: &str, address: SocketAddr, path: &str) -> Option<(String, String)> {
     let url = Url::parse(&format!("http://{address}{path}")).ok()?.join(location).ok()?;
-    let [authority, path] =
-        [&url[Position::BeforeHost..Position::AfterPort], &url[Position::BeforePath..Position::AfterQuery]];
+    let authority = &url[Position::BeforeHost..Position::AfterPort];
+    let path = &url[Position::BeforePath..Position::AfterQuery];
     (url.scheme() == "http").then(|| (authority.to_owned(), path.to_owned()))
 }

@@ -1,4 +1,4 @@
-//! A connection to a server with its login, and the connections that a host keeps.
+//! Manages the driver's connections to servers: logging in, sending statements, and keeping idle connections for reuse.
 
 use super::wire::{Failure, Parsed, Reply, ServerError};
 use super::{http, postgresql, redis};
@@ -8,21 +8,23 @@ use seaworthy_wire::requests::{Connection, Protocol, Statement};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
-/// The longest value has 8 MiB.
+/// The size limit for a reply. It leaves ample room for the longest value, which is 8 MiB.
 const REPLY_MAX: usize = 64 << 20;
 
+/// The pool of idle connections, with the settings for opening new ones.
 pub(in crate::driver) struct Links {
     pub(super) connection: Connection,
     idle: BTreeMap<(Protocol, SocketAddr), Link>,
 }
 
+/// One connection to a server.
 pub(super) struct Link {
     protocol: Protocol,
     pub(super) address: SocketAddr,
     stream: DriverStream,
     /// The messages that are waiting for a reply. The last one is the statement, and the others belong to the login.
     messages: VecDeque<Vec<u8>>,
-    /// The bytes of the first message that are sent.
+    /// How many bytes of the first message have been sent.
     sent: usize,
     received: Vec<u8>,
     /// Whether the connection served an earlier request, so the server may have dropped it since.
@@ -37,8 +39,8 @@ impl Links {
         Self { connection: connection.clone(), idle: BTreeMap::new() }
     }
 
-    /// Closes each idle connection that its server has ended, or on which it has sent something unasked. A server that
-    /// stops may wait for that.
+    /// Closes each idle connection that the server has closed, or on which it sent something unexpected. A stopping
+    /// server may be waiting for this.
     pub(in crate::driver) fn close_stale(&mut self, kernel: &mut Kernel) {
         self.idle.retain(|_, link| {
             link.stream.receive(kernel, &mut link.received);
@@ -54,6 +56,7 @@ impl Links {
         std::mem::take(&mut self.idle).values().for_each(|link| link.stream.close(kernel));
     }
 
+    /// Takes an idle connection from the pool, or opens a new one.
     pub(super) fn take(
         &mut self,
         kernel: &mut Kernel,
@@ -82,11 +85,14 @@ impl Links {
     }
 
     pub(super) fn give_back(&mut self, kernel: &mut Kernel, link: Link) {
-        let unneeded = match link.is_usable() {
-            true => self.idle.insert((link.protocol, link.address), Link { is_reused: true, ..link }),
-            false => Some(link),
+        let unneeded = if link.is_usable() {
+            self.idle.insert((link.protocol, link.address), Link { is_reused: true, ..link })
+        } else {
+            Some(link)
         };
-        unneeded.inspect(|link| link.stream.close(kernel));
+        if let Some(link) = unneeded {
+            link.stream.close(kernel);
+        }
     }
 }
 
@@ -95,12 +101,12 @@ impl Link {
         self.messages.push_back(statement);
     }
 
-    /// Whether the server may have heard of a statement that has no reply.
+    /// Whether the server may have received a statement that it hasn't answered.
     pub(super) fn has_sent_statement(&self) -> bool {
         self.messages.len() == 1 && 0 < self.sent
     }
 
-    /// Sends what it can, and returns the reply to the statement that is enqueued.
+    /// Finishes the login if necessary, sends as much as possible, and returns the reply to the queued statement.
     pub(super) fn reply(
         &mut self,
         kernel: &mut Kernel,
@@ -113,7 +119,8 @@ impl Link {
                     if self.protocol == Protocol::Postgresql
                         && let Some(answer) = postgresql::answer_to(&self.received, connection)? =>
                 {
-                    (self.messages[0], self.sent) = (answer, 0);
+                    self.messages[0] = answer;
+                    self.sent = 0;
                     self.received.clear();
                 }
                 Ok(Reply { content: Err(ServerError { code, message, .. }), .. }) => {
@@ -149,7 +156,8 @@ impl Link {
         // A server may reject a statement before it has read all of it.
         self.is_spent |= reply.is_last || self.sent < self.messages[0].len();
         self.messages.pop_front();
-        (self.sent, self.is_in_transaction) = (0, reply.is_in_transaction);
+        self.sent = 0;
+        self.is_in_transaction = reply.is_in_transaction;
         Ok(reply)
     }
 

@@ -1,4 +1,5 @@
-//! What a reply means, by the keys of its request.
+//! Interprets a server's reply as an answer, a refusal or an unknown outcome, according to the request's keys in the
+//! system file.
 
 use super::wire::ServerError;
 use crate::driver::assertions::truth;
@@ -11,7 +12,7 @@ use serde_json::Value;
 /// The kind of answer that a request is sent for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::driver) enum Expected {
-    /// Only the success counts.
+    /// Only success matters, and the reply's content doesn't.
     Done,
     /// Like `Done`, but a missing key also counts as success.
     Deleted,
@@ -24,12 +25,12 @@ pub(in crate::driver) enum Expected {
     Leads,
 }
 
-/// How a request has ended. Each text is the cause.
+/// How a request ended. Each string describes the cause.
 pub(in crate::driver) enum Outcome {
     Answer(Value),
     Refused(String),
     Unknown(String),
-    /// The system file must change.
+    /// The system file contains a mistake.
     Mistake(String),
 }
 
@@ -58,7 +59,7 @@ impl Meaning<'_> {
         Some(ServerError { code, message, redirect: None })
     }
 
-    /// `Refused` holds only for the statement that has failed.
+    /// Interprets an error reply. `Refused` applies only to the failed statement, and not to earlier ones.
     pub(super) fn of_error(&self, error: &ServerError) -> Outcome {
         let is_in = |patterns: &[ErrorPattern]| patterns.iter().any(|pattern| self.fits(pattern, error));
         let is_missing = self.request.missing.as_deref().map_or(error.code == "404", is_in);
@@ -74,13 +75,14 @@ impl Meaning<'_> {
         }
     }
 
-    /// A code is never searched in the message, which may quote a value.
+    /// Whether an error matches a pattern. A pattern that looks like a code is compared only with the code, because the
+    /// message may quote a value.
     fn fits(&self, pattern: &ErrorPattern, ServerError { code, message, .. }: &ServerError) -> bool {
-        let is_of_code =
+        let is_code_byte =
             |byte: u8| byte.is_ascii_digit() || self.protocol != Protocol::Http && byte.is_ascii_uppercase();
         match pattern {
             ErrorPattern::Number(number) => number.to_string() == *code,
-            ErrorPattern::Text(text) if text.bytes().all(is_of_code) => text == code,
+            ErrorPattern::Text(text) if text.bytes().all(is_code_byte) => text == code,
             ErrorPattern::Text(text) => {
                 let start = if text.starts_with(|first: char| first.is_ascii_digit()) { "" } else { "*" };
                 matches(&format!("{start}{text}*"), format!("{code} {message}").as_bytes())
@@ -88,15 +90,15 @@ impl Meaning<'_> {
         }
     }
 
-    /// The answer in a successful reply. An error leaves the outcome unknown.
+    /// Extracts the answer from a successful reply. If that fails, the outcome is unknown.
     pub(super) fn of_reply(&self, reply: Value) -> Result<Value, String> {
         let Request { answer: pointer, decode, equals, mismatch, .. } = self.request;
-        let place = pointer
-            .as_ref()
-            .filter(|_| self.expected == Expected::Leads)
-            .map_or_else(String::new, |pointer| {
+        let place = match pointer {
+            Some(pointer) if self.expected == Expected::Leads => {
                 format!(", at `{pointer}` of the reply {}", shortened(&as_text(reply.clone())))
-            });
+            }
+            _ => String::new(),
+        };
         let answer = match pointer {
             Some(pointer) => part(reply, pointer)?,
             None => reply,
@@ -109,15 +111,15 @@ impl Meaning<'_> {
             return Ok(answer);
         }
         let text = as_text(answer.clone());
-        let is_told_by_status = pointer.is_none()
+        let status_decides = pointer.is_none()
             && (!mismatch.is_empty() || self.protocol == Protocol::Http && self.expected == Expected::Leads);
         let is_true = match (equals, truth(&text)) {
             (Some(right), _) => Some(*right == text),
             (_, Some(truth)) => Some(truth),
-            _ if is_told_by_status && self.protocol == Protocol::Http => Some(true),
+            _ if status_decides && self.protocol == Protocol::Http => Some(true),
             // A status without a body does not say that a comparison has failed.
             _ if answer.is_null() => (pointer.is_some() || self.protocol != Protocol::Http).then_some(false),
-            _ => (is_told_by_status || text == "OK" && self.protocol == Protocol::Redis).then_some(true),
+            _ => (status_decides || text == "OK" && self.protocol == Protocol::Redis).then_some(true),
         };
         let wrong = || format!("its answer is {}", shortened(&answer.to_string()));
         match self.expected {
@@ -140,7 +142,7 @@ impl Meaning<'_> {
     }
 }
 
-/// A text is read as JSON. Null if it has nothing at that place.
+/// The part of a reply at a JSON pointer, or null if there is none. A text reply is parsed as JSON first.
 fn part(reply: Value, pointer: &str) -> Result<Value, String> {
     let mut whole = match reply {
         Value::String(text) => {
@@ -162,7 +164,7 @@ fn decoded(answer: Value) -> Result<Value, String> {
     }
 }
 
-/// For one line of the log.
+/// Shortens a text so that it fits on one line of the log.
 fn shortened(text: &str) -> String {
     text[..text.floor_char_boundary(300)].replace(['\r', '\n'], " ")
 }

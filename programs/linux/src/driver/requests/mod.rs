@@ -1,8 +1,9 @@
-//! Sends the requests of a system file, without a process.
+//! Sends a system file's HTTP, Redis and PostgreSQL requests directly from the driver, without starting a process.
 //!
-//! - A connection carries one statement at a time, and is kept only after a whole reply. So no reply is taken for another's.
-//! - An update is sent again only after an error which the file lists as refused.
-//! - An update counts as refused only if each of its statements was unsent, refused, or within a transaction that was not committed.
+//! - A connection carries one statement at a time, and is reused only after a complete reply, so replies can't be mixed
+//!   up.
+//! - An update is resent only after an error that the system file lists as refused.
+//! - An update counts as refused only if each of its statements was unsent, refused, or in an uncommitted transaction.
 
 mod wire;
 mod http;

@@ -1,4 +1,5 @@
-//! PostgreSQL's protocol 3.0: the login, and the extended query with parameters and results as text.
+//! Implements the client side of PostgreSQL's protocol 3.0: the login, and extended queries with text parameters and
+//! results.
 
 use super::scram;
 use super::wire::{Content, Failure, Parsed, Reply, ServerError, take, text};
@@ -13,7 +14,7 @@ use seaworthy_wire::requests::Connection;
 use serde_json::Value;
 use std::io;
 
-/// The numbers of types in `pg_type`. The arrays are those of integers, `text`, `varchar` and `numeric`.
+// Type ids from `pg_type`. The array types are for integers, `text`, `varchar` and `numeric`.
 const BOOLEAN: Oid = 16;
 const JSON: [Oid; 2] = [114, 3802];
 const ARRAYS: [Oid; 6] = [1005, 1007, 1016, 1009, 1015, 1231];
@@ -28,7 +29,7 @@ pub(super) fn startup(connection: &Connection) -> Result<Vec<u8>, Failure> {
     written(|bytes| frontend::startup_message(settings, bytes))
 }
 
-/// The next message of the login, if the server has asked for one with all that it has sent.
+/// The client's next login message, if `received` contains a complete authentication request.
 pub(super) fn answer_to(mut received: &[u8], connection: &Connection) -> Result<Option<Vec<u8>>, Failure> {
     let lacking = || Failure::Mistake("the server asks for a password; set `connection.password`".into());
     let password = || connection.password.as_deref().ok_or_else(lacking);
@@ -72,7 +73,8 @@ fn user(connection: &Connection) -> &str {
     connection.user.as_deref().unwrap_or("user")
 }
 
-/// Parse, Bind, Describe, Execute and Sync, for a statement and a portal without names. The server infers all types.
+/// Encodes a query as Parse, Bind, Describe, Execute and Sync messages, using the unnamed statement and portal. The
+/// server infers all types.
 pub(super) fn encode(statement: &str, parameters: &[Option<String>]) -> Result<Vec<u8>, Failure> {
     written(|bytes| {
         let as_text = |parameter: &Option<String>, bytes: &mut BytesMut| {
@@ -96,11 +98,14 @@ fn written(write: impl FnOnce(&mut BytesMut) -> io::Result<()>) -> Result<Vec<u8
     Ok(bytes.into())
 }
 
-/// A reply ends with ReadyForQuery, because the commit of a single statement can fail after its CommandComplete.
+/// Parses one reply. It ends only at ReadyForQuery, because a single statement's commit can fail after CommandComplete.
 pub(super) fn parse(bytes: &[u8]) -> Parsed {
     let invalid = |_| not_in_protocol(bytes);
     let mut rest = bytes;
-    let (mut column_type, mut rows, mut completion, mut error) = (None, Vec::new(), Content::Nothing, None);
+    let mut column_type = None;
+    let mut rows = Vec::new();
+    let mut completion = Content::Nothing;
+    let mut error = None;
     let (is_in_transaction, is_last) = loop {
         match take_message(&mut rest)? {
             Message::RowDescription(body) => {
@@ -111,8 +116,10 @@ pub(super) fn parse(bytes: &[u8]) -> Parsed {
             }
             Message::CommandComplete(body) => completion = completed(body.tag().map_err(invalid)?),
             Message::ErrorResponse(body) => {
-                let [code, message, severity, translated_severity] = b"CMVS".map(|name| field(&body, name));
-                let [code, message] = [code, message].map(Option::unwrap_or_default);
+                let code = field(&body, b'C').unwrap_or_default();
+                let message = field(&body, b'M').unwrap_or_default();
+                let severity = field(&body, b'V');
+                let translated_severity = field(&body, b'S');
                 error = Some(ServerError { code, message, redirect: None });
                 if matches!(severity.or(translated_severity).as_deref(), Some("FATAL" | "PANIC")) {
                     break (false, true);
@@ -130,10 +137,8 @@ pub(super) fn parse(bytes: &[u8]) -> Parsed {
         Some(_) if rows.len() <= 1 => Content::Value(rows.pop().into()),
         Some(_) => Content::Value(rows.into()),
     };
-    Ok((
-        Reply { content: error.map_or(Ok(content), Err), is_in_transaction, is_last },
-        bytes.len() - rest.len(),
-    ))
+    let content = error.map_or(Ok(content), Err);
+    Ok((Reply { content, is_in_transaction, is_last }, bytes.len() - rest.len()))
 }
 
 fn take_message(rest: &mut &[u8]) -> Result<Message, Failure> {
@@ -151,7 +156,7 @@ fn not_in_protocol(bytes: &[u8]) -> Failure {
     Failure::not_in("PostgreSQL's protocol", bytes)
 }
 
-/// `tag` is a text such as `INSERT 0 1`.
+/// Interprets the tag of a CommandComplete message, such as `INSERT 0 1`.
 fn completed(tag: &str) -> Content {
     if tag == "COMMIT" {
         return Content::Committed;

@@ -1,10 +1,10 @@
-//! Redis's protocol, RESP2.
+//! Encodes Redis commands and parses their replies (RESP2), for the requests in a system file.
 
 use super::wire::{Content, Failure, Parsed, Redirect, Reply, ServerError, take, take_line, text};
 use seaworthy_wire::requests::Connection;
 use serde_json::Value;
 
-/// Of arrays within arrays.
+/// How deeply arrays may be nested in a reply.
 const DEPTH_MAX: usize = 16;
 
 pub(super) fn encode(words: &[impl AsRef<str>]) -> Vec<u8> {
@@ -24,9 +24,10 @@ pub(super) fn login(Connection { user, password, database, .. }: &Connection) ->
     auth.into_iter().chain(database.as_deref().map(|number| encode(&["SELECT", number]))).collect()
 }
 
-/// `name` is that of the command.
+/// Parses the reply to the command called `name`.
 pub(super) fn parse(bytes: &[u8], name: &str, was_in_transaction: bool) -> Parsed {
-    let (mut rest, is) = (bytes, |other: &str| name.eq_ignore_ascii_case(other));
+    let mut rest = bytes;
+    let is = |other: &str| name.eq_ignore_ascii_case(other);
     let content = if bytes.starts_with(b"-") {
         Err(error(&text(&take_line(&mut rest)?[1..])))
     } else {
@@ -39,7 +40,7 @@ pub(super) fn parse(bytes: &[u8], name: &str, was_in_transaction: bool) -> Parse
     };
     let is_in_transaction =
         is("MULTI") && content.is_ok() || was_in_transaction && !is("EXEC") && !is("DISCARD");
-    // Some versions keep a transaction open whose EXEC they have rejected.
+    // Some Redis versions keep a transaction open after rejecting its EXEC, so the connection can't be reused.
     let is_last = is("QUIT") || content.is_err() && was_in_transaction;
     Ok((Reply { content, is_in_transaction, is_last }, bytes.len() - rest.len()))
 }
@@ -61,7 +62,7 @@ fn take_value(rest: &mut &[u8], depth: usize) -> Result<Value, Failure> {
     let line = text(take_line(rest)?);
     match (kind, line.parse::<i64>()) {
         (b'+', _) => Ok(line.into()),
-        // The other commands of its transaction have taken effect, so it cannot be a refusal.
+        // The other commands in the transaction took effect, so this can't count as a refusal.
         (b'-', _) => Err(Failure::Broken(format!("a part of the reply is an error: {line}"))),
         (b':', Ok(number)) => Ok(number.into()),
         (_, Ok(-1)) => Ok(Value::Null),

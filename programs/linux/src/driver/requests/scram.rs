@@ -1,6 +1,7 @@
-//! The client's messages of SCRAM-SHA-256 (RFC 5802, RFC 7677).
+//! Builds the client's messages for a SCRAM-SHA-256 login to PostgreSQL (RFC 5802, RFC 7677).
 //!
-//! `postgres-protocol` has them too, but only with a nonce from the real machine, so a run would not repeat.
+//! `postgres-protocol` implements this too, but takes its nonce from the real machine, so runs wouldn't be
+//! reproducible.
 //! The server's own proof is not checked, because nothing in a run poses as the server.
 
 use base64::Engine;
@@ -10,26 +11,27 @@ use sha2::{Digest, Sha256};
 
 /// The GS2 header, which says that the client doesn't support channel binding.
 const HEADER: &str = "n,,";
-/// PostgreSQL takes the user's name from the start of the connection. It extends the nonce with one of its own.
+/// The user name is empty because PostgreSQL takes it from the startup message. The server extends this fixed nonce.
 const USER_AND_NONCE: &str = "n=,r=seaworthy";
 
-/// Each iteration takes real time. PostgreSQL's default is 4,096.
+/// The most iterations that a server may ask for, since each one takes real time. PostgreSQL's default is 4,096.
 const ITERATIONS_MAX: u32 = 1_000_000;
 
 pub(super) fn first_message() -> String {
     format!("{HEADER}{USER_AND_NONCE}")
 }
 
-/// `None` if the server's `challenge` is not valid.
+/// The client's proof, or `None` if the server's `challenge` is invalid.
 pub(super) fn final_message(challenge: &str, password: &str) -> Option<String> {
     proof_after(USER_AND_NONCE, challenge, password)
 }
 
 fn proof_after(first: &str, challenge: &str, password: &str) -> Option<String> {
     let attribute = |name| challenge.split(',').find_map(|it| it.strip_prefix(name));
-    let (nonce, salt) = (attribute("r=")?, STANDARD.decode(attribute("s=")?).ok()?);
+    let nonce = attribute("r=")?;
+    let salt = STANDARD.decode(attribute("s=")?).ok()?;
     let iterations = attribute("i=")?.parse().ok().filter(|count| *count <= ITERATIONS_MAX)?;
-    // Like PostgreSQL, it takes a password as it is if the standard forbids its characters.
+    // Like PostgreSQL, use the password unchanged if it contains characters that the standard forbids.
     let password = stringprep::saslprep(password).unwrap_or(password.into());
     let client_key = sign(&keyed(&salted(&password, &salt, iterations)), b"Client Key");
     let start = format!("c={},r={nonce}", STANDARD.encode(HEADER));

@@ -1,4 +1,4 @@
-//! A request of the system file, parsed once for all its uses.
+//! Parses a request from the system file into statements once, and expands them into the steps of each use.
 
 use seaworthy_history::workloads::json::Access;
 use seaworthy_wire::commands::CommandLine;
@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 const CHECKED: &str = "the simulator has checked each request";
 
-/// A [`Task`] that is ready for use.
+/// A parsed [`Task`].
 pub(in crate::driver) enum Action {
     Command(CommandLine),
     Request(Rc<Script>),
@@ -24,7 +24,7 @@ pub(in crate::driver) struct Script {
     append: Vec<Rc<Statement>>,
 }
 
-/// A statement to send, with the access of a transaction that it performs.
+/// A statement to send, and the transaction access that it performs, if any.
 pub(super) struct Step {
     pub(super) statement: Rc<Statement>,
     pub(super) access: Option<Access>,
@@ -50,9 +50,12 @@ impl Script {
     fn new(request: &Request, connection: &Connection) -> Self {
         let (protocol, _) = request.message.texts().next().expect(CHECKED);
         let shared = |statements: Vec<Statement>| Vec::from_iter(statements.into_iter().map(Rc::new));
-        let [read, append] = [&request.read, &request.append].map(|text| {
-            text.as_ref().map_or_else(Vec::new, |text| shared(protocol.statements(text).expect(CHECKED)))
-        });
+        let parse = |text: &Option<String>| match text {
+            Some(text) => shared(protocol.statements(text).expect(CHECKED)),
+            None => Vec::new(),
+        };
+        let read = parse(&request.read);
+        let append = parse(&request.append);
         Self {
             request: request.clone(),
             protocol,
@@ -67,6 +70,7 @@ impl Script {
         }
     }
 
+    /// The statements for one operation. If it `expects_no_value`, the request's `if_missing` statements are preferred.
     pub(super) fn steps(&self, accesses: &[Access], expects_no_value: bool) -> Vec<Step> {
         let step = |statement, access: Option<&Access>| Step {
             statement: Rc::clone(statement),

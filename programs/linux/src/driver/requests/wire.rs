@@ -1,13 +1,13 @@
-//! What the three protocols have in common.
+//! Defines the replies, failures and parsing functions that the HTTP, Redis and PostgreSQL clients share.
 
 use serde_json::Value;
 
 /// The reply to one statement.
 pub(super) struct Reply {
     pub(super) content: Result<Content, ServerError>,
-    /// Whether a transaction is open, so that the statement has had no effect yet.
+    /// Whether a transaction is open, in which case the statement hasn't taken effect yet.
     pub(super) is_in_transaction: bool,
-    /// Whether the connection takes no further statement.
+    /// Whether this is the last reply, after which the connection can't be used.
     pub(super) is_last: bool,
 }
 
@@ -17,42 +17,46 @@ pub(super) enum Content {
     /// The statement has no result, and committed a transaction. After `commit and chain`, the next one is already
     /// open.
     Committed,
-    /// The rows that a statement without a result has changed.
+    /// How many rows were changed by a statement that returns none.
     Count(u64),
     Value(Value),
     /// The statement was queued, and its result will arrive in `Executed`.
     Queued,
+    /// The results of the queued statements, which Redis returns for `EXEC`.
     Executed(Vec<Value>),
 }
 
 pub(super) struct ServerError {
-    /// A status of HTTP, the first word of Redis, or an SQLSTATE.
+    /// An HTTP status, the first word of a Redis error, or an SQLSTATE.
     pub(super) code: String,
     pub(super) message: String,
     pub(super) redirect: Option<Redirect>,
 }
 
 pub(super) enum Redirect {
-    /// The header `Location` of HTTP, which may be relative.
+    /// An HTTP `Location` header, which may be relative.
     Location(String),
-    /// A host, and perhaps a colon and a port.
+    /// A host, optionally followed by a colon and a port.
     Node(String),
 }
 
-/// Why a statement has no reply that tells its outcome.
+/// Why there is no usable reply to a statement.
 pub(super) enum Failure {
     /// More bytes must arrive.
     Incomplete,
+    /// The connection failed, or the server violated the protocol.
     Broken(String),
-    /// No repetition can succeed, so the system file must change.
+    /// Retrying can't help, because the system file contains a mistake.
     Mistake(String),
 }
 
-/// The reply with which some bytes begin, and its length.
+/// The first reply in a buffer, and its length in bytes.
 pub(super) type Parsed = Result<(Reply, usize), Failure>;
 
 impl Failure {
+    /// The failure for bytes that don't follow `protocol`.
     pub(super) fn not_in(protocol: &str, bytes: &[u8]) -> Self {
+        // These bytes begin a TLS alert.
         if let [0x15, 3, ..] = bytes {
             return Self::Mistake("the server speaks TLS, which requests do not support".into());
         }

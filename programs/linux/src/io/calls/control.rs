@@ -1,4 +1,4 @@
-//! `fcntl` and `ioctl`.
+//! Implements `fcntl` and `ioctl`, the system calls that query and configure an open descriptor.
 
 use super::locking::lock_bytes;
 use crate::io::description::{Description, Endpoint};
@@ -34,12 +34,8 @@ pub(crate) fn fcntl(kernel: &mut Kernel, fd: i32, command: i32, argument: u64) -
             let description = any_description(kernel, fd)?;
             require(u64::from(argument as u32) < kernel.descriptor_limit(), Errno::INVAL)?;
             let new_fd = free_number(kernel, argument as i32)?;
-            Ok(install_at(
-                kernel,
-                new_fd,
-                description,
-                if command == libc::F_DUPFD { 0 } else { libc::O_CLOEXEC },
-            ))
+            let flags = if command == libc::F_DUPFD { 0 } else { libc::O_CLOEXEC };
+            Ok(install_at(kernel, new_fd, description, flags))
         }
         libc::F_GETFD => Ok(table(kernel).get(fd).ok_or(Errno::BADF)?.closes_on_exec.into()),
         libc::F_SETFD => set_closes_on_exec(kernel, fd, argument as i32 & libc::FD_CLOEXEC != 0),
@@ -95,11 +91,11 @@ fn set_closes_on_exec(kernel: &mut Kernel, fd: i32, closes: bool) -> Outcome {
     Ok(0)
 }
 
-/// Takes the bits in `mask` from `flags`.
+/// Sets the status flags in `mask` to their values in `flags`, and updates the receiver of `SIGIO`.
 fn set_flags(description: &Description, mask: i32, flags: i32) -> Outcome {
     description.flags.update(|old| old & !mask | flags & mask);
-    let receiver = Some(description.signal_receiver.get())
-        .filter(|pid| *pid != 0 && description.has_flag(libc::O_ASYNC));
+    let pid = description.signal_receiver.get();
+    let receiver = (pid != 0 && description.has_flag(libc::O_ASYNC)).then_some(pid);
     match description.endpoint_as::<Socket>().as_ref().and_then(|socket| socket.queue()) {
         Some(queue) => queue.signaled.set(receiver),
         None if receiver.is_some() && description.endpoint.is_some() => {
@@ -116,19 +112,17 @@ pub(crate) fn ioctl(kernel: &mut Kernel, fd: i32, command: u32, argument: u64) -
     const IS_AT_URGENT_MARK: libc::Ioctl = 0x8905;
     const UNSENT_BYTES: libc::Ioctl = libc::SIOCOUTQNSD as _;
     let description = description(kernel, fd)?;
-    let (socket, number, command) =
-        (description.endpoint_as::<Socket>(), u64::from(command), command as libc::Ioctl);
+    let socket = description.endpoint_as::<Socket>();
+    let number = u64::from(command);
+    let command = command as libc::Ioctl;
     let answer = match (command, &socket) {
         (libc::FIOCLEX | libc::FIONCLEX, _) => {
             return set_closes_on_exec(kernel, fd, command == libc::FIOCLEX);
         }
         (libc::FIONBIO | libc::FIOASYNC, _) => {
             let flag = if command == libc::FIONBIO { libc::O_NONBLOCK } else { libc::O_ASYNC };
-            return set_flags(
-                &description,
-                flag,
-                if kernel.memory.read::<i32>(argument)? != 0 { flag } else { 0 },
-            );
+            let is_on = kernel.memory.read::<i32>(argument)? != 0;
+            return set_flags(&description, flag, if is_on { flag } else { 0 });
         }
         (libc::FIONREAD, _) => match &description.endpoint {
             Some(endpoint) if endpoint.has_withheld(kernel) => return Err(await_next_part()),
@@ -149,7 +143,7 @@ pub(crate) fn ioctl(kernel: &mut Kernel, fd: i32, command: u32, argument: u64) -
         _ if (command >> 8) as u8 == b'f' && description.endpoint.is_none() => {
             return Err(kernel.lacks("the flags and extents of ext4", Errno::NOTTY));
         }
-        // The rest is for terminals and devices, of which a host has none.
+        // The remaining commands are for terminals and devices, which a host doesn't have.
         _ => return Err(Errno::NOTTY.into()),
     };
     kernel.memory.write(argument, &answer)?;

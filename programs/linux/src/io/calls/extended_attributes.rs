@@ -1,4 +1,4 @@
-//! Extended attributes. No file has any, and none can be set.
+//! Implements the system calls for extended attributes. No file has any, and setting one always fails.
 
 use super::arguments::inode_at;
 use crate::io::descriptors::description;
@@ -18,7 +18,7 @@ pub(crate) fn list_of_open(kernel: &mut Kernel, fd: i32) -> Outcome {
     description(kernel, fd).map(|_| 0)
 }
 
-/// Reads or removes one.
+/// Implements both reading and removing an attribute, which fail in the same way.
 pub(crate) fn find(kernel: &mut Kernel, path: Address) -> Outcome {
     list(kernel, path).and(Err(Errno::NODATA.into()))
 }
@@ -33,7 +33,8 @@ pub(crate) fn find_of_open(kernel: &mut Kernel, fd: i32) -> Outcome {
 
 /// Fails as it would on a file system without extended attributes.
 pub(crate) fn set(kernel: &mut Kernel, _file: u64, name: Address) -> Outcome {
-    let is_of_user = kernel.memory.read_path(name)?.starts_with(b"user.");
-    let what = if is_of_user { "extended attributes" } else { "access control lists and labels of files" };
+    let is_user_attribute = kernel.memory.read_path(name)?.starts_with(b"user.");
+    let what =
+        if is_user_attribute { "extended attributes" } else { "access control lists and labels of files" };
     Err(kernel.lacks(what, Errno::OPNOTSUPP))
 }

@@ -1,4 +1,4 @@
-//! `flock`, and the locks of `fcntl`.
+//! Implements the system calls for advisory file locks: `flock`, and the byte-range locks of `fcntl`.
 
 use crate::io::description::{Description, unlock};
 use crate::io::descriptors::with_description;
@@ -36,18 +36,16 @@ pub(crate) fn flock(kernel: &mut Kernel, fd: i32, operation: i32) -> Outcome {
         let owner = Owner::Flock(description.id);
         unlock(kernel, &description.inode, owner, WHOLE_FILE);
         let Some(kind) = kind else { return Ok(0) };
-        acquire(
-            kernel,
-            description,
-            Lock { holder: (None, owner), kind, bytes: WHOLE_FILE },
-            operation & libc::LOCK_NB == 0,
-        )
+        let lock = Lock { holder: (None, owner), kind, bytes: WHOLE_FILE };
+        let may_wait = operation & libc::LOCK_NB == 0;
+        acquire(kernel, description, lock, may_wait)
     })
 }
 
 fn acquire(kernel: &mut Kernel, description: &Description, lock: Lock, may_wait: bool) -> Outcome {
     prepare_lock(kernel, &description.inode)?;
-    let (file, unlocked) = (description.inode.lock_key(), kernel.io.fixed().unlocked);
+    let file = description.inode.lock_key();
+    let unlocked = kernel.io.fixed().unlocked;
     let Some(conflict) = kernel.io.locks.conflict(file, &lock) else {
         // An exclusive lock may have become a shared one.
         if lock.kind == LockKind::Shared {
@@ -105,16 +103,16 @@ impl Request {
     }
 }
 
-/// One of the six commands of `fcntl` for locks.
+/// Performs one of the six `fcntl` commands for byte-range locks.
 pub(super) fn lock_bytes(kernel: &mut Kernel, fd: i32, command: i32, address: Address) -> Outcome {
     with_description(kernel, fd, |kernel, description| {
         let pid = kernel.pid();
         kernel.io.locks.awaited.remove(&(None, Owner::Process(pid)));
         let request: Request = kernel.memory.read(address)?;
         let bytes = request.bytes(description)?;
-        let is_of_process = matches!(command, libc::F_GETLK | libc::F_SETLK | libc::F_SETLKW);
-        require(is_of_process || request.pid == 0, Errno::INVAL)?;
-        let owner = if is_of_process { Owner::Process(pid) } else { Owner::Description(description.id) };
+        let is_process_lock = matches!(command, libc::F_GETLK | libc::F_SETLK | libc::F_SETLKW);
+        require(is_process_lock || request.pid == 0, Errno::INVAL)?;
+        let owner = if is_process_lock { Owner::Process(pid) } else { Owner::Description(description.id) };
         let only_asks = matches!(command, libc::F_GETLK | libc::F_OFD_GETLK);
         let (kind, is_allowed) = match request.kind.into() {
             libc::F_RDLCK => (LockKind::Shared, description.is_readable()),

@@ -1,4 +1,4 @@
-//! The calls that read and set the permissions, owners and times of files.
+//! Implements the system calls that read and set the permissions, owners and times of files.
 
 use super::arguments::inode_at;
 use crate::io::descriptors::{any_description, description};
@@ -57,6 +57,7 @@ pub(crate) fn faccessat2(kernel: &mut Kernel, at: i32, path: Address, access: i3
     only_flags(access, libc::R_OK | libc::W_OK | libc::X_OK)?;
     only_flags(flags, LOOKUP_FLAGS | libc::AT_EACCESS)?;
     let own = Rc::clone(&kernel.thread().credentials);
+    // Without `AT_EACCESS`, the check uses the real user instead of the effective one.
     if flags & libc::AT_EACCESS == 0 {
         kernel.thread_mut().credentials = Rc::new(own.of_real_user());
     }
@@ -116,7 +117,7 @@ pub(crate) fn utime(kernel: &mut Kernel, path: Address, times: Address) -> Outco
     set_times(kernel, libc::AT_FDCWD, path, times, 0)
 }
 
-/// `times` has that of the last access and that of the last change. `None` means now.
+/// Sets a file's access and modification times, in that order. `None` sets both to the current time.
 fn set_times(
     kernel: &mut Kernel,
     at: i32,
@@ -130,7 +131,8 @@ fn set_times(
     } else {
         inode_at(kernel, at, path, flags)?
     };
-    let (now, before) = (file_time(kernel), inode.times.get());
+    let now = file_time(kernel);
+    let before = inode.times.get();
     let choose = |index: usize, old: i64| -> Result<i64> {
         let Some(Timespec { seconds, nanoseconds }) = times.map(|times| times[index]) else { return Ok(now) };
         match nanoseconds {

@@ -1,4 +1,5 @@
-//! The system calls on descriptors and paths. Those for sockets, and those that make an endpoint, are beside what they handle.
+//! The system calls on descriptors and paths. The calls for sockets are in `sockets`, and the calls that create other
+//! endpoints are in `endpoints`.
 
 mod arguments;
 pub(crate) mod opening;

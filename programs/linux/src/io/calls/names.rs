@@ -1,4 +1,5 @@
-//! The calls that make, change and follow names.
+//! Implements the system calls that create, remove and rename directory entries, read links, and change the working
+//! directory.
 
 use super::arguments::{inode_at, place_at};
 use crate::io::descriptors::{any_description, table};
@@ -87,8 +88,8 @@ pub(crate) fn renameat2(
 pub(crate) fn readlinkat(kernel: &mut Kernel, at: i32, path: Address, buffer: Address, room: i32) -> Outcome {
     require(room > 0, Errno::INVAL)?;
     let is_empty = kernel.memory.read::<u8>(path)? == 0;
-    let mut target = match &inode_at(kernel, at, path, libc::AT_SYMLINK_NOFOLLOW | libc::AT_EMPTY_PATH)?.body
-    {
+    let inode = inode_at(kernel, at, path, libc::AT_SYMLINK_NOFOLLOW | libc::AT_EMPTY_PATH)?;
+    let mut target = match &inode.body {
         Body::Link(target) => target.clone(),
         Body::Shortcut(inode) if inode.is_removed() => [inode.path(), b" (deleted)".to_vec()].concat(),
         Body::Shortcut(inode) => inode.path(),
@@ -116,7 +117,7 @@ fn enter(kernel: &mut Kernel, inode: Rc<Inode>) -> Outcome {
     Ok(0)
 }
 
-/// Entrypoints change their user with `chroot --userspec=USER /`.
+/// Supports only the current root, because container entrypoints switch users with `chroot --userspec=USER /`.
 pub(crate) fn chroot(kernel: &mut Kernel, path: Address) -> Outcome {
     let inode = inode_at(kernel, libc::AT_FDCWD, path, 0)?;
     inode.directory()?;

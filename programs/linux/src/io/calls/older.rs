@@ -1,4 +1,5 @@
-//! Older calls, each of which is a newer one with some arguments fixed.
+//! Implements the older file system calls, such as `open` and `stat`, by calling their newer variants with fixed
+//! arguments.
 
 use super::{metadata, names, opening};
 use crate::kernel::Kernel;

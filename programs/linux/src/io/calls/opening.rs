@@ -1,4 +1,4 @@
-//! The calls that open, copy and close descriptors.
+//! Implements the system calls that open, duplicate and close descriptors.
 
 use super::arguments::start_of;
 use crate::io::description::{Description, View, nameless_inode};
@@ -24,8 +24,9 @@ use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Wait, unsupported};
 use std::rc::Rc;
 
-/// Linux sets it on each file that is opened by its name. The C library of x86-64 calls it 0.
+/// `O_LARGEFILE`, which Linux sets on every file opened by name. The x86-64 C library defines it as 0.
 const LARGE_FILE: i32 = 0o100_000;
+/// The flags of `open` that the description keeps.
 const KEPT_FLAGS: i32 = libc::O_ACCMODE
     | libc::O_APPEND
     | libc::O_NONBLOCK
@@ -46,6 +47,7 @@ pub(crate) fn openat(kernel: &mut Kernel, at: i32, path: Address, flags: i32, mo
         result
     };
     keeping(kernel, first, |kernel, description| {
+        // A blocking open of a named pipe waits until the other end is opened.
         if let Some(end) = description.endpoint_as::<PipeEnd>()
             && description.inode.place.borrow().0.is_some()
             && flags & libc::O_NONBLOCK == 0
@@ -57,13 +59,13 @@ pub(crate) fn openat(kernel: &mut Kernel, at: i32, path: Address, flags: i32, mo
     })
 }
 
-/// Counts a file of `/proc`, `/sys` or `/dev` that Linux may have. Programs know that these differ between machines.
+/// Records that a program did without a file in `/proc`, `/sys` or `/dev` that Linux may have. The run continues,
+/// because programs know that these files differ between machines.
 fn note_missing(kernel: &mut Kernel, path: &[u8]) {
     if path.starts_with(b"/proc/") || path.starts_with(b"/sys/") {
         let path = String::from_utf8_lossy(path);
-        let first_names = Vec::from_iter(
-            path.split('/').take(4).map(|name| if name.parse::<u32>().is_ok() { "self" } else { name }),
-        );
+        let without_pid = |name| if str::parse::<u32>(name).is_ok() { "self" } else { name };
+        let first_names = Vec::from_iter(path.split('/').take(4).map(without_pid));
         kernel.does_without(&first_names.join("/"));
     } else if path == b"/dev/ptmx" {
         kernel.does_without("pseudo-terminals");
@@ -107,10 +109,9 @@ fn open_path(
     let writes = flags & libc::O_ACCMODE != libc::O_RDONLY || has(libc::O_TRUNC);
     require(!inode.is_directory() || !writes && !has(libc::O_CREAT), Errno::ISDIR)?;
     let reads = flags & libc::O_ACCMODE != libc::O_WRONLY;
-    inode.check_access(
-        kernel.credentials(),
-        if reads { libc::R_OK } else { 0 } | if writes { libc::W_OK } else { 0 },
-    )?;
+    let read_access = if reads { libc::R_OK } else { 0 };
+    let write_access = if writes { libc::W_OK } else { 0 };
+    inode.check_access(kernel.credentials(), read_access | write_access)?;
     if writes {
         store_bytes(kernel, &inode)?;
     }
@@ -120,7 +121,7 @@ fn open_path(
     open_inode(kernel, inode, flags)
 }
 
-/// `O_TMPFILE`. The simulator knows no file without a name.
+/// Implements `O_TMPFILE`. It isn't supported on the disk, because the simulator can't store a file without a name.
 fn open_unnamed(
     kernel: &mut Kernel,
     directory: &Rc<Inode>,

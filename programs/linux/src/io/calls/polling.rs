@@ -1,4 +1,4 @@
-//! `poll` and `select`.
+//! Implements `poll`, `select` and their variants, which wait until one of several descriptors is ready.
 
 use crate::io::description::limit_wait;
 use crate::io::descriptors::description;
@@ -23,12 +23,13 @@ struct Entry {
 /// The events that make a descriptor ready in each of the three sets of `select`.
 const SETS: [Events; 3] = [READABLE | HUNG_UP | FAILED, WRITABLE | FAILED, libc::EPOLLPRI as Events];
 
-/// The nanoseconds that are left of a timeout.
+/// How many nanoseconds remain of the current call's timeout.
 fn time_left(kernel: &Kernel, timeout: u64) -> u64 {
     (kernel.attempt().began + timeout).saturating_sub(kernel.clock.now())
 }
 
-/// Returns if a descriptor is ready or the time is over. Otherwise it waits for these descriptors.
+/// Returns the number of `ready` descriptors, or 0 after the timeout. Otherwise it waits for a change in the
+/// descriptors `numbers`.
 fn await_any(
     kernel: &mut Kernel,
     ready: usize,
@@ -112,7 +113,7 @@ pub(crate) fn select(
     urgent: Address,
     time: Address,
 ) -> Outcome {
-    // Only here, the microseconds may be more than a second.
+    // Unlike other calls, `select` accepts a million microseconds or more.
     let normal = |it: Timeval| Timeval {
         seconds: it.seconds.saturating_add(it.microseconds / 1_000_000),
         microseconds: it.microseconds % 1_000_000,
@@ -144,10 +145,13 @@ pub(crate) fn pselect(
 
 fn select_sets(kernel: &mut Kernel, limit: i32, addresses: [Address; 3], timeout: Option<u64>) -> Outcome {
     require(0 <= limit, Errno::INVAL)?;
-    // Programs pass a limit beyond their sets, and rely on Linux to look only at the numbers that it has room for.
-    let limit =
-        (limit as usize).min(crate::io::descriptors::table(kernel).slots.len().next_multiple_of(64).max(64));
-    let (mut watched, mut results, mut ready) = (Vec::new(), Vec::new(), 0);
+    // Programs pass a limit beyond the size of their sets, and rely on Linux to stop at the end of its descriptor
+    // table.
+    let table_size = crate::io::descriptors::table(kernel).slots.len().next_multiple_of(64).max(64);
+    let limit = (limit as usize).min(table_size);
+    let mut watched = Vec::new();
+    let mut results = Vec::new();
+    let mut ready = 0;
     for (address, events) in addresses.into_iter().zip(SETS).filter(|(address, _)| *address != 0) {
         let wanted = kernel.memory.read_array::<u64>(address, limit.div_ceil(64))?;
         let mut found = vec![0_u64; wanted.len()];

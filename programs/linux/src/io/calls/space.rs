@@ -1,4 +1,4 @@
-//! The calls that change the size and the space of a file, and those that make it durable.
+//! Implements the system calls that resize a file, allocate its space, or sync it to the disk.
 
 use super::arguments::inode_at;
 use crate::io::descriptors::description;
@@ -46,12 +46,11 @@ pub(crate) fn fallocate(kernel: &mut Kernel, fd: i32, mode: i32, offset: i64, le
     if mode == libc::FALLOC_FL_COLLAPSE_RANGE || mode == libc::FALLOC_FL_INSERT_RANGE {
         return Err(kernel.lacks("moving the blocks of a file", Errno::OPNOTSUPP));
     }
-    require(
-        mode == HOLE || mode & !(libc::FALLOC_FL_KEEP_SIZE | libc::FALLOC_FL_ZERO_RANGE) == 0,
-        Errno::OPNOTSUPP,
-    )?;
+    let only_allocates_or_zeroes = mode & !(libc::FALLOC_FL_KEEP_SIZE | libc::FALLOC_FL_ZERO_RANGE) == 0;
+    require(mode == HOLE || only_allocates_or_zeroes, Errno::OPNOTSUPP)?;
     require(description.is_writable(), Errno::BADF)?;
-    let (inode, bytes) = (&description.inode, offset as u64..offset as u64 + length as u64);
+    let inode = &description.inode;
+    let bytes = offset as u64..offset as u64 + length as u64;
     require(inode.kind() != libc::S_IFIFO, Errno::SPIPE)?;
     require(inode.content().is_ok(), Errno::NODEV)?;
     require(bytes.end <= SIZE_MAX, Errno::FBIG)?;
@@ -69,7 +68,7 @@ pub(crate) fn fallocate(kernel: &mut Kernel, fd: i32, mode: i32, offset: i64, le
     }
 }
 
-/// Begins the syncs that `scopes` returns, or goes on with those of an earlier attempt.
+/// Begins the syncs that `scopes` returns, or resumes the ones that an earlier attempt of this call began.
 fn sync_scopes<S: IntoIterator<Item = Request>>(
     kernel: &mut Kernel,
     scopes: impl FnOnce(&mut Kernel) -> Result<S>,
@@ -94,7 +93,7 @@ pub(crate) fn fsync(kernel: &mut Kernel, fd: i32) -> Outcome {
     sync_file(kernel, fd, |_, file| Scope::File(file))
 }
 
-/// The data of a directory is its names.
+/// For a directory, this is a full sync, because its entries are its data.
 pub(crate) fn fdatasync(kernel: &mut Kernel, fd: i32) -> Outcome {
     sync_file(kernel, fd, |inode, file| {
         if inode.is_directory() { Scope::File(file) } else { Scope::Data { file, offset: 0, length: 0 } }
@@ -132,7 +131,9 @@ pub(crate) fn msync(kernel: &mut Kernel, address: Address, length: u64, flags: i
 
 /// This call doesn't flush the disk's cache, so it makes nothing durable.
 pub(crate) fn sync_file_range(kernel: &mut Kernel, fd: i32, offset: i64, length: i64, flags: i32) -> Outcome {
-    only_flags(flags, 7)?;
+    const KNOWN: u32 =
+        libc::SYNC_FILE_RANGE_WAIT_BEFORE | libc::SYNC_FILE_RANGE_WRITE | libc::SYNC_FILE_RANGE_WAIT_AFTER;
+    only_flags(flags, KNOWN as i32)?;
     advise(kernel, fd, 0 <= offset && 0 <= length)
 }
 
@@ -146,7 +147,7 @@ pub(crate) fn readahead(kernel: &mut Kernel, fd: i32) -> Outcome {
     require(description.inode.kind() == libc::S_IFREG, Errno::INVAL).map(|()| 0)
 }
 
-/// Checks a hint about the cache, which has no effect.
+/// Validates a cache hint, which has no other effect.
 fn advise(kernel: &mut Kernel, fd: i32, is_valid: bool) -> Outcome {
     require(description(kernel, fd)?.inode.kind() != libc::S_IFIFO, Errno::SPIPE)?;
     require(is_valid, Errno::INVAL).map(|()| 0)

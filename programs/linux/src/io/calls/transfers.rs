@@ -1,4 +1,4 @@
-//! The calls that read, write and seek.
+//! Implements the system calls that read, write, copy and seek, including `getdents64` for directories.
 
 use crate::io::blocking::{Transfer, WaitLimit};
 use crate::io::buffers::Buffers;
@@ -20,7 +20,7 @@ use crate::process::failures::LastWrites;
 use bytemuck::bytes_of;
 use std::rc::Rc;
 
-/// One of the ten calls that read or write.
+/// The parameters in which the ten variants of `read` and `write` differ.
 struct Request {
     side: Side,
     position: Option<i64>,
@@ -91,12 +91,13 @@ pub(crate) fn pwritev2(
     request.perform(kernel, fd, |kernel| Buffers::vector(kernel, parts, count))
 }
 
-/// A character device accepts a position, and ignores it.
+/// Whether reads and writes may specify a position. A character device accepts one and ignores it.
 fn has_positions(description: &Description) -> bool {
     description.endpoint.is_none()
         || description.endpoint_as::<OpenDevice>().is_some() && description.inode.kind() != libc::S_IFIFO
 }
 
+/// Reads from or writes to an endpoint, such as a pipe or a socket.
 fn transfer(
     kernel: &mut Kernel,
     description: &Description,
@@ -141,6 +142,7 @@ impl Request {
             } else {
                 regular::read(kernel, description, buffers, position)
             }?;
+            // Remember the end of the output, so that a failure report can quote it.
             if writes
                 && [libc::STDOUT_FILENO, libc::STDERR_FILENO].contains(&fd)
                 && kernel.reports_failures()
@@ -156,6 +158,7 @@ impl Request {
         })
     }
 
+    /// The `open` flags that correspond to the request's `RWF_` flags.
     fn open_flags(&self) -> i32 {
         let pairs = [
             (libc::RWF_DSYNC, libc::O_DSYNC),
@@ -186,9 +189,10 @@ impl Cursor {
         kernel.memory.write_optional(self.address, &(self.offset + count))
     }
 
-    /// Up to `most` bytes from here on.
+    /// Buffers that read up to `most` bytes, starting at the cursor.
     fn buffers(&self, kernel: &mut Kernel, most: usize) -> Result<Buffers> {
-        let (description, start) = (Rc::clone(&self.description), self.offset);
+        let description = Rc::clone(&self.description);
+        let start = self.offset;
         let length = match description.inode.body {
             Body::File(_) | Body::Input(_) => {
                 description.inode.size().saturating_sub(start).min(most as u64) as usize
@@ -236,15 +240,16 @@ pub(crate) fn copy_file_range(
     if let Some(outcome) = syncs::resume(kernel) {
         return outcome;
     }
-    let (source, target) = (description(kernel, from)?, description(kernel, to)?);
+    let source = description(kernel, from)?;
+    let target = description(kernel, to)?;
     only_flags(flags, 0)?;
     require(!source.inode.is_directory() && !target.inode.is_directory(), Errno::ISDIR)?;
     require(source.endpoint.is_none() && target.endpoint.is_none(), Errno::INVAL)?;
     require(source.is_readable() && target.is_writable() && !target.has_flag(libc::O_APPEND), Errno::BADF)?;
     require(Rc::ptr_eq(&source.inode.volume, &target.inode.volume), Errno::XDEV)?;
     let is_one_file = Rc::ptr_eq(&source.inode, &target.inode);
-    let (source, target) =
-        (Cursor::new(kernel, source, from_offset)?, Cursor::new(kernel, target, to_offset)?);
+    let source = Cursor::new(kernel, source, from_offset)?;
+    let target = Cursor::new(kernel, target, to_offset)?;
     let buffers = &mut source.buffers(kernel, count)?;
     require(!is_one_file || buffers.left() as u64 <= source.offset.abs_diff(target.offset), Errno::INVAL)?;
     regular::write(kernel, &target.description, buffers, Some(target.offset), 0, |kernel, count| {
@@ -260,13 +265,15 @@ pub(crate) fn lseek(kernel: &mut Kernel, fd: i32, offset: i64, whence: i32) -> O
         require(![libc::S_IFIFO, libc::S_IFSOCK].contains(&description.inode.kind()), Errno::SPIPE)?;
         return Ok(0);
     }
-    let (inode, size) = (&description.inode, description.inode.size());
+    let inode = &description.inode;
+    let size = inode.size();
     let position = match whence {
         libc::SEEK_SET => 0_u64.checked_add_signed(offset),
         libc::SEEK_CUR => description.offset.get().checked_add_signed(offset),
         libc::SEEK_END => size.checked_add_signed(offset),
         _ => {
-            let (offset, wants_hole) = (offset as u64, whence == libc::SEEK_HOLE);
+            let offset = offset as u64;
+            let wants_hole = whence == libc::SEEK_HOLE;
             require(offset < size, Errno::NXIO)?;
             match inode.content() {
                 Ok(content) => Some(content.borrow().seek(offset, wants_hole).ok_or(Errno::NXIO)?),
@@ -278,7 +285,7 @@ pub(crate) fn lseek(kernel: &mut Kernel, fd: i32, offset: i64, whence: i32) -> O
     Ok(description.offset.get())
 }
 
-/// A listing shows the directory as it was at its first entry.
+/// Lists a directory from a snapshot that is taken when its first entry is read.
 pub(crate) fn getdents64(kernel: &mut Kernel, fd: i32, buffer: Address, room: u32) -> Outcome {
     let description = description(kernel, fd)?;
     let inode = &description.inode;
@@ -303,15 +310,11 @@ pub(crate) fn getdents64(kernel: &mut Kernel, fd: i32, buffer: Address, room: u3
             break;
         }
         position += 1;
-        bytes.extend(
-            [
-                bytes_of(&[entry.number, position]),
-                bytes_of(&(length as u16)),
-                &[(entry.kind >> 12) as u8],
-                &entry.name,
-            ]
-            .concat(),
-        );
+        // The fields of a `linux_dirent64`.
+        bytes.extend(bytes_of(&[entry.number, position]));
+        bytes.extend(bytes_of(&(length as u16)));
+        bytes.push((entry.kind >> 12) as u8);
+        bytes.extend(&entry.name);
         bytes.resize(end, 0);
     }
     kernel.memory.write_bytes(buffer, &bytes)?;

@@ -1,4 +1,5 @@
-//! The devices of `/dev`, the log, `/proc/seaworthy`, and what takes the messages of SDKs.
+//! Implements the open devices: the ones in `/dev`, the host's log, `/proc/seaworthy`, and the files that receive SDK
+//! messages.
 
 use crate::io::buffers::Buffers;
 use crate::io::description::Endpoint;
@@ -16,9 +17,9 @@ pub(in crate::io) struct OpenDevice {
     device: Device,
     /// The id of its inode.
     id: u64,
-    /// The beginning of the next statement.
+    /// The unfinished line of a statement or SDK message.
     open_line: RefCell<Vec<u8>>,
-    /// Programs add their output to epoll, if it looks like a pipe.
+    /// Only the log has a queue, because programs add their output to epoll if it looks like a pipe.
     queue: Option<WaitQueue>,
 }
 
@@ -89,7 +90,7 @@ impl Endpoint for OpenDevice {
     }
 }
 
-/// The system call of the SDKs' library.
+/// The special system call through which the SDKs' library sends a message.
 pub(crate) fn sdk_message(kernel: &mut Kernel, message: Address, length: usize) -> Outcome {
     check_length(length)?;
     let bytes = kernel.memory.read_bytes(message, length)?;

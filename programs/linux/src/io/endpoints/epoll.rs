@@ -1,4 +1,5 @@
-//! An epoll instance. As in Linux, a change puts a watch on a list, and a wait examines only that list.
+//! Implements epoll. As in Linux, a change in readiness puts a watch on a ready list, and a wait examines only that
+//! list.
 
 use crate::io::description::{Description, Endpoint, limit_wait};
 use crate::io::descriptors::{description, install, with_description};
@@ -63,7 +64,8 @@ pub(crate) fn epoll_ctl(
 ) -> Outcome {
     let event: Event =
         if operation == libc::EPOLL_CTL_DEL { Event::zeroed() } else { kernel.memory.read(event)? };
-    let (instance, target) = (description(kernel, instance)?, description(kernel, fd)?);
+    let instance = description(kernel, instance)?;
+    let target = description(kernel, fd)?;
     let endpoint = target.endpoint.as_ref().ok_or(Errno::PERM)?;
     let queue = endpoint.queue().ok_or(Errno::PERM)?;
     let epoll = instance.endpoint_as::<Epoll>().filter(|_| instance.id != target.id).ok_or(Errno::INVAL)?;
@@ -76,7 +78,7 @@ pub(crate) fn epoll_ctl(
             epoll.forget_closed(fd);
             if endpoint.changes_silently() {
                 epoll.silent.borrow_mut().insert(key);
-                // Threads that wait already need its causes too.
+                // Wake the threads that are already waiting, so that they wait on this endpoint too.
                 epoll.ready.queue.wake(kernel, READABLE);
             }
             let watch = Watch {
@@ -146,7 +148,8 @@ fn wait(kernel: &mut Kernel, fd: i32, events: Address, room: i32, timeout: Optio
         let count = epoll.report(kernel, events, room as u64)?;
         let deadline = timeout.map(|timeout| kernel.attempt().began + timeout);
         if count == 0 && description.has_withheld(kernel) {
-            // As after SIGCONT on Linux. So an event loop can run its overdue timers before it reads.
+            // Fail with `EINTR`, as Linux does after SIGCONT, so that an event loop runs its overdue timers before it
+            // reads.
             let is_overdue = deadline.is_some_and(|deadline| deadline < kernel.io.withheld.since);
             return Err(if is_overdue && timeout != Some(0) {
                 Errno::INTR.into()
@@ -201,7 +204,7 @@ impl Epoll {
         }
     }
 
-    /// What a watch has to report.
+    /// The event that a watch has to report, if any.
     fn event(&self, kernel: &mut Kernel, trigger: &Trigger) -> Option<Event> {
         let (description, data) = self.watched(&trigger.key)?;
         let events = description.readiness(kernel) & trigger.interest.get();

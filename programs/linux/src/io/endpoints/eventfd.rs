@@ -1,4 +1,4 @@
-//! A counter with a descriptor.
+//! Implements `eventfd`, a counter that programs read and write through a descriptor.
 
 use crate::io::buffers::Buffers;
 use crate::io::description::{Description, Endpoint};

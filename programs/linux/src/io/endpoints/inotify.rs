@@ -1,4 +1,4 @@
-//! A descriptor from which a program reads the changes of files.
+//! Implements `inotify`, a descriptor from which a program reads notifications about changed files.
 
 use crate::io::buffers::Buffers;
 use crate::io::description::{Description, Endpoint};
@@ -37,7 +37,8 @@ pub(crate) fn inotify_init1(kernel: &mut Kernel, flags: i32) -> Outcome {
 pub(crate) fn inotify_add_watch(kernel: &mut Kernel, fd: i32, path: Address, mask: u32) -> Outcome {
     require(mask != 0, Errno::INVAL)?;
     let inotify = description(kernel, fd)?.endpoint_as::<Inotify>().ok_or(Errno::INVAL)?;
-    let (path, start) = (kernel.memory.read_path(path)?, Rc::clone(&table(kernel).directory));
+    let path = kernel.memory.read_path(path)?;
+    let start = Rc::clone(&table(kernel).directory);
     let inode = find(kernel, start, &path, mask & libc::IN_DONT_FOLLOW == 0)?;
     require(mask & libc::IN_ONLYDIR == 0 || inode.is_directory(), Errno::NOTDIR)?;
     inode.check_access(kernel.credentials(), libc::R_OK)?;
@@ -64,14 +65,13 @@ impl Inotify {
         Rc::ptr_eq(&watch.notices, &self.notices)
     }
 
-    /// Removes the watch with this number, or all.
+    /// Removes the watch with this number, or all of this instance's watches if it is `None`.
     fn remove_watches(&self, kernel: &mut Kernel, number: Option<i32>) -> Vec<Watch> {
         let mut removed = Vec::new();
         kernel.io.watches.by_file.retain(|_, watches| {
-            removed.extend(
-                watches
-                    .extract_if(.., |watch| self.owns(watch) && number.is_none_or(|it| it == watch.number)),
-            );
+            let is_wanted =
+                |watch: &mut Watch| self.owns(watch) && number.is_none_or(|number| number == watch.number);
+            removed.extend(watches.extract_if(.., is_wanted));
             !watches.is_empty()
         });
         removed

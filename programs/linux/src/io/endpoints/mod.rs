@@ -1,4 +1,4 @@
-//! Open files without positions, other than sockets, and the calls that make them.
+//! The open files that can't seek, other than sockets, and the system calls that create them.
 
 pub(crate) mod devices;
 pub(super) mod pipe_end;

@@ -1,4 +1,4 @@
-//! One end of a pipe.
+//! Implements an open end of an anonymous or named pipe. The buffer that both ends share is a [`Pipe`].
 
 use crate::io::buffers::Buffers;
 use crate::io::description::{Description, Endpoint, nameless_inode};
@@ -24,7 +24,7 @@ pub(in crate::io) fn pipe_inode(kernel: &mut Kernel, pipe: &Rc<Pipe>) -> Rc<Inod
 }
 
 impl PipeEnd {
-    /// `inode` is that of the pipe.
+    /// Opens one end of `pipe`, whose inode is `inode`. With `O_RDWR`, it counts as both ends.
     pub(in crate::io) fn open(
         kernel: &mut Kernel,
         inode: &Rc<Inode>,
@@ -32,13 +32,15 @@ impl PipeEnd {
         flags: i32,
     ) -> Rc<Description> {
         let access = flags & libc::O_ACCMODE;
-        let (reads, writes) = (access != libc::O_WRONLY, access != libc::O_RDONLY);
+        let reads = access != libc::O_WRONLY;
+        let writes = access != libc::O_RDONLY;
         let partners = if reads { &pipe.writers } else { &pipe.readers };
         let earlier_partners = partners.ever_opened.get() - u64::from(partners.open.get() > 0);
-        for (ends, _) in
-            [(&pipe.readers, reads), (&pipe.writers, writes)].into_iter().filter(|(_, opens)| *opens)
-        {
-            pipe.open_end(kernel, ends);
+        if reads {
+            pipe.open_end(kernel, &pipe.readers);
+        }
+        if writes {
+            pipe.open_end(kernel, &pipe.writers);
         }
         let end = Self { pipe: Rc::clone(pipe), reads, writes, earlier_partners };
         Description::new(kernel, Rc::clone(inode), Some(Rc::new(end)), flags)

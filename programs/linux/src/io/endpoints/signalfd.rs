@@ -1,4 +1,4 @@
-//! A descriptor from which a thread reads its pending signals.
+//! Implements `signalfd`, a descriptor from which a thread reads its pending signals.
 
 use crate::io::buffers::Buffers;
 use crate::io::description::{Description, Endpoint};
@@ -17,7 +17,7 @@ const RECORD_SIZE: usize = 128;
 
 struct Signals {
     wanted: Cell<u64>,
-    /// The pending signals that the queue has been told of.
+    /// The pending signals for which the queue has already been woken.
     announced: Cell<u64>,
     queue: WaitQueue,
 }
@@ -42,14 +42,16 @@ pub(crate) fn signalfd4(kernel: &mut Kernel, fd: i32, set: Address, size: usize,
     install(kernel, description, flags)
 }
 
+/// Encodes a `signalfd_siginfo`.
 fn record(information: &SignalInfo) -> [u32; RECORD_SIZE / 4] {
     let SignalInfo { signal, error, code, pid, user, value, .. } = *information;
     let mut record = [0; RECORD_SIZE / 4];
     record[..5].copy_from_slice(&[signal as u32, error as u32, code as u32, pid as u32, user]);
     if signal == libc::SIGCHLD {
+        // This is `ssi_status`.
         record[10] = value as u32;
     } else {
-        // As an `int`, and as a pointer.
+        // The value is stored twice, as `ssi_int` and as `ssi_ptr`.
         record[11..14].copy_from_slice(&[value as u32, value as u32, (value >> 32) as u32]);
     }
     record

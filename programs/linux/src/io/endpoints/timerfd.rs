@@ -1,4 +1,4 @@
-//! A timer with a descriptor.
+//! Implements `timerfd`, a timer whose expirations a program reads from a descriptor.
 
 use crate::io::buffers::Buffers;
 use crate::io::description::{Description, Endpoint, limit_wait};
@@ -17,7 +17,7 @@ struct Timer {
     setting: Cell<Option<Setting>>,
     /// The expirations that have not been read.
     expirations: Cell<u64>,
-    /// With `TFD_TIMER_CANCEL_ON_SET`, the last [`wall_offset`] that it has seen.
+    /// The last [`wall_offset`] that the timer saw, if it has `TFD_TIMER_CANCEL_ON_SET`.
     watched_offset: Cell<Option<u64>>,
     is_canceled: Cell<bool>,
     queue: WaitQueue,
@@ -25,9 +25,10 @@ struct Timer {
 
 #[derive(Clone, Copy)]
 struct Setting {
-    /// A relative time follows the monotonic clock, whatever the clock of the timer is.
+    /// The clock that `expiry` refers to. A relative time uses the monotonic clock, regardless of the timer's own
+    /// clock.
     clock: i32,
-    /// The next one, on that clock.
+    /// The time of the next expiry.
     expiry: u64,
     interval: u64,
 }
@@ -58,7 +59,8 @@ pub(crate) fn timerfd_settime(
     old: Address,
 ) -> Outcome {
     let [interval, value] = kernel.memory.read::<[Timespec; 2]>(new)?;
-    let (interval, value) = (interval.nanoseconds()?, value.nanoseconds()?);
+    let interval = interval.nanoseconds()?;
+    let value = value.nanoseconds()?;
     only_flags(flags, libc::TFD_TIMER_ABSTIME | libc::TFD_TIMER_CANCEL_ON_SET)?;
     let timer = timer(kernel, fd)?;
     let before = timer.remaining(kernel)?;
@@ -73,7 +75,7 @@ pub(crate) fn timerfd_settime(
     timer.is_canceled.set(false);
     let watches_clock = flags & libc::TFD_TIMER_CANCEL_ON_SET != 0 && setting.clock == libc::CLOCK_REALTIME;
     timer.watched_offset.set(watches_clock.then(|| wall_offset(kernel)));
-    // Those that wait for it need the new deadline.
+    // Wake the waiting threads, so that they pick up the new deadline.
     timer.queue.wake(kernel, READABLE);
     kernel.memory.write_optional(old, &before)?;
     Ok(0)

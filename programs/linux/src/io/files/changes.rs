@@ -1,4 +1,5 @@
-//! Changes of names and contents. Each checks what Linux checks, and is reported to the simulator if that knows the file.
+//! Creates, links, removes, renames, writes and resizes files. Each change performs Linux's checks, and is reported to
+//! the simulator if the simulator stores the file.
 
 use super::content::{BLOCK, Content};
 use super::inode::{Body, Inode, Times};
@@ -18,10 +19,10 @@ use std::rc::Rc;
 
 pub(in crate::io) use super::reports::PART_SIZE;
 
-/// The largest file of ext4.
+/// The maximum file size of ext4.
 pub(in crate::io) const SIZE_MAX: u64 = (16 << 40) - BLOCK;
 
-/// The free blocks, for a call whose result shows whether there are any.
+/// The number of free blocks, for a call whose result reveals whether there are any. A full volume is recorded.
 pub(in crate::io) fn shown_free_blocks(inode: &Inode) -> u64 {
     let free = free_blocks(inode);
     inode.volume.has_lacked_space.update(|has_lacked| has_lacked || free == 0);
@@ -52,11 +53,11 @@ fn check_new_name(kernel: &Kernel, place: &Place, is_directory: bool) -> Result<
     check_directory(kernel, place)
 }
 
-/// A file that has no name yet.
+/// Creates a file that has no name yet.
 pub(in crate::io) fn new_inode(kernel: &mut Kernel, volume: &Rc<Volume>, mode: u32, body: Body) -> Rc<Inode> {
-    let freed = volume.take_freed_number().inspect(|_| kernel.meet(HostFault::ReusedInodes));
+    let freed = volume.take_freed_number().inspect(|_| kernel.note_fault_effect(HostFault::ReusedInodes));
     let number = volume.take_number();
-    // Only the numbers of the simulator are the same on all hosts.
+    // On a shared volume, programs see the simulator's numbers, because only those are the same on all hosts.
     let shown_number =
         if volume.is_shared.get() { number } else { freed.unwrap_or_else(|| volume.take_shown_number()) };
     let inode = Rc::new(Inode { shown_number, ..Inode::new(volume, number, mode, body) });
@@ -77,7 +78,7 @@ pub(in crate::io) fn create(kernel: &mut Kernel, place: &Place, mode: u32, body:
     Ok(inode)
 }
 
-/// Comes before each change of a name.
+/// Copies the affected files from their layer to the disk. It must be called before any change to a name.
 fn prepare_change(kernel: &mut Kernel, place: &Place) -> Result<()> {
     kernel.io.linker_names.note_change(&place.directory, &place.name);
     store(kernel, &place.directory)?;
@@ -96,7 +97,7 @@ pub(in crate::io) fn add_preexisting(
     inode.volume.as_preexisting(|| report_name(kernel, directory, name, inode, || inode.number))
 }
 
-/// `number` is for a file that the simulator does not know yet.
+/// Links an inode into a directory. `number` is called if the simulator doesn't know the file yet.
 fn add_name(
     kernel: &mut Kernel,
     place: &Place,
@@ -123,20 +124,20 @@ pub(in crate::io) fn link(kernel: &mut Kernel, inode: &Rc<Inode>, place: &Place)
     add_name(kernel, place, inode, || inode.volume.take_number())
 }
 
-/// Checks that a file may lose this name. What the host has put over a writable root may not.
-fn check_taking(kernel: &Kernel, place: &Place, inode: &Inode) -> Result<()> {
+/// Checks that a file may lose this name. Files that the host itself placed over a writable root may not.
+fn check_unlink(kernel: &Kernel, place: &Place, inode: &Inode) -> Result<()> {
     check_directory(kernel, place)?;
-    place.directory.check_taking(kernel.credentials(), inode)?;
+    place.directory.check_unlink(kernel.credentials(), inode)?;
     let is_known = |inode: &Inode| inode.stored.get().is_some() || inode.origin.is_some();
     let is_cover = inode.volume.kind == VolumeKind::Disk && is_known(&place.directory) && !is_known(inode);
     require(!is_cover && inode.mount() == place.directory.mount(), Errno::BUSY)
 }
 
-/// Checks that a name may go, if it must be that of a directory or must not.
+/// Checks that a name may be removed. `wants_directory` says whether it must be a directory, or must not be one.
 fn check_removal(kernel: &mut Kernel, place: &Place, inode: &Rc<Inode>, wants_directory: bool) -> Result<()> {
-    let is_of_real_tmp = super::real_tmp::entry_with(inode).is_some();
-    if !is_of_real_tmp {
-        check_taking(kernel, place, inode)?;
+    let is_in_real_tmp = super::real_tmp::entry_with(inode).is_some();
+    if !is_in_real_tmp {
+        check_unlink(kernel, place, inode)?;
     }
     match &inode.body {
         Body::Directory(_) if !wants_directory => Err(Errno::ISDIR.into()),
@@ -144,7 +145,7 @@ fn check_removal(kernel: &mut Kernel, place: &Place, inode: &Rc<Inode>, wants_di
             require(list(kernel, inode)?.len() == 2, Errno::NOTEMPTY)
         }
         Body::Directory(directory) => {
-            require(directory.source.is_none() || is_of_real_tmp, Errno::BUSY)?;
+            require(directory.source.is_none() || is_in_real_tmp, Errno::BUSY)?;
             require(directory.entries.borrow().is_empty(), Errno::NOTEMPTY)
         }
         _ => require(!wants_directory, Errno::NOTDIR),
@@ -159,7 +160,7 @@ fn note_lost_name(kernel: &mut Kernel, inode: &Rc<Inode>) {
     }
 }
 
-/// A file has lost its last name.
+/// Frees the inode number or the stored bytes of a file that has lost its last name.
 fn release(kernel: &mut Kernel, inode: &Rc<Inode>) {
     let volume = &inode.volume;
     if volume.kind == VolumeKind::Disk {
@@ -209,7 +210,7 @@ pub(in crate::io) fn rename(kernel: &mut Kernel, from: &Place, to: &Place, may_r
     check_directory(kernel, from)?;
     check_directory(kernel, to)?;
     require(super::real_tmp::entry_with(&inode).is_none(), Errno::XDEV)?;
-    check_taking(kernel, from, &inode)?;
+    check_unlink(kernel, from, &inode)?;
     if let Some(replaced) = &to.inode {
         if Rc::ptr_eq(replaced, &inode) {
             return Ok(());
@@ -222,7 +223,8 @@ pub(in crate::io) fn rename(kernel: &mut Kernel, from: &Place, to: &Place, may_r
     from.directory.touch(kernel);
     to.directory.touch(kernel);
     if let (Some(directory), Some(to_directory)) = (from.directory.stored.get(), to.directory.stored.get()) {
-        let (name, to_name) = (inode.volume.stored_name(&from.name)?, inode.volume.stored_name(&to.name)?);
+        let name = inode.volume.stored_name(&from.name)?;
+        let to_name = inode.volume.stored_name(&to.name)?;
         inode.volume.report(kernel, Call::Rename { directory, name, to_directory, to_name });
     }
     from.directory.detach(&from.name);
@@ -240,7 +242,8 @@ pub(super) fn check_data_limit(kernel: &Kernel, inode: &Inode) -> Result<()> {
     if inode.volume.usage.data_bytes.get() <= kernel.io.max_data {
         return Ok(());
     }
-    let (path, limit) = (String::from_utf8_lossy(&inode.path()).into_owned(), kernel.io.max_data >> 20);
+    let path = String::from_utf8_lossy(&inode.path()).into_owned();
+    let limit = kernel.io.max_data >> 20;
     Err(unsupported(format!(
         "with {path}, the files of the host have more than {limit} MiB of data; SEAWORTHY_MAX_DATA_MIB raises this limit"
     )))
@@ -251,7 +254,8 @@ pub(in crate::io) fn write(kernel: &mut Kernel, inode: &Inode, offset: u64, data
     require(offset < SIZE_MAX, Errno::FBIG)?;
     let mut content = inode.content()?.borrow_mut();
     let wanted = offset..SIZE_MAX.min(offset + data.len() as u64);
-    let (whole_length, data) = (data.len(), &data[..fitting_length(inode, &content, &wanted) as usize]);
+    let whole_length = data.len();
+    let data = &data[..fitting_length(inode, &content, &wanted) as usize];
     require(!data.is_empty(), Errno::NOSPC)?;
     let mut known_size = content.size();
     let changed = content.write(offset, data)?;
@@ -260,14 +264,12 @@ pub(in crate::io) fn write(kernel: &mut Kernel, inode: &Inode, offset: u64, data
     if let Some(file) = inode.stored.get() {
         for part in changed {
             known_size = known_size.max(offset + part.end as u64);
-            // The rest has no room, or is blocks of zeros, which stay holes.
+            // The rest of the write didn't fit, or consists of zero blocks, which stay holes.
             if part.len() < whole_length && inode.on_disk().is_some() {
                 kernel.output.call(&Call::PartOfWrite { length: whole_length as u64 });
             }
-            inode.volume.report(
-                kernel,
-                Call::Write { file, offset: offset + part.start as u64, data: data[part].to_vec() },
-            );
+            let start = offset + part.start as u64;
+            inode.volume.report(kernel, Call::Write { file, offset: start, data: data[part].to_vec() });
         }
         if known_size < content.size() {
             inode.volume.report(kernel, Call::Resize { file, size: content.size() });
@@ -290,7 +292,7 @@ pub(in crate::io) fn resize(kernel: &mut Kernel, inode: &Inode, size: u64) -> Re
     Ok(())
 }
 
-/// Gives these bytes their space, without changing the size.
+/// Reserves space for these bytes, without changing the file's size.
 pub(in crate::io) fn allocate(inode: &Inode, bytes: &Range<u64>) -> Result<()> {
     let mut content = inode.content()?.borrow_mut();
     require(fitting_length(inode, &content, bytes) == bytes.end - bytes.start, Errno::NOSPC)?;

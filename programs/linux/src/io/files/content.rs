@@ -1,5 +1,7 @@
-//! The bytes of a file that can be written. They are in a memfd, so a program can map them, and a kill leaves nothing behind.
-//! Those that the file had at the start stay in the store of the simulator, unless it is mapped.
+//! Stores the bytes of a writable file, and accounts for its disk space.
+//!
+//! The bytes are in a memfd, so that a program can map them and a kill leaves nothing behind. Bytes that the file
+//! already had when the host started stay in the simulator's store, unless the file is mapped.
 
 use crate::outcome::{Errno, Result, Stop, unsupported};
 use rangemap::{RangeMap, RangeSet};
@@ -13,26 +15,26 @@ use std::rc::Rc;
 pub(in crate::io) const BLOCK: u64 = 4096;
 const ZEROS: [u8; BLOCK as usize] = [0; BLOCK as usize];
 
-/// What the files of a volume take together.
+/// The total space that a volume's files use.
 #[derive(Default)]
 pub(in crate::io) struct Usage {
     pub(in crate::io) blocks: Cell<u64>,
-    /// Holes and blocks of zeros do not count.
+    /// The bytes of data, excluding holes and blocks of zeros.
     pub(in crate::io) data_bytes: Cell<u64>,
 }
 
 pub(in crate::io) struct Content {
     size: u64,
-    /// `None` while the file has only zeros and shared bytes. Otherwise it has the size of the file.
+    /// The memfd, which is as long as the file. It is `None` while the file contains only zeros and shared bytes.
     memory: Option<Rc<OwnedFd>>,
-    /// The bytes that are in the `store`, with what their position there adds to their offset.
+    /// The byte ranges that are in `store`, each with the difference between its position there and its file offset.
     shared: RangeMap<u64, u64>,
     store: Option<Rc<OwnedFd>>,
     /// The numbers of the blocks that take space.
     allocated: RangeSet<u64>,
     /// The allocated blocks that have been written to. `lseek` treats the others as holes.
     filled: RangeSet<u64>,
-    /// The numbers of the blocks to which something else than zeros has been written.
+    /// The numbers of the blocks to which something other than zeros has been written.
     written: RangeSet<u64>,
     /// Whether a mapping may have changed blocks that are not in `written`.
     is_mapped: bool,
@@ -41,7 +43,7 @@ pub(in crate::io) struct Content {
     share: (u64, u64),
 }
 
-/// The numbers of the blocks that have a part of these bytes.
+/// The numbers of the blocks that overlap these bytes.
 pub(in crate::io) fn blocks_of(bytes: &Range<u64>) -> Range<u64> {
     bytes.start / BLOCK..bytes.end.div_ceil(BLOCK)
 }
@@ -50,12 +52,12 @@ fn count(blocks: &RangeSet<u64>) -> u64 {
     blocks.iter().map(|range| range.end - range.start).sum()
 }
 
-/// An error of a memfd comes from the limits of the real machine, so the program must not see it.
+/// Ends the run after a memfd error. It comes from the real machine's limits, so the program must not see it.
 fn refused(error: Errno) -> Stop {
     unsupported(format!("the real machine has refused memory or a descriptor for a file ({error})"))
 }
 
-/// Reads up to `length` bytes, which the real file must have.
+/// Reads exactly `length` bytes from a real file, or returns `None` if it can't.
 pub(in crate::io) fn read_exactly(real: &OwnedFd, offset: u64, length: usize) -> Option<Vec<u8>> {
     let mut bytes = vec![0; length];
     read_into(real, offset, &mut bytes).map(|()| bytes)
@@ -73,15 +75,14 @@ fn read_into(real: &OwnedFd, offset: u64, bytes: &mut [u8]) -> Option<()> {
 
 impl Content {
     pub(in crate::io) fn new(usage: &Rc<Usage>) -> Self {
-        let (allocated, written) = (RangeSet::new(), RangeSet::new());
         Self {
             size: 0,
             memory: None,
             shared: RangeMap::new(),
             store: None,
-            allocated,
+            allocated: RangeSet::new(),
             filled: RangeSet::new(),
-            written,
+            written: RangeSet::new(),
             is_mapped: false,
             usage: Rc::clone(usage),
             share: (0, 0),
@@ -98,26 +99,30 @@ impl Content {
 
     pub(in crate::io) fn read(&self, offset: u64, most: usize) -> Result<Vec<u8>> {
         let length = self.size.saturating_sub(offset).min(most as u64) as usize;
-        let (wanted, mut bytes) = (offset..offset + length as u64, vec![0; length]);
+        let wanted = offset..offset + length as u64;
+        let mut bytes = vec![0; length];
         let own = self.shared.gaps(&wanted).map(|gap| (gap, &self.memory, 0));
         let shared =
             self.shared.overlapping(&wanted).map(|(part, shift)| (part.clone(), &self.store, *shift));
         for (part, source, shift) in own.chain(shared) {
             let Some(source) = source else { continue };
-            let (start, end) = (part.start.max(wanted.start), part.end.min(wanted.end));
+            let start = part.start.max(wanted.start);
+            let end = part.end.min(wanted.end);
             let target = &mut bytes[(start - offset) as usize..(end - offset) as usize];
             read_into(source, start.wrapping_add(shift), target).ok_or_else(|| refused(Errno::IO))?;
         }
         Ok(bytes)
     }
 
-    /// Returns the parts of `data` that may have changed a byte: all but whole blocks of zeros over zeros.
+    /// Writes `data`, and returns the parts that may have changed the file. Whole blocks of zeros written over zeros
+    /// are skipped.
     pub(in crate::io) fn write(&mut self, offset: u64, data: &[u8]) -> Result<Vec<Range<usize>>> {
         let end = offset + data.len() as u64;
         let mut changed: Vec<Range<usize>> = Vec::new();
         for block in blocks_of(&(offset..end)) {
-            let part = ((block * BLOCK).max(offset) - offset) as usize
-                ..(((block + 1) * BLOCK).min(end) - offset) as usize;
+            let part_start = (block * BLOCK).max(offset) - offset;
+            let part_end = ((block + 1) * BLOCK).min(end) - offset;
+            let part = part_start as usize..part_end as usize;
             if !self.is_mapped && data[part.clone()] == ZEROS && !self.written.contains(&block) {
                 continue;
             }
@@ -139,7 +144,8 @@ impl Content {
     }
 
     fn put(&mut self, offset: u64, data: &[u8]) -> Result<()> {
-        let (memory, mut done) = (self.memory()?, 0);
+        let memory = self.memory()?;
+        let mut done = 0;
         while done < data.len() {
             done += rustix::io::pwrite(&memory, &data[done..], offset + done as u64).map_err(refused)?;
         }
@@ -147,7 +153,7 @@ impl Content {
         Ok(())
     }
 
-    /// Takes bytes by reference. The file must be large enough for them.
+    /// Adds an extent of the simulator's store without copying it. The file must already be large enough.
     pub(super) fn add_shared(&mut self, store: &Rc<OwnedFd>, extent: &SharedExtent) {
         let bytes = extent.offset..extent.offset + extent.length;
         self.store = Some(Rc::clone(store));
@@ -176,7 +182,7 @@ impl Content {
         Ok(())
     }
 
-    /// How many of these bytes can be written with so many further blocks.
+    /// How many of these bytes can be written if only `free_blocks` more blocks are available.
     pub(in crate::io) fn fitting_length(&self, bytes: &Range<u64>, mut free_blocks: u64) -> u64 {
         for gap in self.allocated.gaps(&blocks_of(bytes)) {
             match free_blocks.checked_sub(gap.end - gap.start) {
@@ -207,7 +213,7 @@ impl Content {
         self.allocate(bytes);
     }
 
-    /// Turns bytes into zeros, and frees the blocks that they cover whole.
+    /// Turns bytes into zeros, and frees the blocks that they cover completely.
     pub(in crate::io) fn punch_hole(&mut self, bytes: &Range<u64>) -> Result<()> {
         if let Some(memory) = &self.memory {
             let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
@@ -224,12 +230,12 @@ impl Content {
         Ok(())
     }
 
-    /// The parts of these bytes that may be something else than zeros, as far as the file reaches.
+    /// The parts of these bytes that may be nonzero, up to the end of the file.
     pub(in crate::io) fn written_parts(&self, bytes: &Range<u64>) -> Vec<Range<u64>> {
         self.parts_in(&self.written, bytes)
     }
 
-    /// The parts of these bytes that are no holes, as far as the file reaches.
+    /// The parts of these bytes that aren't holes, up to the end of the file.
     pub(in crate::io) fn filled_parts(&self, bytes: &Range<u64>) -> Vec<Range<u64>> {
         self.parts_in(&self.filled, bytes)
     }
@@ -242,7 +248,7 @@ impl Content {
         parts.filter(|part| !part.is_empty()).collect()
     }
 
-    /// The first position from `offset` on that is in a hole, or that is not. The end of the file counts as a hole.
+    /// The next hole or the next data at or after `offset`. The end of the file counts as a hole.
     pub(in crate::io) fn seek(&self, offset: u64, wants_hole: bool) -> Option<u64> {
         let rest = blocks_of(&(offset..self.size));
         let block = match (self.is_mapped, wants_hole) {

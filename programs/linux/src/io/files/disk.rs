@@ -1,4 +1,5 @@
-//! The disk of a node: the files with which it starts, and those that an installation puts there.
+//! Loads a node's disk from the simulator when the host starts, and reports the files that `install` puts on a blank
+//! disk.
 
 use super::content::BLOCK;
 use super::inode::{Body, Directory, Inode, Times};
@@ -16,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::os::fd::OwnedFd;
 use std::rc::Rc;
 
-/// Returns its top directory.
+/// Loads the disk, and returns its top directory.
 pub(in crate::io) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<Rc<Inode>> {
     let top = Inode::top_of(&Volume::new(VolumeKind::Disk, DISK_DEVICE, host.disk_size));
     top.volume.next_number.set(host.next_file);
@@ -30,28 +31,28 @@ pub(in crate::io) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<Rc<In
     Ok(top)
 }
 
-/// Fills the volume whose top directory this is. A file without attributes seems to have been written at this start.
+/// Loads `files` into the volume of `top`. A file without stored attributes appears to have been written at this start.
 pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[StoredFile]) -> Result<()> {
-    let (volume, first) = (&top.volume, top.stored.get().expect("the simulator knows the top directory"));
+    let volume = &top.volume;
+    let first = top.stored.get().expect("the simulator knows the top directory");
     let shown_number =
         |stored: &StoredFile| stored.attributes.map_or(stored.file, |attributes| attributes.inode);
     volume.next_number.update(|next| files.iter().map(|stored| stored.file + 1).fold(next, u64::max));
-    volume
-        .next_shown_number
-        .set(files.iter().map(|stored| shown_number(stored) + 1).fold(volume.next_number.get(), u64::max));
-    // The simulator cannot tell a hole from space that was allocated. Only files that would not fit are taken for sparse.
+    let after_shown_numbers = files.iter().map(|stored| shown_number(stored) + 1);
+    volume.next_shown_number.set(after_shown_numbers.fold(volume.next_number.get(), u64::max));
+    // The simulator can't tell a hole from allocated space. Files count as sparse only if they wouldn't fit otherwise.
     let is_dense = files.iter().map(|file| file.size.div_ceil(BLOCK)).sum::<u64>() <= volume.total_blocks;
-    let (mut inodes, mut taken) = (BTreeMap::from([(first, Rc::clone(top))]), BTreeSet::new());
+    let mut inodes = BTreeMap::from([(first, Rc::clone(top))]);
+    let mut taken = BTreeSet::new();
     for stored in files.iter().filter(|stored| stored.file != first) {
         let mut inode = load_file(kernel, volume, stored)?;
         super::layers::reconnect(kernel, &mut inode, stored)?;
         if let Some(content) = inode.content().ok().filter(|_| is_dense) {
             content.borrow_mut().allocate(&(0..stored.size));
         }
-        // A power loss can bring a removed file back, and keep the one that has got its number.
-        inode.shown_number = Some(shown_number(stored))
-            .filter(|number| taken.insert(*number))
-            .unwrap_or_else(|| volume.take_shown_number());
+        // Two files can have the same number, if a power loss brought back a removed file whose number was reused.
+        let number = shown_number(stored);
+        inode.shown_number = if taken.insert(number) { number } else { volume.take_shown_number() };
         inodes.insert(stored.file, Rc::new(inode));
     }
     for stored in files {
@@ -67,7 +68,8 @@ pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[S
     Ok(())
 }
 
-/// Takes the times and the owner that a host has reported. A file of a shared volume without an owner belongs to the user of each node.
+/// Applies the times and owner that a host reported. On a shared volume, a file without an owner belongs to each node's
+/// own user.
 pub(super) fn set_attributes(kernel: &Kernel, inode: &Inode, attributes: &FileAttributes) {
     let [accessed, modified, changed, created] = attributes.times;
     inode.times.set(Times { accessed, modified, changed, created });
@@ -116,14 +118,14 @@ fn extent_store(kernel: &mut Kernel) -> Result<Rc<OwnedFd>> {
     Ok(Rc::clone(kernel.io.extent_store.insert(Rc::new(store.into()))))
 }
 
-/// From now on, the blank disk `top` is only in memory.
+/// Stops reporting changes to the blank disk `top`, which stays only in memory until [`finish_install`].
 pub(in crate::io) fn begin_install(top: &Inode) {
     if top.volume.held_calls.borrow().is_none() {
         top.stored.set(None);
     }
 }
 
-/// Gives the simulator all files at once, with numbers from `first_number` on.
+/// Reports all installed files to the simulator at once, numbering them from `first_number`.
 pub(in crate::io) fn finish_install(kernel: &mut Kernel, top: &Rc<Inode>, first_number: u64) -> Result<()> {
     if let Some(held) = top.volume.held_calls.take() {
         held.iter().chain([&Call::Install]).for_each(|call| kernel.output.call(call));
@@ -137,9 +139,11 @@ pub(in crate::io) fn finish_install(kernel: &mut Kernel, top: &Rc<Inode>, first_
     while let Some((directory, parent)) = directories.pop() {
         for (name, inode) in parent.directory()?.entries.borrow().iter() {
             report_name(kernel, directory, name, inode, || next.replace(next.get() + 1))?;
-            directories.extend(
-                inode.stored.get().filter(|_| inode.is_directory()).map(|file| (file, Rc::clone(inode))),
-            );
+            if let Some(file) = inode.stored.get()
+                && inode.is_directory()
+            {
+                directories.push((file, Rc::clone(inode)));
+            }
         }
     }
     kernel.output.call(&Call::Install);

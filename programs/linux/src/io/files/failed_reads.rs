@@ -1,8 +1,8 @@
-//! The fault `fail_read`: the disk cannot read one block of a file.
+//! Injects the `fail_read` fault, in which the disk can't read one block of a file.
 //!
-//! Linux may write a page back and evict it at any time, so any read of stored data can reach the disk. If that fails, the read returns
-//! the bytes before the block, and `EIO` only if there are none. A hole needs no disk. Linux does not remember the error, so a later
-//! read tries again, and here it succeeds.
+//! Linux may write a page back and evict it at any time, so any read of stored data can reach the disk. If the disk
+//! fails, the read returns the bytes before the bad block, and `EIO` only if there are none. Reading a hole never
+//! fails. Linux doesn't remember the error, so a later read tries again, and here it succeeds.
 
 use super::content::{BLOCK, blocks_of};
 use crate::io::description::Description;
@@ -15,7 +15,7 @@ use std::ops::Range;
 pub(in crate::io) enum FailingRead {
     /// Counts down to the read that chooses the block.
     Nth(u32),
-    /// The file is the simulator's number. The block stays bad until a read has failed with `EIO`.
+    /// A bad block in the file with this simulator number. It stays bad until a read has failed with `EIO`.
     Block { file: u64, start: u64 },
 }
 
@@ -26,7 +26,7 @@ pub(in crate::io) fn readable_length(
     offset: u64,
     wanted: usize,
 ) -> Result<usize> {
-    // The commands that check a node are not what is tested.
+    // Only the server is affected, because the commands that check a node aren't under test.
     let fault = kernel.io.failing_read.filter(|_| kernel.process().job == kernel.server_job);
     let (Some(fault), Some(file), Ok(content)) =
         (fault, description.inode.on_disk(), description.inode.content())
@@ -56,8 +56,8 @@ pub(in crate::io) fn readable_length(
     if is_short { Ok((start - offset) as usize) } else { Err(Errno::IO.into()) }
 }
 
-/// Returns the start of a block that has some of these bytes. In half of the cases it is the first one, or a large read would hardly
-/// ever fail outright.
+/// Picks a block that overlaps `parts`, and returns its start. Half of the time it picks the first one, because a large
+/// read would otherwise rarely fail outright.
 fn choose_block(kernel: &mut Kernel, parts: &[Range<u64>]) -> u64 {
     let blocks = Vec::from_iter(parts.iter().flat_map(blocks_of));
     let position = if kernel.random.below(2) == 0 { 0 } else { kernel.random.below(blocks.len() as u64) };

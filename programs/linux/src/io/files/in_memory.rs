@@ -1,5 +1,7 @@
-//! The files that count towards a `memory_limit`, because Linux has no disk to write them to: those of `/dev/shm` and of `tmpfs`
-//! mounts, memfds, segments of System V, and the shared mappings that have no file. A container has `/tmp` and `/run` on its disk.
+//! Measures the files that count towards a `memory_limit` because Linux has no disk to write them to.
+//!
+//! These are the files in `/dev/shm` and in `tmpfs` mounts, memfds, System V segments, and anonymous shared mappings. A
+//! container keeps `/tmp` and `/run` on its disk.
 
 use super::content::BLOCK;
 use super::inode::Inode;
@@ -14,9 +16,9 @@ const SECTOR: u64 = 512;
 #[derive(Default)]
 pub(crate) struct FilesInMemory {
     volumes: Vec<Rc<Volume>>,
-    /// A mapping can outlive its inode.
+    /// The real file and the inode of each mapped file. Both are tracked because a mapping can outlive its inode.
     mapped: Vec<(Weak<OwnedFd>, Weak<Inode>)>,
-    /// The result of the last [`measure`](Self::measure), with all growth of `written_bytes` since.
+    /// The result of the last [`measure`](Self::measure), plus all growth of `written_bytes` since then.
     most_bytes: u64,
     last_written_bytes: u64,
 }
@@ -45,7 +47,7 @@ impl FilesInMemory {
         self.mapped.push((real, inode));
     }
 
-    /// The files take at most this much, apart from the page faults since the last [`measure`](Self::measure).
+    /// A cheap upper bound on the files' size, which ignores page faults since the last [`measure`](Self::measure).
     pub(crate) fn most_bytes(&mut self) -> u64 {
         let written = self.written_bytes();
         self.most_bytes += written.saturating_sub(self.last_written_bytes);
@@ -53,7 +55,8 @@ impl FilesInMemory {
         self.most_bytes
     }
 
-    /// Only the real file knows which pages a mapping has touched. As on Linux, even a read gives it a page.
+    /// The files' exact size. It asks each real file which pages mappings have touched. As on Linux, even a read
+    /// allocates a page.
     pub(crate) fn measure(&mut self) -> u64 {
         self.last_written_bytes = self.written_bytes();
         self.most_bytes = self.last_written_bytes;
@@ -66,7 +69,7 @@ impl FilesInMemory {
         self.most_bytes
     }
 
-    /// What calls have written or allocated.
+    /// The bytes that system calls have written or allocated.
     fn written_bytes(&self) -> u64 {
         self.volumes.iter().map(|volume| volume.usage.blocks.get() * BLOCK).sum()
     }

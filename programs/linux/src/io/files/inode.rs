@@ -1,4 +1,5 @@
-//! A file of any kind.
+//! Defines the inode, which represents a file of any kind: a regular file, directory, link, pipe, device or generated
+//! file.
 
 use super::content::Content;
 use super::volume::{Volume, VolumeKind};
@@ -20,23 +21,24 @@ pub(in crate::io) type Name = Vec<u8>;
 
 pub(in crate::io) struct Inode {
     pub(in crate::io) volume: Rc<Volume>,
-    /// No other file of its volume has it during this start.
+    /// A number that is unique within the volume during this start.
     pub(in crate::io) number: u64,
     /// The number that programs see as `st_ino`.
     pub(in crate::io) shown_number: u64,
-    /// The number under which the simulator knows it. Without one, no change is reported.
+    /// The number under which the simulator stores the file. If it is `None`, changes aren't reported.
     pub(in crate::io) stored: Cell<Option<u64>>,
     /// The file's type and permissions.
     pub(in crate::io) mode: Cell<u32>,
     pub(in crate::io) owner: Cell<Owner>,
-    /// For a file that comes from a [layer](super::layers).
+    /// Where the file comes from, if it belongs to a [layer](super::layers).
     pub(in crate::io) origin: Option<Origin>,
-    /// For a writable root, and for what a mount of it shows.
+    /// The mount's access, if this is a writable root or the top of one of its mounts.
     pub(in crate::io) mounted: Cell<Option<MountAccess>>,
     /// How many names it has.
     pub(in crate::io) names: Cell<u64>,
     pub(in crate::io) times: Cell<Times>,
-    /// The name that it got last. The root has none; a pipe or a socket has one without a directory.
+    /// The directory and name that the file received most recently. The root has neither, and an anonymous pipe or
+    /// socket has only a name.
     pub(in crate::io) place: RefCell<(Option<Rc<Inode>>, Name)>,
     pub(in crate::io) body: Body,
 }
@@ -44,7 +46,8 @@ pub(in crate::io) struct Inode {
 pub(in crate::io) struct Origin {
     /// The name of the layer, and the path in it.
     pub(in crate::io) path: String,
-    /// The `st_ino` and the count of an image's hard links. As on overlayfs, a change parts a name from the others.
+    /// The `st_ino` and link count of a hard link in an image. As on overlayfs, changing the file separates this name
+    /// from the others.
     pub(in crate::io) linked: Cell<Option<(u64, u64)>>,
 }
 
@@ -54,7 +57,7 @@ pub(in crate::io) enum MountAccess {
     ReadOnly,
 }
 
-/// Nanoseconds since 1970.
+/// A file's timestamps, in nanoseconds since 1970.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::io) struct Times {
     pub(in crate::io) accessed: i64,
@@ -69,7 +72,7 @@ pub(in crate::io) enum Body {
     Text(Box<dyn Text>),
     Directory(Directory),
     Link(Vec<u8>),
-    /// A link of `/proc` that leads to a file whether or not that has a name.
+    /// A link in `/proc` that leads to a file even if that file has no name.
     Shortcut(Rc<Inode>),
     Pipe(Rc<Pipe>),
     Device(Device),
@@ -77,11 +80,11 @@ pub(in crate::io) enum Body {
     Other,
 }
 
-/// A file of the real machine.
+/// A file from the real machine.
 pub(in crate::io) struct Input {
     pub(in crate::io) path: PathBuf,
     pub(in crate::io) size: u64,
-    /// All descriptions and mappings share one real descriptor.
+    /// The real descriptor, which all descriptions and mappings share.
     pub(in crate::io) real: RefCell<Weak<OwnedFd>>,
     /// A copy that replaces the real file once a program can write to it.
     pub(in crate::io) copy: OnceCell<RefCell<Content>>,
@@ -97,7 +100,7 @@ pub(in crate::io) enum Device {
     Log,
     /// `/proc/seaworthy`, which takes assertions and marks.
     Statements,
-    /// A file that takes the messages of an SDK of Antithesis.
+    /// A file that receives Antithesis SDK messages.
     SdkMessages,
 }
 
@@ -107,11 +110,11 @@ pub(in crate::io) struct Directory {
     pub(in crate::io) source: Option<Box<dyn Source>>,
 }
 
-/// A file of `/proc` or `/sys`, whose text is made when it is read.
+/// A file in `/proc` or `/sys`, whose text is generated when it is read.
 pub(in crate::io) trait Text {
     fn read(&self, kernel: &mut Kernel) -> Vec<u8>;
 
-    /// Only a few files have the permission for this.
+    /// Handles a write. Only a few files have write permission.
     fn write(&self, _: &mut Kernel, _: &[u8]) {}
 }
 
@@ -121,7 +124,7 @@ impl<F: Fn(&mut Kernel) -> String> Text for F {
     }
 }
 
-/// Gives a directory further entries on demand.
+/// Supplies additional directory entries on demand.
 pub(in crate::io) trait Source {
     fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>>;
 
@@ -166,12 +169,8 @@ impl Inode {
 
     /// The empty top directory of a new volume.
     pub(in crate::io) fn top_of(volume: &Rc<Volume>) -> Rc<Self> {
-        Rc::new(Self::new(
-            volume,
-            volume.take_number(),
-            libc::S_IFDIR | 0o755,
-            Body::Directory(Directory::default()),
-        ))
+        let body = Body::Directory(Directory::default());
+        Rc::new(Self::new(volume, volume.take_number(), libc::S_IFDIR | 0o755, body))
     }
 
     /// The number under which the simulator knows a file of the disk.
@@ -181,7 +180,8 @@ impl Inode {
             .filter(|_| self.volume.kind == VolumeKind::Disk && self.volume.held_calls.borrow().is_none())
     }
 
-    /// A file whose number follows from its place, so it does not depend on what else has been looked at.
+    /// Creates an inode whose number is a hash of its place, so that it doesn't depend on which other files were looked
+    /// up.
     pub(in crate::io) fn below(
         directory: &Rc<Self>,
         volume: &Rc<Volume>,
@@ -194,12 +194,12 @@ impl Inode {
         Self { place, owner: Cell::new([0; 2]), ..Self::new(volume, number, mode, body) }
     }
 
-    /// Tells it from all other files of the host.
+    /// An id that is unique among all files of the host.
     pub(in crate::io) fn id(&self) -> u64 {
         self.volume.device << 48 | self.number
     }
 
-    /// Such as `S_IFREG`.
+    /// The file type, such as `S_IFREG`.
     pub(in crate::io) fn kind(&self) -> u32 {
         self.mode.get() & libc::S_IFMT
     }
@@ -254,7 +254,7 @@ impl Inode {
         }
     }
 
-    /// Tells its mount from the others, and says what that allows.
+    /// An id for the mount that contains the file, and the access that the mount allows.
     pub(in crate::io) fn mount(&self) -> (u64, MountAccess) {
         match (self.mounted.get(), &self.place.borrow().0) {
             (Some(access), _) => (self.id(), access),
@@ -263,7 +263,7 @@ impl Inode {
         }
     }
 
-    /// The real file that has its bytes.
+    /// The real file that holds this file's bytes.
     pub(in crate::io) fn input(&self) -> Option<&Input> {
         match &self.body {
             Body::Input(input) if input.copy.get().is_none() => Some(input),
@@ -287,9 +287,9 @@ impl Inode {
         let mut left = vec![self];
         while let Some(inode) = left.pop() {
             inode.place.take();
-            left.extend(
-                inode.directory().into_iter().flat_map(|directory| directory.entries.take().into_values()),
-            );
+            if let Ok(directory) = inode.directory() {
+                left.extend(directory.entries.take().into_values());
+            }
         }
     }
 

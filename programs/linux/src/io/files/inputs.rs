@@ -1,5 +1,7 @@
-//! The files of the real machine. A program sees their names, bytes and links, and whether they are private or can be executed.
-//! It does not see their numbers, owners or times, and it sees no device, pipe or socket.
+//! Shows the real machine's files to programs as read-only inputs.
+//!
+//! A program sees their names, contents and links, and whether they are private or executable. It doesn't see their
+//! inode numbers, owners or times, nor any device, pipe or socket.
 
 use super::inode::{Body, Inode, Input, Name, Source, Times};
 use super::volume::Volume;
@@ -16,10 +18,10 @@ use std::path::PathBuf;
 use std::rc::Rc;
 
 pub(in crate::io) struct RealFolder {
-    /// Absolute, or from the folder of the system file.
+    /// The folder's path, which is absolute or relative to the system file's folder.
     pub(super) path: PathBuf,
     volume: Rc<Volume>,
-    /// The real machine is asked about a name only once.
+    /// The names that were already looked up, so that the real machine is asked only once about each.
     asked: RefCell<BTreeSet<Name>>,
 }
 
@@ -50,7 +52,7 @@ impl Source for RealFolder {
             }
         };
         let inode = Inode::below(directory, &self.volume, name, mode, body);
-        // Servers demand that a file with a key is private, and their own.
+        // A private file belongs to the user, because servers insist that they own their key files.
         if mode & 0o004 == 0 {
             inode.owner.set(kernel.users.first.owner());
         }

@@ -1,8 +1,8 @@
-//! The read-only files below a writable root: those of an image, or of a real folder.
+//! Provides the read-only layers under a writable root, which come from an image or a real folder.
 //!
-//! Such a file is on no disk until it or its name is about to change. Then it is *stored*: it gets onto the disk as if it had
-//! always been there, and the layer no longer shows it. So a removal needs no whiteout, and syncs and power losses treat each
-//! change like that of any other file. Its bytes follow only when it is opened for writing.
+//! A layer's file isn't on the disk until it or its name is about to change. At that point it is *stored*: it is put on
+//! the disk as if it had always been there, and the layer stops showing it. A removal therefore needs no whiteout, and
+//! syncs and power losses treat it like any other file. Its bytes are copied only when it is opened for writing.
 
 use super::changes::check_data_limit;
 use super::content::Content;
@@ -29,14 +29,15 @@ pub(in crate::io) const ROOT_LAYER: &str = "root";
 
 #[derive(Default)]
 pub(in crate::io) struct Layers {
-    /// By their names in the top directory of the disk, with which the path of each [`Origin`] begins.
+    /// The top of each layer, by its name in the disk's top directory. The path of each [`Origin`] begins with that
+    /// name.
     pub(in crate::io) tops: BTreeMap<String, LayerFile>,
-    /// The flat folder of the image.
+    /// The folder that holds the unpacked image's files, without subfolders.
     pub(in crate::io) image: PathBuf,
     listings: BTreeMap<String, Rc<Listing>>,
-    /// The origins that have got an inode in this start, or were stored in an earlier one.
+    /// The origins that received an inode in this start, or were stored in an earlier one.
     taken: BTreeSet<String>,
-    /// The latter, by the numbers of their files.
+    /// The origins that were stored in an earlier start, by file number.
     stored: BTreeMap<u64, String>,
 }
 
@@ -90,7 +91,7 @@ impl LayerFile {
         }
     }
 
-    /// Gives it an inode, with a name in `directory`. `path` is that of its origin.
+    /// Creates the file's inode and links it into `directory`. `path` is its path within the layers.
     pub(in crate::io) fn attach(
         self,
         kernel: &mut Kernel,
@@ -111,9 +112,9 @@ impl LayerFile {
                 if matches!(in_root, Some("/tmp" | "/var/tmp" | "/run")) && *entry == Entry::Folder {
                     mode |= 0o1777;
                 }
-                let is_of_user = matches!(in_root, None | Some("/data")) || mode & 0o004 == 0;
+                let belongs_to_user = matches!(in_root, None | Some("/data")) || mode & 0o004 == 0;
                 let time = if let Entry::File { time, .. } = entry { *time } else { None };
-                (if is_of_user { kernel.users.first.owner() } else { [0; 2] }, time, None)
+                (if belongs_to_user { kernel.users.first.owner() } else { [0; 2] }, time, None)
             }
         };
         let mut inode = Inode::new(&directory.volume, number_of(&path), mode, self.into_body(kernel));
@@ -162,7 +163,8 @@ fn listing(kernel: &mut Kernel, directory: &ImageFile) -> Result<Rc<Listing>> {
     Ok(Rc::clone(kernel.io.layers.listings.entry(directory.content.clone()).or_insert(Rc::new(listing))))
 }
 
-/// Gives a file that an earlier start has stored what it still has in its layer: its bytes, or further entries.
+/// Reconnects a file that an earlier start stored to whatever remains in its layer: its bytes, or further directory
+/// entries.
 pub(super) fn reconnect(kernel: &mut Kernel, inode: &mut Inode, stored: &StoredFile) -> Result<()> {
     let Some(path) = inode.on_disk().and_then(|file| kernel.io.layers.stored.remove(&file)) else {
         return Ok(());
@@ -173,7 +175,7 @@ pub(super) fn reconnect(kernel: &mut Kernel, inode: &mut Inode, stored: &StoredF
         while let (Some(directory), Some(name)) = (&found, names.next()) {
             found = directory.child(kernel, &bytes_of(name))?;
         }
-        // After an upgrade, the image may lack it.
+        // After an upgrade, the image may no longer contain the file.
         if let Some(file) = found.filter(|file| file.mode() & libc::S_IFMT == inode.kind()) {
             inode.body = file.into_body(kernel);
         }
@@ -182,9 +184,10 @@ pub(super) fn reconnect(kernel: &mut Kernel, inode: &mut Inode, stored: &StoredF
     Ok(())
 }
 
-/// Comes before each change of a file, or of the entries of a directory.
+/// Puts a layer's file on the disk, without its bytes. It must be called before any change to the file or its entries.
 pub(in crate::io) fn store(kernel: &mut Kernel, inode: &Inode) -> Result<()> {
-    let (Some(origin), volume) = (&inode.origin, &inode.volume) else { return Ok(()) };
+    let Some(origin) = &inode.origin else { return Ok(()) };
+    let volume = &inode.volume;
     origin.linked.set(None);
     if inode.stored.get().is_some() || volume.kind != VolumeKind::Disk {
         return Ok(());
@@ -198,12 +201,12 @@ pub(in crate::io) fn store(kernel: &mut Kernel, inode: &Inode) -> Result<()> {
     }
     let directory = directory.stored.get().expect("it has just been stored");
     volume.as_preexisting(|| report_name(kernel, directory, &name, inode, || file))?;
-    volume
-        .report(kernel, Call::Machine { change: MachineChange::Origin { file, path: origin.path.clone() } });
+    let change = MachineChange::Origin { file, path: origin.path.clone() };
+    volume.report(kernel, Call::Machine { change });
     Ok(())
 }
 
-/// Comes before a change of the bytes of a file.
+/// Copies a layer's file to the disk with its bytes. It must be called before they change.
 pub(in crate::io) fn store_bytes(kernel: &mut Kernel, inode: &Inode) -> Result<()> {
     let Some(input) = inode.input() else { return Ok(()) };
     store(kernel, inode)?;

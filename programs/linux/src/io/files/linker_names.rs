@@ -1,5 +1,5 @@
-//! The names in [layers](super::layers) that the dynamic linker has looked up. They can change, but rarely do. So a
-//! [snapshot](crate::process::linked) may rely on them until one does.
+//! Tracks the names in [layers](super::layers) that the dynamic linker has looked up. They rarely change, so a
+//! [snapshot](crate::process::linked) of a linked program stays valid until one does.
 
 use super::inode::{Inode, Name};
 use super::paths::{self, Lookup, Place};
@@ -10,15 +10,16 @@ use std::collections::BTreeSet;
 
 #[derive(Default)]
 pub(crate) struct LinkerNames {
-    /// Each with the id of its directory.
+    /// The names, each with the id of its directory.
     names: BTreeSet<(u64, Name)>,
-    /// How often one of them has changed.
+    /// How many times one of the names has changed.
     pub(crate) changes: u64,
     /// Whether the kernel is repeating the lookups of a linker.
     pub(super) is_repeating: bool,
 }
 
-/// A path that a linker has used in a writable root. A restart of the node can give it another file, without any call.
+/// A path that the linker used in a writable root. After the node restarts, it may lead to another file even though no
+/// system call changed it.
 pub(crate) struct LinkerPath {
     path: Vec<u8>,
     lookup: Lookup,
@@ -36,18 +37,20 @@ struct Found {
 impl Found {
     fn at(place: &Result<Place>) -> Option<Self> {
         let inode = place.as_ref().ok()?.inode.as_ref()?;
-        let (mode, owner) = (inode.mode.get(), inode.owner.get());
+        let mode = inode.mode.get();
+        let owner = inode.owner.get();
         Some(Self { inode: inode.id(), mode, owner, is_input: inode.input().is_some() })
     }
 }
 
 impl LinkerPath {
-    /// `None` for a path in `/proc`, whose numbers follow the process id.
+    /// Records the result of a lookup. Returns `None` for a path in `/proc`, whose inode numbers depend on the process
+    /// id.
     pub(super) fn new(path: &[u8], lookup: Lookup, place: &Result<Place>) -> Option<Self> {
         (!path.starts_with(b"/proc/")).then(|| Self { path: path.to_vec(), lookup, found: Found::at(place) })
     }
 
-    /// Whether it still leads to the same file. From now on, a change on its way counts.
+    /// Whether the path still leads to the same file. The check also starts tracking the names along the path.
     pub(crate) fn is_unchanged(&self, kernel: &mut Kernel) -> bool {
         kernel.io.linker_names.is_repeating = true;
         let place = paths::resolve(kernel, kernel.io.root(), &self.path, self.lookup);

@@ -1,4 +1,4 @@
-//! Advisory locks of files. In a shared volume, the table also has those of the other nodes.
+//! Keeps the table of advisory file locks. For a shared volume, it also contains the locks of the other nodes.
 
 use super::inode::Inode;
 use crate::process::Pid;
@@ -10,7 +10,7 @@ use std::rc::Rc;
 
 pub(in crate::io) use seaworthy_wire::host::shared_volumes::LockOwner as Owner;
 
-/// An owner, with the number of its host if that is another one.
+/// A lock's owner, preceded by the number of its host if that isn't this host.
 pub(in crate::io) type Holder = (Option<u64>, Owner);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,9 +31,9 @@ pub(in crate::io) const WHOLE_FILE: Range<u64> = 0..1 << 63;
 
 #[derive(Default)]
 pub(in crate::io) struct Locks {
-    /// By the [key](Inode::lock_key) of the file.
+    /// The granted locks, by the file's [key](Inode::lock_key).
     held: BTreeMap<u64, BTreeMap<Holder, RangeMap<u64, LockKind>>>,
-    /// The file and the lock for which a process waits.
+    /// The file and the lock that each blocked holder is waiting for.
     pub(in crate::io) awaited: BTreeMap<Holder, (u64, Lock)>,
     /// The closed descriptions whose locks last as long as their mappings, each with its file.
     pub(in crate::io) closed: Vec<(u64, Rc<Inode>)>,
@@ -44,7 +44,7 @@ impl Locks {
         self.held.get(&file).is_some_and(|owners| owners.contains_key(&(None, owner)))
     }
 
-    /// A lock of another owner that is in the way.
+    /// Finds another holder's lock that conflicts with `wanted`.
     pub(in crate::io) fn conflict(&self, file: u64, wanted: &Lock) -> Option<Lock> {
         let is_flock = |(_, owner): &Holder| matches!(owner, Owner::Flock(_));
         let holders = self.held.get(&file)?.iter();
@@ -58,7 +58,7 @@ impl Locks {
         })
     }
 
-    /// Whether the holder of a lock waits, perhaps through others, for this process.
+    /// Whether `holder` is waiting for process `pid`, directly or through other holders.
     pub(in crate::io) fn waits_for(&self, mut holder: Holder, pid: Pid) -> bool {
         for _ in 0..self.awaited.len() {
             let Some(next) = self.awaited.get(&holder).and_then(|(file, lock)| self.conflict(*file, lock))
@@ -78,7 +78,7 @@ impl Locks {
         self.held.entry(file).or_default().entry(lock.holder).or_default().insert(lock.bytes, lock.kind);
     }
 
-    /// Returns whether the owner had any lock on the file.
+    /// Unlocks `bytes`, and returns whether the owner had any lock on the file.
     pub(in crate::io) fn release(&mut self, file: u64, owner: Owner, bytes: Range<u64>) -> bool {
         let Some(owners) = self.held.get_mut(&file) else { return false };
         let Some(locks) = owners.get_mut(&(None, owner)) else { return false };
@@ -90,7 +90,7 @@ impl Locks {
         true
     }
 
-    /// What the programs of this host, which has the number `node`, hold and await in these files.
+    /// The locks in `files` that this host's programs hold or wait for. `node` is this host's number.
     pub(super) fn own_in(&self, files: Range<u64>, node: u64) -> Vec<FileLock> {
         let describe = |file, owner, bytes: &Range<u64>, kind, is_awaited| FileLock {
             node,

@@ -1,4 +1,4 @@
-//! Files that programs map, and what they write through these mappings.
+//! Maps files into programs' memory, and reports the pages that programs write through these mappings.
 
 use super::changes::check_data_limit;
 use super::content::BLOCK;
@@ -13,12 +13,12 @@ use seaworthy_wire::host::machine::MachineChange;
 use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
 
-/// The mapped files that the simulator keeps, by their ids. A mapping keeps a removed file alive.
+/// The mapped files that the simulator stores, by inode id. A mapping keeps a removed file alive.
 #[derive(Default)]
 pub(in crate::io) struct Mappings(BTreeMap<u64, (Rc<Inode>, Vec<Weak<MappedFile>>)>);
 
 impl Mappings {
-    /// The simulator's number of a mapped file of the disk, and the id of its description.
+    /// The simulator's number for a mapped file on the disk, and the id of the description that mapped it.
     pub(in crate::io) fn origin(&self, file: &Rc<MappedFile>) -> Option<(u64, Option<u64>)> {
         Some((self.0.get(&file.inode)?.0.on_disk()?, file.description))
     }
@@ -66,7 +66,8 @@ pub(in crate::io) fn report_mapped_writes(kernel: &mut Kernel) -> Result<()> {
     }
     let with_inode = |(id, pages)| Some((Rc::clone(&kernel.io.mappings.0.get(&id)?.0), pages));
     let mut files = Vec::from_iter(written.into_iter().filter_map(with_inode));
-    // A power loss can tear a write to the node's own disk. A shared volume may outlive that, so it must have all its pages by then.
+    // Report shared volumes first. A power loss can tear a write to the node's own disk, and a shared volume that
+    // outlives the node must have all its pages by then.
     files.sort_by_key(|(inode, _)| !inode.volume.is_shared.get());
     if !files.is_empty() {
         kernel.report(MachineChange::StartOfStores);
@@ -85,9 +86,8 @@ fn report_pages(kernel: &mut Kernel, inode: &Inode, pages: RangeSet<u64>) -> Res
     let mut content = inode.content()?.borrow_mut();
     let size = content.size();
     inode.touch(kernel);
-    for bytes in
-        pages.into_iter().map(|bytes| bytes.start..bytes.end.min(size)).filter(|bytes| !bytes.is_empty())
-    {
+    let within_file = pages.into_iter().map(|bytes| bytes.start..bytes.end.min(size));
+    for bytes in within_file.filter(|bytes| !bytes.is_empty()) {
         content.mark_written(&bytes);
         check_data_limit(kernel, inode)?;
         report_bytes(kernel, inode, &content, bytes)?;

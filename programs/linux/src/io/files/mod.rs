@@ -1,7 +1,7 @@
-//! The tree of names, and the files in it.
+//! The host's file system: the directory tree, and the files in it.
 //!
-//! One tree has the disk at `/data`, scratch volumes in memory, and the files of the real machine as read-only inputs. Every path is
-//! resolved here, name by name, so a symbolic link cannot leave the folder that serves as the root.
+//! One tree contains the disk at `/data`, scratch volumes in memory, and the real machine's files as read-only inputs.
+//! Every path is resolved here, one name at a time, so a symbolic link can't escape the folder that serves as the root.
 
 pub(super) mod content;
 pub(super) mod volume;

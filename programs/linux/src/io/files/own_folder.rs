@@ -1,4 +1,5 @@
-//! The folder of the system file and those above it, at [their fixed paths](crate::machine::shown_folder).
+//! Shows the system file's folder and its ancestors at [fixed paths](crate::machine::shown_folder), so that a run
+//! doesn't depend on where the folder really is.
 
 use super::inode::{Body, Directory, Inode, Name, Source};
 use super::inputs::RealFolder;
@@ -11,12 +12,13 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+/// The system file's folder or one of its ancestors.
 struct Level {
     /// 0 for the folder itself, 1 for its parent, and so on.
     height: usize,
-    /// `None` at the root and above it, whose entries are those of the host's root.
+    /// The real folder. It is `None` at or above the real root, where the entries are those of the host's root.
     real: Option<RealFolder>,
-    /// No listing has it.
+    /// The next level down, which doesn't appear in listings.
     below: OnceCell<Rc<Inode>>,
 }
 
@@ -35,20 +37,15 @@ fn level(kernel: &Kernel, above: &Rc<Inode>, inputs: &Rc<Volume>, name: &[u8], h
 impl Source for Level {
     fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
         if 0 < self.height && name == STEP.as_bytes() {
-            return Some(Rc::clone(
-                self.below.get_or_init(|| level(kernel, directory, &directory.volume, name, self.height - 1)),
-            ));
+            let below =
+                self.below.get_or_init(|| level(kernel, directory, &directory.volume, name, self.height - 1));
+            return Some(Rc::clone(below));
         }
         let Some(real) = &self.real else {
             super::paths::child(kernel, &kernel.io.root(), name)?;
             let link = Body::Link([b"/", name].concat());
-            return Some(Rc::new(Inode::below(
-                directory,
-                &directory.volume,
-                name,
-                libc::S_IFLNK | 0o777,
-                link,
-            )));
+            let inode = Inode::below(directory, &directory.volume, name, libc::S_IFLNK | 0o777, link);
+            return Some(Rc::new(inode));
         };
         real.find(kernel, directory, name)
     }
@@ -63,8 +60,10 @@ impl Source for Level {
     }
 }
 
-/// Commands may name the folder by its real path, even if a read-only root or a folder of the host covers that. This is what `name` then
-/// stands for, in place of `found`. No listing has it, so other runs do not depend on the real path.
+/// The inode that replaces `found` if `name` lies on the real path to the system file's folder.
+///
+/// Commands may use that real path even if a read-only root or one of the host's own folders hides it. These inodes
+/// appear in no listing, so other runs don't depend on the real path.
 pub(super) fn on_real_path(
     kernel: &Kernel,
     directory: &Rc<Inode>,

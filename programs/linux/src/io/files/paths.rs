@@ -1,4 +1,4 @@
-//! Finds the file that a path names.
+//! Resolves a path to a file one name at a time, following symbolic links, and lists directories.
 
 use super::inode::{Body, Inode, Name};
 use super::linker_names::LinkerPath;
@@ -15,16 +15,16 @@ use std::rc::Rc;
 pub(in crate::io) const NAME_MAX: usize = 255;
 const LINKS_MAX: u32 = 40;
 
-/// The last name of a path, which need not exist.
+/// The result of a lookup: the path's last name and its directory. The file itself need not exist.
 pub(in crate::io) struct Place {
     pub(in crate::io) directory: Rc<Inode>,
-    /// `.` for the root.
+    /// The last name, which is `.` for the root.
     pub(in crate::io) name: Name,
     pub(in crate::io) inode: Option<Rc<Inode>>,
     pub(in crate::io) ends_in_slash: bool,
 }
 
-/// What a call does with the last name.
+/// How a call treats the last name of its path.
 #[derive(Clone, Copy)]
 pub(in crate::io) struct Lookup {
     pub(in crate::io) follows_link: bool,
@@ -97,6 +97,7 @@ fn walk(
     Ok(place)
 }
 
+/// Looks up one name in a directory. `links` counts the symbolic links that were followed so far.
 fn step(
     kernel: &mut Kernel,
     directory: Rc<Inode>,
@@ -105,10 +106,10 @@ fn step(
     links: &mut u32,
 ) -> Result<Place> {
     let entries = &directory.directory()?.entries;
-    let is_of_layer = directory.origin.is_some();
-    kernel.io.has_used_changeable_path |= directory.volume.is_writable() && !is_of_layer
+    let is_in_layer = directory.origin.is_some();
+    kernel.io.has_used_changeable_path |= directory.volume.is_writable() && !is_in_layer
         || directory.volume.kind == VolumeKind::Proc && matches!(name, b"fd" | b"cwd");
-    kernel.io.has_used_disk |= directory.volume.kind == VolumeKind::Disk && (!is_of_layer || lookup.creates);
+    kernel.io.has_used_disk |= directory.volume.kind == VolumeKind::Disk && (!is_in_layer || lookup.creates);
     kernel.io.shared_volumes.is_used_by_call |= directory.volume.is_shared.get();
     directory.check_access(kernel.credentials(), libc::X_OK)?;
     require(name.len() <= NAME_MAX, Errno::NAMETOOLONG)?;
@@ -116,7 +117,7 @@ fn step(
         b"." => Some(Rc::clone(&directory)),
         b".." => Some(directory.parent()),
         // A new file in /tmp does not collide with what the real machine happens to have there.
-        _ if lookup.creates && directory.volume.is_writable() && !is_of_layer => {
+        _ if lookup.creates && directory.volume.is_writable() && !is_in_layer => {
             entries.borrow().get(name).cloned()
         }
         _ => {
@@ -124,7 +125,7 @@ fn step(
             on_real_path(kernel, &directory, name, found.as_ref()).or(found)
         }
     };
-    if is_of_layer && (kernel.is_linking() || kernel.io.linker_names.is_repeating) {
+    if is_in_layer && (kernel.is_linking() || kernel.io.linker_names.is_repeating) {
         kernel.io.linker_names.add(&directory, name);
         kernel.io.has_used_changeable_path |= inode.as_ref().is_some_and(|inode| inode.content().is_ok());
     }
@@ -158,7 +159,7 @@ pub(in crate::io) fn list(kernel: &mut Kernel, directory: &Rc<Inode>) -> Result<
     entries.extend(
         names.into_iter().filter_map(|name| child(kernel, directory, &name).map(|inode| (name, inode))),
     );
-    // As on ext4, a program cannot rely on the order of its own files.
+    // Shuffle a writable directory, because a program can't rely on the order of entries on ext4 either.
     if directory.volume.is_writable() {
         entries[2..].sort_by_cached_key(|(name, _)| {
             xxhash_rust::xxh3::xxh3_64_with_seed(name, kernel.boot.listing_seed)

@@ -1,4 +1,4 @@
-//! Which user may do what with a file, and the changes of its mode and its owner.
+//! Checks file permissions, and changes a file's mode and owner.
 
 use super::inode::{Inode, MountAccess};
 use super::layers::store;
@@ -14,9 +14,10 @@ use libc::{S_ISGID, S_ISUID, S_IXGRP};
 use seaworthy_wire::host::Call;
 
 impl Inode {
-    /// `access` is a sum of `R_OK`, `W_OK` and `X_OK`.
+    /// Fails unless the caller has the `access`, which is a combination of `R_OK`, `W_OK` and `X_OK`.
     pub(in crate::io) fn check_access(&self, caller: &Credentials, access: i32) -> Result<()> {
-        let (mode, [user, group]) = (self.mode.get(), self.owner.get());
+        let mode = self.mode.get();
+        let [user, group] = self.owner.get();
         if access & libc::W_OK != 0 && matches!(self.kind(), libc::S_IFREG | libc::S_IFDIR | libc::S_IFLNK) {
             match self.volume.kind {
                 VolumeKind::Proc | VolumeKind::Sys | VolumeKind::Cgroup => {
@@ -25,29 +26,34 @@ impl Inode {
                 _ => self.check_mount()?,
             }
         }
-        let permitted = match () {
-            () if caller.may(DAC_OVERRIDE) => 0o6 | u32::from(self.is_directory() || mode & 0o111 != 0),
-            () if caller.user.of_files == user => mode >> 6,
-            () if caller.is_in_group(group) => mode >> 3,
-            () => mode,
+        let permitted = if caller.may(DAC_OVERRIDE) {
+            // Even root can execute a file only if someone can.
+            0o6 | u32::from(self.is_directory() || mode & 0o111 != 0)
+        } else if caller.user.filesystem == user {
+            mode >> 6
+        } else if caller.is_in_group(group) {
+            mode >> 3
+        } else {
+            mode
         };
         require(access as u32 & !permitted == 0, Errno::ACCESS)
     }
 
-    /// Fails if no user can change it.
+    /// Fails if the file is on a read-only volume or mount.
     pub(in crate::io) fn check_mount(&self) -> Result<()> {
         require(self.volume.is_writable() && self.mount().1 == MountAccess::Writable, Errno::ROFS)
     }
 
-    /// The rule of the sticky bit, for an entry of this directory.
-    pub(super) fn check_taking(&self, caller: &Credentials, entry: &Self) -> Result<()> {
+    /// Enforces the sticky bit when an entry of this directory is removed or renamed.
+    pub(super) fn check_unlink(&self, caller: &Credentials, entry: &Self) -> Result<()> {
         let is_owner = [self, entry].iter().any(|inode| caller.acts_as(inode.owner.get()));
         require(self.mode.get() & libc::S_ISVTX == 0 || is_owner, Errno::PERM)
     }
 
-    /// The user and the group that a process gets by executing it.
-    pub(in crate::io) fn given_ids(&self) -> [Option<u32>; 2] {
-        let ([user, group], has) = (self.owner.get(), |bits| self.mode.get() & bits == bits);
+    /// The user and group that a process gains by executing this file, if it is set-user-ID or set-group-ID.
+    pub(in crate::io) fn granted_ids(&self) -> [Option<u32>; 2] {
+        let [user, group] = self.owner.get();
+        let has = |bits| self.mode.get() & bits == bits;
         [has(S_ISUID).then_some(user), has(S_ISGID | S_IXGRP).then_some(group)]
     }
 
@@ -62,19 +68,21 @@ impl Inode {
 
 pub(in crate::io) fn set_permissions(kernel: &mut Kernel, inode: &Inode, permissions: u32) -> Result<()> {
     inode.check_mount()?;
-    let (caller, owner) = (kernel.credentials(), inode.owner.get());
+    let caller = kernel.credentials();
+    let owner = inode.owner.get();
     require(caller.acts_as(owner), Errno::PERM)?;
     let dropped = if caller.is_in_group(owner[1]) || caller.may(FSETID) { 0 } else { S_ISGID };
     change(kernel, inode, Some(permissions & !dropped), owner)
 }
 
-/// The id -1 changes nothing.
+/// Changes a file's user and group. An id of -1 leaves that part unchanged.
 pub(in crate::io) fn set_owner(kernel: &mut Kernel, inode: &Inode, wanted: Owner) -> Result<()> {
     inode.check_mount()?;
-    let (caller, old) = (kernel.credentials(), inode.owner.get());
+    let caller = kernel.credentials();
+    let old = inode.owner.get();
     let new = [0, 1].map(|index| if wanted[index] == u32::MAX { old[index] } else { wanted[index] });
     let stays_own =
-        [old[0], new[0]] == [caller.user.of_files; 2] && (new[1] == old[1] || caller.is_in_group(new[1]));
+        [old[0], new[0]] == [caller.user.filesystem; 2] && (new[1] == old[1] || caller.is_in_group(new[1]));
     require(wanted == [u32::MAX; 2] || stays_own || caller.may(CHOWN), Errno::PERM)?;
     let mode = inode.mode.get();
     let dropped = mode & if mode & S_IXGRP == 0 { S_ISUID } else { S_ISUID | S_ISGID };

@@ -1,5 +1,5 @@
-//! The one way to the files of the real machine, or to those of a pack in their place. It notes each lookup, so that a sweep and a
-//! saved failure know all that they depend on.
+//! Provides the only access to the real machine's files, or to a pack that replaces them. It records every lookup, so
+//! that a sweep and a saved failure know all their inputs.
 
 use super::inode::Name;
 use crate::outcome::{Errno, Result, Stop, unsupported};
@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 pub(in crate::io) struct RealFiles {
     /// The system file's folder, where relative paths start.
     pub(in crate::io) folder: PathBuf,
-    /// With the path of its index, beside which the contents are.
+    /// The pack and the path of its index. The packed contents are beside the index.
     pack: Option<(PathBuf, PackedInputs)>,
     opened: BTreeSet<PathBuf>,
     pub(in crate::io) unreported: Vec<Lookup>,
@@ -40,7 +40,7 @@ impl RealFiles {
         real_path(&self.folder, path)
     }
 
-    /// `None` without a pack.
+    /// Whether the pack contains `path`, or `None` if there is no pack.
     pub(super) fn is_packed(&self, path: &Path) -> Option<bool> {
         self.pack.as_ref().map(|(_, pack)| pack.entries.contains_key(&text(path)))
     }
@@ -68,7 +68,7 @@ impl RealFiles {
 
     pub(super) fn open(&mut self, path: &Path) -> Result<OwnedFd> {
         if self.opened.insert(path.to_owned()) {
-            // Nothing has asked for the entry of an image's file.
+            // Record the entry too, because nothing has looked it up if the file belongs to an image.
             self.unreported.extend([Lookup::Entry(text(path)), Lookup::Content(text(path))]);
         }
         let real = match &self.pack {

@@ -1,5 +1,7 @@
-//! What shows of the real `/tmp` and `/var/tmp`. Users keep programs there, but a server that has run natively also leaves its
-//! data, locks and process ids there. An entry shows, by its name only, if it has a program or is [`Wanted`].
+//! Decides which entries of the real `/tmp` and `/var/tmp` programs can see.
+//!
+//! Users keep programs there, but a server that ran natively also leaves its data, locks and process ids behind. An
+//! entry is visible only if it contains a program or is [`Wanted`], and even then it doesn't appear in listings.
 
 use super::inode::{Inode, Name, Source};
 use super::inputs::RealFolder;
@@ -18,14 +20,15 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-/// The extensions of programs that need no right to be executed.
+/// The extensions of programs that don't need execute permission.
 const PROGRAMS: &str = "awk bash beam cjs class dll egg exs jar java js lua mjs php pl pm py pyc pyz rb sh so tcl ts war wasm whl";
 /// The extensions of configuration files.
 const SETTINGS: &str = "cfg cnf conf config crt env ini json key pem properties sql toml xml yaml yml";
-/// A folder with more entries is not searched to its end, and shows.
+/// The search for a program stops after this many entries, and the folder is then visible.
 const SEARCHED_MAX: usize = 20_000;
 
-/// The entries that show whatever they hold: those with the system file, with settings that it names, or with the target of a real link.
+/// The entries that are always visible, because they contain the system file, a configuration file that it names, or
+/// the target of a real link.
 #[derive(Default)]
 pub(in crate::io) struct Wanted(BTreeSet<PathBuf>);
 
@@ -47,6 +50,7 @@ impl Wanted {
         self.0.extend(path.ancestors().find(|path| path.parent().is_some_and(is_tmp)).map(Path::to_owned));
     }
 
+    /// Adds each configuration file that is mentioned anywhere in the system file's values.
     fn add_settings(&mut self, keys: &serde_json::Value) {
         let values = keys.as_object().into_iter().flat_map(|table| table.values());
         values.chain(keys.as_array().into_iter().flatten()).for_each(|value| self.add_settings(value));
@@ -77,7 +81,7 @@ impl RealTmp {
             "seaworthy: the real {} is hidden; if it is an input, move it beside the system file",
             path.display()
         );
-        // In the log, it stands beside the error that it causes, which reports quote.
+        // Log the note, so that it appears beside the resulting error that reports quote.
         kernel.output.log(&note);
         kernel.io.real_files.unreported.push(Lookup::Hidden(path.to_string_lossy().into_owned()));
         self.hidden.borrow_mut().insert(path);
@@ -122,18 +126,20 @@ fn begins_as_program(path: &Path) -> bool {
         && matches!(&start, b"\x7fELF" | [b'#', b'!', ..])
 }
 
-/// The entry of the real `/tmp` to which a file belongs. It may be a leftover with a program, so a host can remove its files from view.
+/// The entry of the real `/tmp` that contains a file. It may be a leftover that happens to contain a program, so a host
+/// allows its files to be removed from view.
 pub(super) fn entry_with(inode: &Rc<Inode>) -> Option<Rc<Inode>> {
     let ancestors = std::iter::successors(Some(Rc::clone(inode)), |inode| inode.place.borrow().0.clone());
     let mut inputs = ancestors.take_while(|inode| inode.volume.kind == VolumeKind::Inputs);
     inputs.find(|inode| inode.parent().volume.is_writable() && inode.parent().origin.is_none())
 }
 
-/// Ends the run if a program creates a file in or over `inode`, and that is a leftover which shows. The error of a read-only file
-/// would look like the program's own failure. A folder with inputs is no leftover.
+/// Ends the run if a program creates a file in or over a visible leftover, because a read-only error would look like
+/// the program's own failure. A folder that contains inputs isn't a leftover.
 pub(super) fn refuse_leftover(kernel: &Kernel, inode: &Rc<Inode>) -> Result<()> {
     let Some(top) = entry_with(inode) else { return Ok(()) };
-    let (path, files) = (top.path(), &kernel.io.real_files);
+    let path = top.path();
+    let files = &kernel.io.real_files;
     let real = kernel.machine.root.join(OsStr::from_bytes(&path[1..]));
     if files.folder.starts_with(OsStr::from_bytes(&path))
         || top.is_directory() && files.has_opened_below(&real)

@@ -1,6 +1,8 @@
-//! Repeats on this host what another node has done in a shared volume. That node has checked the call, and has reported it.
+//! Applies another node's changes to this host's copy of a shared volume. That node has already checked and reported
+//! each call.
 //!
-//! A change of an unknown file does nothing: that file has lost its last name, or a mount of this host covers it.
+//! A change to an unknown file is ignored, because the file has lost its last name or one of this host's mounts covers
+//! it.
 
 use super::content::Content;
 use super::disk::{load_file, set_attributes};
@@ -55,13 +57,15 @@ fn take_news(kernel: &mut Kernel, node: u64, file: u64, news: VolumeUse) {
             kernel.io.shared_volumes.volume_with(file).expect("this host mounts it").is_watched = true
         }
         VolumeUse::Notice(event) => {
-            known(kernel, file).into_iter().for_each(|inode| notify_here(kernel, &inode, event))
+            if let Some(inode) = known(kernel, file) {
+                notify_here(kernel, &inode, event);
+            }
         }
         VolumeUse::Endpoint => {}
     }
 }
 
-/// Unless the change `is_new`, it counts as having been there before, and inotify does not show it.
+/// Applies one change. If it isn't `is_new`, it counts as preexisting, and inotify doesn't report it.
 fn change_files(kernel: &mut Kernel, call: Call, is_new: bool) -> Result<()> {
     match call {
         Call::Create { directory, name, file, kind, mode } => {
@@ -81,13 +85,15 @@ fn change_files(kernel: &mut Kernel, call: Call, is_new: bool) -> Result<()> {
             }
         }
         Call::Rename { directory, name, to_directory, to_name } => {
-            let (from, replaced) =
-                (take_name(kernel, directory, &name), take_name(kernel, to_directory, &to_name));
+            let from = take_name(kernel, directory, &name);
+            let replaced = take_name(kernel, to_directory, &to_name);
             if let Some(((from, inode), to)) = from.zip(place(kernel, to_directory, &to_name)) {
                 to.attach(to_name.as_bytes(), &inode);
                 notify_rename(kernel, [(&from, name.as_bytes()), (&to, to_name.as_bytes())], &inode);
             }
-            replaced.into_iter().for_each(|(_, inode)| notify_lost_name(kernel, &inode));
+            if let Some((_, inode)) = replaced {
+                notify_lost_name(kernel, &inode);
+            }
         }
         Call::Write { file, offset, data } => match known(kernel, file) {
             Some(link) if link.kind() == libc::S_IFLNK => set_target(kernel, &link, data),
@@ -117,7 +123,7 @@ fn entry(directory: &Inode, name: &[u8]) -> Option<Rc<Inode>> {
     directory.directory().ok()?.entries.borrow().get(name).cloned()
 }
 
-/// Returns the directory, and the file that had the name.
+/// Removes a name, and returns its directory and the file that had it.
 fn take_name(kernel: &mut Kernel, directory: u64, name: &str) -> Option<(Rc<Inode>, Rc<Inode>)> {
     let directory = place(kernel, directory, name)?;
     let inode = entry(&directory, name.as_bytes())?;
@@ -151,7 +157,8 @@ fn create(kernel: &mut Kernel, directory: u64, name: &[u8], stored: &StoredFile,
     Ok(())
 }
 
-/// The target of a new symbolic link follows its creation, before any program runs.
+/// Replaces a new, empty symbolic link with one that has its target. The target arrives right after the creation,
+/// before any program runs.
 fn set_target(kernel: &mut Kernel, empty: &Rc<Inode>, target: Vec<u8>) {
     if empty.origin.is_some() {
         return;
@@ -164,7 +171,7 @@ fn set_target(kernel: &mut Kernel, empty: &Rc<Inode>, target: Vec<u8>) {
     empty.parent().attach(&empty.place.borrow().1, &link);
 }
 
-/// Lets a file of a layer have bytes of its own. The other node reports all of them.
+/// Detaches a file from its layer's bytes. It starts empty, because the other node reports all its bytes.
 fn leave_origin(kernel: &mut Kernel, inode: &Inode) {
     if let Some(input) = inode.input() {
         kernel.io.linker_names.note_change_of(inode);

@@ -1,4 +1,4 @@
-//! Tells the simulator of the changes of the files that it keeps.
+//! Reports changes to files to the simulator, which keeps the durable copy.
 
 use super::content::Content;
 use super::inode::{Body, Inode, Name, Times};
@@ -20,9 +20,10 @@ impl Volume {
                 kernel.report(MachineChange::InMemory { mount: mount.into(), call: Box::new(call) })
             }
             None => {
-                let call = match self.reports_as_preexisting.get() {
-                    true => Call::Machine { change: MachineChange::Preexisting(Box::new(call)) },
-                    false => call,
+                let call = if self.reports_as_preexisting.get() {
+                    Call::Machine { change: MachineChange::Preexisting(Box::new(call)) }
+                } else {
+                    call
                 };
                 match &mut *self.held_calls.borrow_mut() {
                     Some(held) => held.push(call),
@@ -32,7 +33,8 @@ impl Volume {
         }
     }
 
-    /// What `changes` reports is durable at once, and no fault aims at it.
+    /// Runs `changes` and reports them as preexisting, which means that they are durable at once and no fault targets
+    /// them.
     pub(in crate::io) fn as_preexisting<T>(&self, changes: impl FnOnce() -> T) -> T {
         let before = self.reports_as_preexisting.replace(true);
         let result = changes();
@@ -40,7 +42,8 @@ impl Volume {
         result
     }
 
-    /// A name as the simulator has it. No report shows a name in memory, so there each byte can be a character.
+    /// Converts a name to the text that the simulator stores. Reports never show names from volumes in memory, so each
+    /// of their bytes can simply become a character.
     pub(super) fn stored_name(&self, name: &[u8]) -> Result<String> {
         match self.kind {
             VolumeKind::Disk => String::from_utf8(name.into())
@@ -58,7 +61,8 @@ impl Volume {
     }
 }
 
-/// The protocol has no kind for a pipe or a socket, so those are files whose mode says what they are.
+/// The kind and mode that the simulator stores. The protocol has no kind for pipes and sockets, so their type stays in
+/// the mode.
 pub(super) fn stored_mode(inode: &Inode) -> (FileKind, u32) {
     let permissions = inode.mode.get() & !libc::S_IFMT;
     match inode.kind() {
@@ -77,12 +81,13 @@ pub(super) fn report_attributes(kernel: &mut Kernel, inode: &Inode) {
     };
     let Times { accessed, modified, changed, created } = inode.times.get();
     let mut attributes = FileAttributes::default();
-    (attributes.inode, attributes.times) = (inode.shown_number, [accessed, modified, changed, created]);
-    // A real file belongs to the user of each node that shares it, until a program gives it away.
-    let is_of_each_user = inode.volume.is_shared.get()
+    attributes.inode = inode.shown_number;
+    attributes.times = [accessed, modified, changed, created];
+    // On a shared volume, a real file belongs to each node's own user until a program changes its owner.
+    let belongs_to_each_user = inode.volume.is_shared.get()
         && inode.origin.is_some()
         && inode.owner.get() == kernel.users.first.owner();
-    attributes.owner = (has_owners && !is_of_each_user).then(|| inode.owner.get());
+    attributes.owner = (has_owners && !belongs_to_each_user).then(|| inode.owner.get());
     attributes.has_bytes_of_origin = inode.input().is_some();
     kernel.report(MachineChange::Attributes {
         mount: inode.volume.kept_as.get().map(Into::into),
@@ -107,12 +112,14 @@ pub(super) fn report_name(
     inode: &Inode,
     number: impl FnOnce() -> u64,
 ) -> Result<()> {
-    let (volume, name) = (&inode.volume, inode.volume.stored_name(name)?);
+    let volume = &inode.volume;
+    let name = volume.stored_name(name)?;
     if let Some(file) = inode.stored.get() {
         volume.report(kernel, Call::Link { directory, name, file });
         return Ok(());
     }
-    let (file, (kind, mode)) = (number(), stored_mode(inode));
+    let file = number();
+    let (kind, mode) = stored_mode(inode);
     inode.stored.set(Some(file));
     report_attributes(kernel, inode);
     volume.report(kernel, Call::Create { directory, name, file, kind, mode });
@@ -124,7 +131,7 @@ pub(super) fn report_name(
     Ok(())
 }
 
-/// Reports all bytes of a file that the simulator takes for empty.
+/// Reports the whole content of a file that the simulator believes to be empty.
 pub(super) fn report_content(kernel: &mut Kernel, inode: &Inode, content: &Content) -> Result<()> {
     let Some(file) = inode.stored.get().filter(|_| 0 < content.size()) else { return Ok(()) };
     inode.volume.report(kernel, Call::Resize { file, size: content.size() });
@@ -132,7 +139,7 @@ pub(super) fn report_content(kernel: &mut Kernel, inode: &Inode, content: &Conte
     parts.into_iter().try_for_each(|part| report_bytes(kernel, inode, content, part))
 }
 
-/// Reports what these bytes of a file are.
+/// Reports the current content of a byte range.
 pub(super) fn report_bytes(
     kernel: &mut Kernel,
     inode: &Inode,

@@ -1,6 +1,7 @@
-//! The files through which the SDKs of Antithesis speak: their library, and the files of messages in their folder.
+//! Provides the files that the Antithesis SDKs use: their library, and the message files in their output folder.
 //!
-//! Each lookup gets a new file, which no directory lists. So no process can spoil one for the others, as by changing its mode.
+//! Every lookup returns a new file that isn't in any listing, so one process can't spoil it for the others, for example
+//! by changing its mode.
 
 use super::inode::{Body, Inode};
 use crate::kernel::Kernel;
@@ -12,7 +13,8 @@ use std::rc::Rc;
 pub(crate) const SDK_FOLDER: &str = "/dev/antithesis";
 pub(in crate::io) const SDK_DEVICE: u64 = 19;
 
-/// The file that a program gets for a name, in place of the one that is `found` there.
+/// The file that a lookup of `name` returns: an SDK file if the name is special, and otherwise the one that was
+/// `found`.
 pub(super) fn cover(
     kernel: &mut Kernel,
     directory: &Rc<Inode>,
@@ -20,15 +22,15 @@ pub(super) fn cover(
     found: Option<Rc<Inode>>,
 ) -> Result<Option<Rc<Inode>>> {
     if name == voidstar::NAME.as_bytes() {
-        // An image may have a library of its own anywhere, which would drop all messages.
+        // Replace an image's own copy of the library wherever it is, because that copy would drop all messages.
         return match (is_linked_dynamically(kernel), directory.path() == b"/usr/lib") {
             (true, is_usual) if is_usual || found.is_some() => library(kernel, directory).map(Some),
-            // An SDK gives up if the file exists and cannot be loaded.
+            // Hide it from a static program, because an SDK gives up if the file exists but can't be loaded.
             (false, true) => Ok(None),
             _ => Ok(found),
         };
     }
-    if directory.volume.device != SDK_DEVICE || !is_name_of_messages(name) {
+    if directory.volume.device != SDK_DEVICE || !is_message_file(name) {
         return Ok(found);
     }
     let volume = &directory.volume;
@@ -39,12 +41,12 @@ pub(super) fn cover(
     Ok(Some(Rc::new(inode)))
 }
 
-/// Whether what is written to a file is messages. Such a file stays empty.
+/// Whether writes to a file are SDK messages. Such a file stays empty.
 pub(in crate::io) fn takes_messages(inode: &Inode) -> bool {
-    inode.volume.device == SDK_DEVICE && is_name_of_messages(&inode.place.borrow().1)
+    inode.volume.device == SDK_DEVICE && is_message_file(&inode.place.borrow().1)
 }
 
-fn is_name_of_messages(name: &[u8]) -> bool {
+fn is_message_file(name: &[u8]) -> bool {
     name.ends_with(b".jsonl") || name == b"sdk.json"
 }
 
@@ -55,8 +57,9 @@ fn is_linked_dynamically(kernel: &Kernel) -> bool {
 fn library(kernel: &mut Kernel, directory: &Rc<Inode>) -> Result<Rc<Inode>> {
     // The snapshot of a linked program may map only inputs.
     kernel.io.has_used_changeable_path = true;
-    let (volume, name) = (&kernel.io.fixed().nameless, voidstar::NAME.as_bytes());
-    // An entrypoint may copy its own library over it.
+    let volume = &kernel.io.fixed().nameless;
+    let name = voidstar::NAME.as_bytes();
+    // The file is writable, because an entrypoint may copy its own library over it.
     let inode = Inode::below(directory, volume, name, libc::S_IFREG | 0o777, Body::empty_file(volume));
     inode.content()?.borrow_mut().write(0, &voidstar::file())?;
     inode.names.set(1);

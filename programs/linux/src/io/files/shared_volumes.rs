@@ -1,5 +1,5 @@
-//! The volumes that other nodes mount too: how a host loads them, and what it reports besides the changes of their files.
-//! [`seaworthy_wire::host::shared_volumes`] has the design.
+//! Loads the volumes that other nodes also mount, and reports this host's locks, watches and endpoints in them.
+//! [`seaworthy_wire::host::shared_volumes`] describes the design.
 
 use super::disk::load_below;
 use super::inode::Inode;
@@ -14,24 +14,26 @@ use std::rc::{Rc, Weak};
 
 #[derive(Default)]
 pub(crate) struct SharedVolumes {
-    /// By their positions in the simulator.
+    /// The mounted volumes, by their index in the simulator.
     mounted: BTreeMap<usize, Mounted>,
-    /// By their numbers in the simulator. A file is gone once it has no name, and no program of this host has it open.
+    /// The files, by the simulator's numbers. A file is gone once it has no name and no program on this host has it
+    /// open.
     pub(super) files: BTreeMap<u64, Weak<Inode>>,
     /// The attributes of the file that another node is about to create.
     pub(super) announced: Option<(u64, FileAttributes)>,
-    /// Whether the current call has used one of them.
+    /// Whether the current call has used a shared volume.
     pub(crate) is_used_by_call: bool,
-    /// Whether this step has given up a lock for which another node may wait. It then ends, or it could take the lock again first.
+    /// Whether this step released a lock that another node may be waiting for. If so, the step ends, because this host
+    /// could otherwise take the lock again first.
     pub(crate) has_unlocked: bool,
 }
 
 pub(super) struct Mounted {
-    /// The hidden directory.
+    /// The volume's top directory, which programs don't see.
     pub(super) top: Rc<Inode>,
     /// See [`VolumeUse::Watch`].
     pub(super) is_watched: bool,
-    /// The locks of this host, as the others know them.
+    /// This host's locks, as last reported to the other nodes.
     reported_locks: Vec<FileLock>,
 }
 
@@ -48,14 +50,14 @@ impl SharedVolumes {
         self.mounted.get_mut(&volume_of(file)?)
     }
 
-    /// Lets the changes of other nodes find a file, if it is in a shared volume.
+    /// Registers a file of a shared volume, so that other nodes' changes can find it.
     pub(super) fn add(&mut self, file: u64, inode: &Rc<Inode>) {
         if inode.volume.is_shared.get() {
             self.files.insert(file, Rc::downgrade(inode));
         }
     }
 
-    /// A lock on the file with this [key](Inode::lock_key) has ended, or has become a shared one.
+    /// Records that a lock on the file with this [key](Inode::lock_key) was released or downgraded to a shared one.
     pub(in crate::io) fn note_unlock(&mut self, file: u64) {
         let is_known =
             self.volume_with(file).is_some_and(|it| it.reported_locks.iter().any(|lock| lock.file == file));
@@ -69,15 +71,16 @@ impl Inode {
         self.stored.get().filter(|_| self.volume.is_shared.get())
     }
 
-    /// What stands for it in the table of locks.
+    /// The key that identifies this file in the lock table.
     pub(in crate::io) fn lock_key(&self) -> u64 {
         self.shared_number().unwrap_or_else(|| self.id())
     }
 }
 
-/// Returns the hidden directory of the volume.
+/// Loads a shared volume, and returns its top directory.
 pub(in crate::io) fn load(kernel: &mut Kernel, start: &VolumeStart, size: u64) -> Result<Rc<Inode>> {
-    let (volume, first) = (Volume::new(VolumeKind::Disk, DISK_DEVICE, size), start.files[0].file);
+    let volume = Volume::new(VolumeKind::Disk, DISK_DEVICE, size);
+    let first = start.files[0].file;
     volume.is_shared.set(true);
     volume.is_full.set(kernel.io.fixed().data.volume.is_full.get());
     volume.next_number.set(first);
@@ -92,19 +95,20 @@ pub(in crate::io) fn load(kernel: &mut Kernel, start: &VolumeStart, size: u64) -
     Ok(top)
 }
 
-/// Gives a file of a shared volume the number by which other nodes find its locks, if it is still only in a layer.
+/// Stores a shared volume's file if it is still only in a layer, so that it has a number by which other nodes find its
+/// locks.
 pub(in crate::io) fn prepare_lock(kernel: &mut Kernel, inode: &Inode) -> Result<()> {
     if inode.volume.is_shared.get() { store(kernel, inode) } else { Ok(()) }
 }
 
-/// A program has opened a named pipe, or has bound or connected to a socket.
+/// Reports that a program opened a named pipe, or bound or connected to a socket.
 pub(in crate::io) fn report_endpoint(kernel: &mut Kernel, inode: &Inode) {
     if let Some(file) = inode.shared_number() {
         kernel.report(MachineChange::Shared { file, news: VolumeUse::Endpoint });
     }
 }
 
-/// A program watches a file with inotify.
+/// Reports that a program watches a file with inotify.
 pub(in crate::io) fn report_watch(kernel: &mut Kernel, inode: &Inode) {
     let mut mounted = kernel.io.shared_volumes.mounted.iter_mut();
     if let Some((volume, mounted)) = mounted.find(|(_, it)| Rc::ptr_eq(&it.top.volume, &inode.volume))
@@ -125,7 +129,7 @@ pub(super) fn report_notice(kernel: &mut Kernel, inode: &Inode, event: u32) {
     }
 }
 
-/// Reports the locks that have changed in this step, and how long it has taken.
+/// Reports the locks that changed in this step, and how long the step took.
 pub(in crate::io) fn end_step(kernel: &mut Kernel) {
     kernel.io.shared_volumes.has_unlocked = false;
     let mut changes = Vec::new();
@@ -137,7 +141,7 @@ pub(in crate::io) fn end_step(kernel: &mut Kernel) {
             changes.push(MachineChange::Shared { file, news: VolumeUse::Locks(locks) });
         }
     }
-    // It is less than the time until the deadline of a busy host, so that the other nodes get their turn first.
+    // Round down to less than the time until a busy host's next deadline, so that the other nodes get their turn first.
     let ahead = kernel.clock.now().saturating_sub(kernel.step_began + 1) / 1_000;
     if 0 < ahead && !kernel.io.shared_volumes.mounted.is_empty() {
         changes.push(MachineChange::Ahead(ahead));

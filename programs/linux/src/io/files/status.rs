@@ -1,4 +1,4 @@
-//! The structures in which `stat`, `statx` and `statfs` describe a file.
+//! Builds the structures that `stat`, `statx` and `statfs` return.
 
 use super::changes::shown_free_blocks;
 use super::content::BLOCK;
@@ -12,6 +12,7 @@ const SECOND: i64 = 1_000_000_000;
 /// The unit of `st_blocks`, and the alignment that `O_DIRECT` needs.
 pub(in crate::io) const SECTOR: u64 = 512;
 
+/// A `struct stat`.
 #[repr(C)]
 #[derive(Clone, Copy, Pod, Zeroable)]
 pub(in crate::io) struct Status {
@@ -26,11 +27,12 @@ pub(in crate::io) struct Status {
     size: u64,
     block_size: u64,
     sectors: u64,
-    /// Accessed, modified and changed: seconds and nanoseconds.
+    /// The access, modification and change times, each as seconds and nanoseconds.
     times: [[i64; 2]; 3],
     unused: [u64; 3],
 }
 
+/// A `struct statx`.
 #[repr(C)]
 #[derive(Clone, Copy, Pod, Zeroable)]
 pub(in crate::io) struct ExtendedStatus {
@@ -45,13 +47,14 @@ pub(in crate::io) struct ExtendedStatus {
     size: u64,
     sectors: u64,
     attributes_mask: u64,
-    /// Accessed, created, changed and modified.
+    /// The access, creation, change and modification times.
     times: [[i64; 2]; 4],
     special_device: [u32; 2],
     device: [u32; 2],
     unused: [u64; 14],
 }
 
+/// A `struct statfs`.
 #[repr(C)]
 #[derive(Clone, Copy, Pod, Zeroable)]
 pub(in crate::io) struct VolumeStatus {
@@ -144,9 +147,10 @@ impl VolumeStatus {
         const READ_ONLY: u64 = 1;
         const FLAGS_ARE_VALID: u64 = 0x20;
         const FILES: u64 = 1 << 20;
-        // The real size differs between machines, and programs divide by it.
+        // Report a fixed size, because the real one differs between machines and programs divide by it.
         const BLOCKS_OF_INPUTS: u64 = (64 << 30) / BLOCK;
         let volume = &inode.volume;
+        // The magic numbers of ext4, tmpfs, procfs, sysfs and cgroup2.
         let magic = match volume.kind {
             VolumeKind::Disk | VolumeKind::Inputs => 0xef53,
             VolumeKind::Scratch => 0x0102_1994,

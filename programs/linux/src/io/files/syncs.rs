@@ -1,4 +1,5 @@
-//! Calls that wait for the disk.
+//! Asks the simulator to sync files, blocks the calling thread until it answers, and reports failed syncs as Linux
+//! does.
 
 use super::mappings::report_mapped_writes;
 use crate::kernel::Kernel;
@@ -8,12 +9,12 @@ use seaworthy_wire::host::Call;
 use seaworthy_wire::host::machine::MachineChange;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What must become durable. A file is the simulator's number.
+/// What a sync must make durable. Files are identified by the simulator's numbers.
 #[derive(Clone, Copy)]
 pub(in crate::io) enum Scope {
     Everything,
     File(u64),
-    /// A length of 0 means up to the end.
+    /// A byte range. A length of 0 extends it to the end of the file.
     Data {
         file: u64,
         offset: u64,
@@ -25,7 +26,7 @@ pub(in crate::io) enum Scope {
 pub(in crate::io) type Request = (Scope, Option<u64>);
 
 impl Scope {
-    /// 0 for everything.
+    /// The file's number, or 0 for the whole disk.
     fn file(self) -> u64 {
         match self {
             Self::Everything => 0,
@@ -34,24 +35,25 @@ impl Scope {
     }
 }
 
-/// Linux reports a failed write once to each description that was open, at its next sync.
+/// A failed sync. Linux reports it once to each description that was open at the time, at that description's next sync.
 struct Failure {
-    /// The descriptions with higher ids were opened later.
+    /// The newest description at the time of the failure. Higher ids were opened later.
     last_description: u64,
+    /// The descriptions that have already received the error.
     told: BTreeSet<u64>,
 }
 
 #[derive(Default)]
 pub(in crate::io) struct Syncs {
     last_id: u64,
-    /// By the id of the sync that is under way, which is also the progress of the call.
+    /// The syncs in progress, by id. A call keeps this id as its progress between attempts.
     waiting: BTreeMap<u64, Waiting>,
-    /// The last one of each file, and under 0 the last one of the disk.
+    /// The latest failure of each file. The key 0 holds the latest one of the whole disk.
     failures: BTreeMap<u64, Failure>,
 }
 
 impl Syncs {
-    /// Whether a failure was waiting for this request.
+    /// Whether an earlier failure has yet to be reported to this request's description. It then counts as reported.
     fn take_failure(&mut self, (scope, description): Request) -> bool {
         let found = self.failures.get_mut(&scope.file()).zip(description);
         found.is_some_and(|(failure, id)| id <= failure.last_description && failure.told.insert(id))
@@ -67,7 +69,7 @@ struct Waiting {
     request: Request,
     /// `Some` once the sync has ended.
     has_failed: Option<bool>,
-    /// The further syncs of the same call, the next one last.
+    /// The remaining syncs of the same call, in reverse order.
     rest: Vec<Request>,
     result: u64,
 }
@@ -83,7 +85,7 @@ pub(in crate::io) fn begin(
     start_next(kernel, rest, result)
 }
 
-/// The outcome of a call that has begun a sync in an earlier attempt.
+/// Continues a sync that an earlier attempt of the call began. Returns `None` if there is none.
 pub(in crate::io) fn resume(kernel: &mut Kernel) -> Option<Outcome> {
     let id = kernel.attempt().progress;
     let waiting = kernel.io.syncs.waiting.get(&id)?;
@@ -120,10 +122,8 @@ pub(in crate::io) fn on_synced(kernel: &mut Kernel, id: u64, has_failed: bool) {
         kernel.scheduler.wake(waiting.channel);
         if has_failed {
             for file in [waiting.request.0.file(), Scope::Everything.file()] {
-                kernel.io.syncs.failures.insert(
-                    file,
-                    Failure { last_description: kernel.io.last_description, told: BTreeSet::new() },
-                );
+                let failure = Failure { last_description: kernel.io.last_description, told: BTreeSet::new() };
+                kernel.io.syncs.failures.insert(file, failure);
             }
         }
     }

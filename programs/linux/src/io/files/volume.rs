@@ -1,4 +1,4 @@
-//! A mounted file system.
+//! Defines a volume, which is one mounted file system with its own device number, inode numbers and free space.
 
 use super::content::{BLOCK, Usage};
 use crate::machine::MEMORY_SIZE;
@@ -12,9 +12,9 @@ use std::rc::{Rc, Weak};
 pub(in crate::io) enum VolumeKind {
     /// The disk of a node, which belongs to the simulator.
     Disk,
-    /// Can be written, and is in memory.
+    /// A writable volume in memory.
     Scratch,
-    /// The files of the real machine, and those that take their place.
+    /// The real machine's files, and the generated ones that replace them.
     Inputs,
     Proc,
     Sys,
@@ -23,14 +23,14 @@ pub(in crate::io) enum VolumeKind {
 
 pub(in crate::io) struct Volume {
     pub(in crate::io) kind: VolumeKind,
-    /// Each volume has its own `st_dev`: programs compare it to learn whether a file is in memory.
+    /// The volume's `st_dev`. Programs compare it to learn whether a file is in memory.
     pub(in crate::io) device: u64,
     pub(in crate::io) total_blocks: u64,
     pub(in crate::io) usage: Rc<Usage>,
     pub(in crate::io) next_number: Cell<u64>,
     /// The `st_ino` of the next new file.
     pub(in crate::io) next_shown_number: Cell<u64>,
-    /// With the host fault `reused_inodes`: the removed files, by their `st_ino`. That is free once the file is gone.
+    /// The removed files by `st_ino`, for the host fault `reused_inodes`. A number becomes free once its file is gone.
     pub(in crate::io) removed: RefCell<BTreeMap<u64, Weak<dyn Any>>>,
     /// Whether other nodes mount it too.
     pub(in crate::io) is_shared: Cell<bool>,
@@ -38,9 +38,9 @@ pub(in crate::io) struct Volume {
     pub(in crate::io) kept_as: Cell<Option<&'static str>>,
     /// Whether changes count as having been there before the start.
     pub(super) reports_as_preexisting: Cell<bool>,
-    /// While a writable root is being installed: what the simulator gets at the end.
+    /// The calls that are held back during `install` on a writable root. The simulator receives them at the end.
     pub(in crate::io) held_calls: RefCell<Option<Vec<Call>>>,
-    /// The fault `fill_disk`.
+    /// Whether the `fill_disk` fault is active.
     pub(in crate::io) is_full: Cell<bool>,
     /// Whether a call of this step has found less space than it asked for, or none.
     pub(in crate::io) has_lacked_space: Cell<bool>,
@@ -57,7 +57,7 @@ impl Volume {
             total_blocks: size / BLOCK,
             usage: Rc::default(),
             next_number: Cell::new(1),
-            // The top directory has the first one.
+            // The top directory has number 1.
             next_shown_number: Cell::new(2),
             removed: RefCell::default(),
             is_shared: Cell::new(false),
@@ -81,13 +81,11 @@ impl Volume {
         self.next_shown_number.replace(self.next_shown_number.get() + 1)
     }
 
-    /// As ext4 does, it takes the lowest one.
+    /// Reuses the `st_ino` of a removed file. Like ext4, it picks the lowest one.
     pub(in crate::io) fn take_freed_number(&self) -> Option<u64> {
-        self.removed
-            .borrow_mut()
-            .extract_if(.., |_, file| file.strong_count() == 0)
-            .next()
-            .map(|(number, _)| number)
+        let mut removed = self.removed.borrow_mut();
+        let freed = removed.extract_if(.., |_, file| file.strong_count() == 0).next();
+        freed.map(|(number, _)| number)
     }
 
     /// The number for a new inode.

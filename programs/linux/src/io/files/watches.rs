@@ -1,4 +1,4 @@
-//! The watches of inotify, and the events that changes of files add to their queues.
+//! Keeps the inotify watches, and adds an event to their queues whenever a watched file changes.
 
 use super::inode::{Inode, Name};
 use super::shared_volumes::report_notice;
@@ -12,9 +12,9 @@ const QUEUED_MAX: usize = 16384;
 
 #[derive(Default)]
 pub(in crate::io) struct Watches {
-    /// By the id of the inode.
+    /// The watches on each file, by inode id.
     pub(in crate::io) by_file: BTreeMap<u64, Vec<Watch>>,
-    /// Connects the two events of a rename.
+    /// The most recent cookie, a number that connects the two events of a rename.
     last_cookie: u32,
 }
 
@@ -93,7 +93,7 @@ pub(in crate::io) fn notify_directory(
     deliver(kernel, directory, event | directory_bit(child), cookie, name);
 }
 
-/// `places` has the old and the new directory, each with the name in it.
+/// Reports a rename. `places` contains the old directory and name, followed by the new ones.
 pub(super) fn notify_rename(kernel: &mut Kernel, places: [(&Inode, &[u8]); 2], inode: &Inode) {
     let cookie = kernel.io.watches.last_cookie.wrapping_add(1);
     kernel.io.watches.last_cookie = cookie;

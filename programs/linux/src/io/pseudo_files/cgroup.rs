@@ -1,4 +1,5 @@
-//! The cgroup of a node with a memory limit. Runtimes such as the JVM and Node.js size their heaps by it.
+//! Generates the cgroup files of a node with a memory limit. Runtimes such as the JVM and Node.js read them to size
+//! their heaps.
 
 use super::tree::{add_line, add_text};
 use crate::io::files::inode::Inode;
@@ -7,7 +8,7 @@ use std::rc::Rc;
 
 const CONTROLLERS: [&str; 5] = ["cpuset", "cpu", "io", "memory", "pids"];
 
-/// `top` is the top directory of the cgroup's volume.
+/// Adds the files below `top`, which is the cgroup volume's top directory, and `cgroups` below `proc`.
 pub(super) fn add_files(kernel: &mut Kernel, top: &Rc<Inode>, proc: &Rc<Inode>, limit: u64) {
     add_line(kernel, top, "cgroup.controllers", CONTROLLERS.join(" "));
     add_line(kernel, top, "memory.max", limit);
@@ -22,13 +23,9 @@ pub(super) fn add_files(kernel: &mut Kernel, top: &Rc<Inode>, proc: &Rc<Inode>, 
     ] {
         add_line(kernel, top, name, value);
     }
-    // The JVM recognizes version 2 of cgroups by the hierarchy 0. This file has the older names of the controllers.
+    // The JVM recognizes cgroup v2 by a hierarchy of 0. This file uses the controllers' older names.
     let rows =
         ["cpuset", "cpu", "cpuacct", "blkio", "memory", "pids"].map(|name| format!("\n{name}\t0\t1\t1"));
-    add_line(
-        kernel,
-        proc,
-        "cgroups",
-        format!("#subsys_name\thierarchy\tnum_cgroups\tenabled{}", rows.concat()),
-    );
+    let table = format!("#subsys_name\thierarchy\tnum_cgroups\tenabled{}", rows.concat());
+    add_line(kernel, proc, "cgroups", table);
 }

@@ -1,4 +1,4 @@
-//! The files of `/etc` that describe the machine: its name, the other hosts, its user and its time zone.
+//! Generates the files in `/etc` that describe the machine: its name, the other hosts, its user and its time zone.
 
 use super::tree::{add, add_link};
 use crate::io::files::inode::{Body, Inode};

@@ -1,4 +1,4 @@
-//! What a host has instead of the real machine's `/proc`, `/sys`, `/dev`, `/tmp`, `/run` and parts of `/etc`.
+//! Builds the host's replacements for the real machine's `/proc`, `/sys`, `/dev`, `/tmp`, `/run` and parts of `/etc`.
 
 mod tree;
 pub(super) mod etc;
@@ -24,10 +24,11 @@ use tree::{add, add_link, directory_for};
 pub(super) use mounts::{DATA, ETC_DEVICE, FIRST_TMPFS_DEVICE, IN_MEMORY, NAMELESS_DEVICE, SEGMENTS_DEVICE};
 pub(crate) use stop_faults::STOP_FAULTS_PATH;
 
-/// Returns the root directory. `top` is that of a writable root, or else becomes `/data`. `seed` differs between the boots of a host.
+/// Builds the directory tree, and returns its root. `top` is the root itself if that is writable, and otherwise becomes
+/// `/data`. `seed` differs for each boot.
 pub(super) fn build(kernel: &mut Kernel, top: &Rc<Inode>, seed: u64) -> Rc<Inode> {
-    let (real_root, inputs) =
-        (kernel.machine.root.clone(), Volume::new(VolumeKind::Inputs, INPUTS.device, 0));
+    let real_root = kernel.machine.root.clone();
+    let inputs = Volume::new(VolumeKind::Inputs, INPUTS.device, 0);
     let is_writable = kernel.machine.has_writable_root;
     let root = if is_writable {
         Rc::clone(top)

@@ -1,4 +1,4 @@
-//! Where the volumes of a host are.
+//! Defines the mount points and device numbers of a host's volumes, and lists them for `/proc`.
 
 use crate::io::files::volume::DISK_DEVICE;
 use crate::kernel::Kernel;
@@ -23,7 +23,7 @@ pub(super) const RUN: Mount = in_memory("/run", 25);
 pub(super) const TMP: Mount = in_memory("/tmp", 26);
 pub(super) const VAR_TMP: Mount = in_memory("/var/tmp", 27);
 
-/// Only a node with a memory limit has it.
+/// This mount exists only on a node with a memory limit.
 pub(super) const CGROUP: Mount =
     Mount { path: "/sys/fs/cgroup", device: 29, source: "cgroup", kind: "cgroup2" };
 
@@ -36,7 +36,7 @@ pub(in crate::io) const SEGMENTS_DEVICE: u64 = 28;
 /// The device number of the files that are mounted over `/etc` in a writable root.
 pub(in crate::io) const ETC_DEVICE: u64 = 39;
 
-/// The mounts of a system file have the devices after it.
+/// The system file's mounts get the device numbers that follow this one.
 pub(in crate::io) const FIRST_TMPFS_DEVICE: u64 = 40;
 
 pub(in crate::io) const IN_MEMORY: [Mount; 4] = [SHARED_MEMORY, RUN, TMP, VAR_TMP];
@@ -70,14 +70,14 @@ fn of_host(kernel: &Kernel) -> Vec<(Mount, String, &'static str)> {
     rows
 }
 
-/// The file `mounts`.
+/// The text of `/proc/self/mounts`.
 pub(super) fn short_list(kernel: &Kernel) -> String {
     let line =
         |(Mount { source, kind, .. }, path, access)| format!("{source} {path} {kind} {access},noatime 0 0\n");
     of_host(kernel).into_iter().map(line).collect()
 }
 
-/// The file `mountinfo`.
+/// The text of `/proc/self/mountinfo`.
 pub(super) fn long_list(kernel: &Kernel) -> String {
     let line = |(id, (Mount { device, source, kind, .. }, path, access))| {
         format!(

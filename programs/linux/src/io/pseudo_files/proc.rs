@@ -1,4 +1,4 @@
-//! The files of `/proc` that describe the whole machine.
+//! Generates the files in `/proc` that describe the whole machine.
 
 use super::tree::{add_line, add_link, add_text};
 use crate::io::calls::control::PIPE_SIZE_MAX;
@@ -11,7 +11,7 @@ use crate::machine::{MEMORY_SIZE, RELEASE};
 use crate::time::clock::SECOND;
 use std::rc::Rc;
 
-/// The settings below `/proc/sys`. They have the values that servers ask for.
+/// The settings below `/proc/sys`, with the values that servers typically require.
 const SETTINGS: [(&str, &str); 16] = [
     ("fs/file-max", "1048576"),
     ("fs/file-nr", "0\t0\t1048576"),
@@ -39,12 +39,8 @@ pub(super) fn add_files(kernel: &mut Kernel, proc: &Rc<Inode>, seed: u64) {
     add_line(kernel, proc, "sys/net/ipv4/ip_local_port_range", ports);
     add_line(kernel, proc, "sys/fs/pipe-max-size", PIPE_SIZE_MAX);
     add_line(kernel, proc, "sys/kernel/hostname", kernel.machine.name());
-    add_line(
-        kernel,
-        proc,
-        "sys/kernel/random/boot_id",
-        uuid(xxhash_rust::xxh3::xxh3_128(&seed.to_le_bytes())),
-    );
+    let boot_id = uuid(xxhash_rust::xxh3::xxh3_128(&seed.to_le_bytes()));
+    add_line(kernel, proc, "sys/kernel/random/boot_id", boot_id);
     add_text(kernel, proc, "sys/kernel/random/uuid", |kernel: &mut Kernel| {
         let mut bytes = [0; 16];
         kernel.random.fill(&mut bytes);
@@ -73,14 +69,15 @@ pub(super) fn add_files(kernel: &mut Kernel, proc: &Rc<Inode>, seed: u64) {
     });
 }
 
-/// A random UUID, of version 4.
+/// Formats random bits as a version 4 UUID.
 fn uuid(bits: u128) -> String {
     let digits = format!("{bits:032x}");
     format!("{}-{}-4{}-8{}-{}", &digits[..8], &digits[8..12], &digits[13..16], &digits[17..20], &digits[20..])
 }
 
 fn memory(_: &mut Kernel) -> String {
-    let (total, free) = (MEMORY_SIZE >> 10, (MEMORY_SIZE >> 10) / 4 * 3);
+    let total = MEMORY_SIZE >> 10;
+    let free = total / 4 * 3;
     let amounts = [
         ("MemTotal", total),
         ("MemFree", free),
@@ -105,9 +102,10 @@ fn memory(_: &mut Kernel) -> String {
     all.map(|(name, amount)| format!("{:<16}{amount:>8} kB\n", format!("{name}:"))).collect()
 }
 
-/// All processors seem to have been idle.
+/// The text of `/proc/stat`, in which all processors appear to have been idle.
 fn statistics(kernel: &mut Kernel) -> String {
-    let (count, ticks) = (u64::from(kernel.machine.processors), kernel.clock.uptime() / (SECOND / 100));
+    let count = u64::from(kernel.machine.processors);
+    let ticks = kernel.clock.uptime() / (SECOND / 100);
     let each: String = (0..count).map(|number| format!("cpu{number} 0 0 0 {ticks} 0 0 0 0 0 0\n")).collect();
     let started = (kernel.clock.wall() - kernel.clock.uptime()) / SECOND;
     format!(

@@ -1,4 +1,4 @@
-//! The directory of each process and thread in `/proc`. Nothing here is kept: each lookup makes a new inode.
+//! Generates the `/proc` directory of each process and thread. Nothing is cached, so every lookup creates a new inode.
 
 use super::mounts;
 use crate::io::files::inode::{Body, Device, Inode, Name, Source, Text};
@@ -10,13 +10,13 @@ use std::rc::Rc;
 
 const PAGE: u64 = 4096;
 
-/// What each process seems to have in memory. The real amount is not the same in each run.
+/// The resident size that every process reports, because the real one differs between runs.
 const RESIDENT_SIZE: u64 = 64 << 20;
 
 const DIRECTORY: u32 = libc::S_IFDIR | 0o555;
 const LINK: u32 = libc::S_IFLNK | 0o777;
 
-/// Makes the text of a file from the id of a thread, and from the process of that thread.
+/// A function that generates a file's text from a thread's id and its process.
 type Describe = fn(&Kernel, Pid, &Process) -> Vec<u8>;
 
 const FILES: [(&str, Describe); 11] = [
@@ -77,7 +77,7 @@ impl Source for Processes {
         let caller = kernel.threads.get(&kernel.tid()).map(|thread| thread.pid);
         let (mode, body) = match name {
             b"self" => (LINK, Body::Link(caller?.to_string().into_bytes())),
-            // No listing shows it, so it changes nothing for a program that does not know it.
+            // This file isn't listed, so it can't affect a program that doesn't know about it.
             b"seaworthy" => (libc::S_IFCHR | 0o666, Body::Device(Device::Statements)),
             // Programs in containers write to the streams of the first process.
             b"1" if kernel.machine.has_writable_root && kernel.server_job != INIT => {
@@ -87,10 +87,10 @@ impl Source for Processes {
                 (libc::S_IFREG | 0o555, super::stop_faults::program(&directory.volume)?)
             }
             b"thread-self" => (LINK, Body::Link(format!("{}/task/{}", caller?, kernel.tid()).into_bytes())),
-            _ => (
-                DIRECTORY,
-                Body::directory_of(Task(as_number(name).filter(|id| process_of(kernel, *id).is_some())?)),
-            ),
+            _ => {
+                let id = as_number(name).filter(|id| process_of(kernel, *id).is_some())?;
+                (DIRECTORY, Body::directory_of(Task(id)))
+            }
         };
         let inode = entry(directory, name, mode, body);
         inode.owner.set(kernel.credentials_of(pid_of(kernel, as_number(name).unwrap_or(0))).owner());
@@ -107,7 +107,8 @@ struct Task(Pid);
 
 impl Source for Task {
     fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
-        let (id, pid) = (self.0, pid_of(kernel, self.0));
+        let id = self.0;
+        let pid = pid_of(kernel, id);
         let process = process_of(kernel, id)?;
         let (mode, body) = match name {
             b"comm" => (libc::S_IFREG | 0o644, Body::Text(Box::new(ThreadName(id)))),
@@ -122,7 +123,7 @@ impl Source for Task {
             b"task" => (DIRECTORY, Body::directory_of(Threads(pid))),
             _ => {
                 let (name, describe) = FILES.iter().find(|(known, _)| known.as_bytes() == name)?;
-                (libc::S_IFREG | 0o444, Body::Text(Box::new(TaskFile(id, *describe, name))))
+                (libc::S_IFREG | 0o444, Body::Text(Box::new(TaskFile { id, describe: *describe, name })))
             }
         };
         Some(entry(directory, name, mode, body))
@@ -133,6 +134,7 @@ impl Source for Task {
     }
 }
 
+/// A process's `task` directory.
 struct Threads(Pid);
 
 impl Source for Threads {
@@ -149,6 +151,7 @@ impl Source for Threads {
     }
 }
 
+/// A process's `fd` directory.
 struct Descriptors(Pid);
 
 impl Source for Descriptors {
@@ -162,14 +165,19 @@ impl Source for Descriptors {
     }
 }
 
-struct TaskFile(Pid, Describe, &'static str);
+/// One of the [`FILES`] of a process or thread.
+struct TaskFile {
+    id: Pid,
+    describe: Describe,
+    name: &'static str,
+}
 
 impl Text for TaskFile {
     fn read(&self, kernel: &mut Kernel) -> Vec<u8> {
-        if ["stat", "statm", "status"].contains(&self.2) {
+        if ["stat", "statm", "status"].contains(&self.name) {
             kernel.does_without("its true resident size");
         }
-        process_of(kernel, self.0).map_or_else(Vec::new, |process| self.1(kernel, self.0, process))
+        process_of(kernel, self.id).map_or_else(Vec::new, |process| (self.describe)(kernel, self.id, process))
     }
 }
 
@@ -209,10 +217,15 @@ fn state(kernel: &Kernel, id: Pid, process: &Process) -> &'static str {
 
 fn statistics(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
     let Process { parent, group, session, .. } = process;
-    let (name, state) = (thread_name(kernel, id), &state(kernel, id, process)[..1]);
-    let (ticks, threads) = (kernel.cpu_time(process) / (SECOND / 100), process.threads.len());
-    let (size, resident, rest) = (mapped_size(kernel, id), RESIDENT_SIZE / PAGE, " 0".repeat(27));
-    let (started, unlimited) = (process.started / (SECOND / 100), u64::MAX);
+    let name = thread_name(kernel, id);
+    let state = &state(kernel, id, process)[..1];
+    let ticks = kernel.cpu_time(process) / (SECOND / 100);
+    let threads = process.threads.len();
+    let started = process.started / (SECOND / 100);
+    let size = mapped_size(kernel, id);
+    let resident = RESIDENT_SIZE / PAGE;
+    let unlimited = u64::MAX;
+    let rest = " 0".repeat(27);
     format!("{id} ({name}) {state} {parent} {group} {session} 0 -1 0 0 0 0 0 {ticks} 0 0 0 20 0 {threads} 0 {started} {size} {resident} {unlimited}{rest}\n")
         .into_bytes()
 }
@@ -220,7 +233,8 @@ fn statistics(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
 fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
     let pid = pid_of(kernel, id);
     let own = kernel.threads.get(&id).map_or(&process.credentials, |thread| &thread.credentials);
-    let ids = |Ids { real, effective, saved, of_files }| format!("{real}\t{effective}\t{saved}\t{of_files}");
+    let ids =
+        |Ids { real, effective, saved, filesystem }| format!("{real}\t{effective}\t{saved}\t{filesystem}");
     let amount = |bytes: u64| format!("{:>8} kB", bytes >> 10);
     let fields = [
         ("Name", thread_name(kernel, id)),
@@ -260,7 +274,7 @@ fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
         .collect()
 }
 
-/// As in `0-2,5`.
+/// A thread's allowed processors as a list of ranges, such as `0-2,5`.
 fn allowed_processors(kernel: &Kernel, id: Pid) -> String {
     let affinity = kernel.threads.get(&id).map_or(u64::MAX, |thread| thread.scheduling.affinity);
     let allowed = Vec::from_iter((0..kernel.machine.processors).filter(|number| affinity >> number & 1 == 1));

@@ -1,4 +1,5 @@
-//! The program that `ANTITHESIS_STOP_FAULTS` names. It is machine code, because an image may have neither a shell nor a C library.
+//! Generates the program that `ANTITHESIS_STOP_FAULTS` names. It is written in machine code, because an image may have
+//! neither a shell nor a C library.
 
 use crate::io::files::content::Content;
 use crate::io::files::inode::Body;
@@ -7,7 +8,7 @@ use elf::abi::{EM_X86_64, ET_EXEC, PF_R, PF_X, PT_LOAD};
 
 pub(crate) const STOP_FAULTS_PATH: &str = "/proc/seaworthy-stop-faults";
 
-/// Opens `path`, writes `word` and its first argument, and exits with 0, which ends the line.
+/// Opens `path`, writes `word` and the program's first argument, and exits with 0. Closing the file ends the line.
 #[rustfmt::skip]
 const CODE: &[&[u8]] = &[
     &[0x48, 0x8d, 0x3d, 0x3f, 0x00, 0x00, 0x00], // lea rdi, [rip+path]
@@ -43,9 +44,10 @@ const ADDRESS: u64 = 0x40_0000;
 const FILE_HEADER_SIZE: u16 = 64;
 const SEGMENT_HEADER_SIZE: u16 = 56;
 
-/// An ELF file that is loaded as one segment.
+/// Wraps [`CODE`] in an ELF file with a single segment.
 pub(super) fn program(volume: &Volume) -> Option<Body> {
-    let (code, headers) = (CODE.concat(), u64::from(FILE_HEADER_SIZE + SEGMENT_HEADER_SIZE));
+    let code = CODE.concat();
+    let headers = u64::from(FILE_HEADER_SIZE + SEGMENT_HEADER_SIZE);
     let size = headers + code.len() as u64;
     let mut file = b"\x7fELF\x02\x01\x01\0\0\0\0\0\0\0\0\0".to_vec();
     file.extend([ET_EXEC, EM_X86_64, 1, 0].map(u16::to_le_bytes).concat());

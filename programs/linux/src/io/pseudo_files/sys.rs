@@ -1,4 +1,4 @@
-//! `/sys`: the processors, the memory, the disk and the network interfaces.
+//! Generates the files in `/sys` that describe the processors, memory, disk and network interfaces.
 
 use super::mounts::DATA;
 use super::tree::{add_line, add_link};
@@ -38,10 +38,8 @@ pub(super) fn add_files(kernel: &mut Kernel, sys: &Rc<Inode>) {
     }
     for interface in interfaces(kernel) {
         let folder = format!("class/net/{}", interface.name);
-        add(
-            &format!("{folder}/address"),
-            &interface.hardware_address.map(|byte| format!("{byte:02x}")).join(":"),
-        );
+        let address = interface.hardware_address.map(|byte| format!("{byte:02x}")).join(":");
+        add(&format!("{folder}/address"), &address);
         add(&format!("{folder}/flags"), &format!("{:#x}", interface.flags));
         add(&format!("{folder}/ifindex"), &interface.index);
         add(&format!("{folder}/mtu"), &interface.mtu);

@@ -1,11 +1,11 @@
-//! Adds files to the tree of names before any program runs.
+//! Adds generated files to the directory tree before any program runs.
 
 use crate::io::files::inode::{Body, Directory, Inode, Text};
 use crate::io::files::paths::child;
 use crate::kernel::Kernel;
 use std::rc::Rc;
 
-/// The directory in which a path below `top` ends, and the last name. Directories on the way are made where they are missing.
+/// Splits a path below `top` into its directory and its last name, and creates any missing directories.
 pub(super) fn directory_for<'a>(
     kernel: &mut Kernel,
     top: &Rc<Inode>,
@@ -38,7 +38,7 @@ pub(super) fn add_text(kernel: &mut Kernel, top: &Rc<Inode>, path: &str, text: i
     add(kernel, top, path, libc::S_IFREG | 0o444, Body::Text(Box::new(text)));
 }
 
-/// A file of one line that never changes.
+/// Adds a file with one line that never changes.
 pub(super) fn add_line(kernel: &mut Kernel, top: &Rc<Inode>, path: &str, line: impl ToString) {
     let text = line.to_string() + "\n";
     add_text(kernel, top, path, move |_: &mut Kernel| text.clone());

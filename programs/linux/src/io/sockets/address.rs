@@ -1,4 +1,4 @@
-//! The addresses of sockets and of hosts.
+//! Decodes and encodes socket addresses, and maps IP addresses to hosts.
 
 use crate::io::errors::require;
 use crate::kernel::Kernel;
@@ -7,13 +7,14 @@ use crate::memory::Address;
 use crate::outcome::{Errno, Result};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-/// The length of the prefix of the subnet of a host. It reaches the hosts of other subnets too.
+/// The prefix length of a host's subnet. A host can also reach hosts in other subnets.
 pub(in crate::io) const SUBNET_BITS: u8 = 16;
 
+// The sizes of `sockaddr_storage` and `sockaddr_un`.
 const STORAGE_SIZE: usize = 128;
 const UNIX_SIZE: usize = 110;
 
-/// The other host that has an address.
+/// The number of the other host that has this IP address.
 pub(super) fn host_at(kernel: &Kernel, ip: IpAddr) -> Result<u64> {
     let IpAddr::V4(ip) = ip else { return Err(Errno::NETUNREACH.into()) };
     let machine = &kernel.machine;
@@ -51,11 +52,11 @@ pub(super) enum Family {
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum SocketAddress {
-    /// An IPv4 address is never in its mapped form.
+    /// An IPv4 or IPv6 address. An IPv4-mapped address is always stored as plain IPv4.
     Internet(SocketAddr),
-    /// Empty for a socket without a name. An abstract name begins with a zero.
+    /// A Unix socket's name, which is empty if it has none. An abstract name begins with a zero byte.
     Unix(Vec<u8>),
-    /// The kernel has the port 0.
+    /// A netlink address. Port 0 is the kernel.
     Netlink { port: u32 },
 }
 
@@ -74,7 +75,7 @@ impl Family {
         }
     }
 
-    /// Reads a `sockaddr`. `None` for the family `AF_UNSPEC`.
+    /// Reads a `sockaddr` from the program's memory. Returns `None` for `AF_UNSPEC`.
     pub(super) fn read(
         self,
         kernel: &mut Kernel,
@@ -87,14 +88,14 @@ impl Family {
         if family == libc::AF_UNSPEC {
             return Ok(None);
         }
-        let (least, other_family) = match self {
+        let (least, wrong_family_error) = match self {
             Self::Ipv4 => (16, Errno::AFNOSUPPORT),
             Self::Ipv6 => (24, Errno::AFNOSUPPORT),
             Self::Unix => (2, Errno::INVAL),
             Self::Netlink => (12, Errno::INVAL),
         };
         require(least <= raw.len() && (self != Self::Unix || raw.len() <= UNIX_SIZE), Errno::INVAL)?;
-        require(family == self as i32, other_family)?;
+        require(family == self as i32, wrong_family_error)?;
         let internet = |ip: IpAddr| {
             SocketAddress::Internet((ip.to_canonical(), u16::from_be_bytes([raw[2], raw[3]])).into())
         };
@@ -144,14 +145,15 @@ pub(super) fn as_ipv6(ip: IpAddr) -> Ipv6Addr {
     }
 }
 
-/// Stores as much of an encoded address as the length at `length` allows, and then its whole length.
+/// Writes an encoded address to the program's buffer. `length` points to the buffer's size, and receives the address's
+/// full size.
 pub(super) fn store(kernel: &mut Kernel, raw: &[u8], address: Address, length: Address) -> Result<()> {
     let room = usize::try_from(kernel.memory.read::<i32>(length)?).map_err(|_| Errno::INVAL)?;
     kernel.memory.write_bytes(address, &raw[..room.min(raw.len())])?;
     kernel.memory.write(length, &(raw.len() as i32))
 }
 
-/// Completes the source and the destination of a connection or a datagram.
+/// Fills in an unspecified source or destination of a connection or datagram.
 pub(super) fn route(kernel: &Kernel, mut from: SocketAddr, mut to: SocketAddr) -> (SocketAddr, SocketAddr) {
     let loopback = if to.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() };
     if to.ip().is_unspecified() {

@@ -1,4 +1,4 @@
-//! Which socket has which port or name.
+//! Binds sockets to ports and Unix names, detects conflicts, and finds the socket that an address leads to.
 
 use super::address::{SocketAddress, is_local, own_ip};
 use super::options::{BINDS_FREELY, ONLY_IPV6, REUSES_ADDRESS, REUSES_PORT};
@@ -20,12 +20,13 @@ pub(in crate::io) const EPHEMERAL_PORTS: RangeInclusive<u16> = 32768..=60999;
 const TIME_WAIT: u64 = 60 * SECOND;
 
 impl PortUse {
-    /// Whether what is sent to this address can be for it.
+    /// Whether this binding can receive traffic for `ip`.
     fn covers(self, ip: IpAddr) -> bool {
         let has_family = if self.ip.is_ipv4() { ip.is_ipv4() } else { ip.is_ipv6() || !self.only_ipv6 };
         self.ip == ip || self.ip.is_unspecified() && has_family
     }
 
+    /// Whether the two bindings can't share a port.
     fn excludes(self, other: Self, other_listens: bool) -> bool {
         let may_share = self.reuses_port && other.reuses_port
             || self.reuses_address && other.reuses_address && !other_listens;
@@ -37,7 +38,8 @@ fn bound_to<'a>(kernel: &'a Kernel, binding: &Binding) -> &'a [Rc<Socket>] {
     kernel.io.network.bound.get(binding).map_or(&[], Vec::as_slice)
 }
 
-/// The socket that gets what `from` sends to an address, among those that `accepts` chooses.
+/// The socket that receives what `from` sends to `to`, among those for which `accepts` is true. The most specific
+/// binding wins.
 pub(super) fn socket_at(
     kernel: &Kernel,
     kind: Kind,
@@ -53,7 +55,7 @@ pub(super) fn socket_at(
     };
     let best = fitting.iter().map(|socket| exactness(socket)).max()?;
     fitting.retain(|socket| exactness(socket) == best);
-    // Sockets with SO_REUSEPORT share the senders.
+    // Sockets with SO_REUSEPORT divide the senders among themselves.
     let index = if fitting[0].has_option(REUSES_PORT) {
         usize::from(from.port()) % fitting.len()
     } else {
@@ -91,7 +93,8 @@ pub(super) fn socket_named(kernel: &mut Kernel, kind: Kind, name: &[u8]) -> Resu
 
 /// An ephemeral port that no socket of this kind has.
 fn free_port(kernel: &mut Kernel, kind: Kind) -> Option<u16> {
-    let (first, count) = (*EPHEMERAL_PORTS.start(), EPHEMERAL_PORTS.len() as u16);
+    let first = *EPHEMERAL_PORTS.start();
+    let count = EPHEMERAL_PORTS.len() as u16;
     let last =
         kernel.io.network.last_port.unwrap_or_else(|| first + kernel.random.below(count.into()) as u16);
     let mut ports = (1..=count).map(|step| first + (last - first + step) % count);
@@ -106,9 +109,12 @@ impl Socket {
     }
 
     fn port_use_at(&self, ip: IpAddr) -> PortUse {
-        let [only_ipv6, reuses_address, reuses_port] =
-            [ONLY_IPV6, REUSES_ADDRESS, REUSES_PORT].map(|it| self.has_option(it));
-        PortUse { ip, only_ipv6, reuses_address, reuses_port }
+        PortUse {
+            ip,
+            only_ipv6: self.has_option(ONLY_IPV6),
+            reuses_address: self.has_option(REUSES_ADDRESS),
+            reuses_port: self.has_option(REUSES_PORT),
+        }
     }
 
     pub(super) fn is_bound(&self) -> bool {
@@ -127,7 +133,7 @@ impl Socket {
         }
     }
 
-    /// Gives a socket of the Internet a port, if it has none.
+    /// Gives an unbound Internet socket an ephemeral port.
     pub(super) fn bind_if_needed(&self, kernel: &mut Kernel) -> Result<()> {
         match self.internet_address() {
             Some(address) if !self.is_bound() => self.bind_port(kernel, address),
@@ -146,7 +152,8 @@ impl Socket {
             address.set_port(free_port(kernel, self.kind).ok_or(Errno::ADDRINUSE)?);
         } else {
             self.check_port(kernel, address)?;
-            let (wanted, now) = (self.port_use_at(address.ip()), kernel.clock.now());
+            let wanted = self.port_use_at(address.ip());
+            let now = kernel.clock.now();
             let lingering = &mut kernel.io.network.lingering;
             lingering.retain(|_, end| now < *end);
             let is_taken = lingering
@@ -158,7 +165,7 @@ impl Socket {
         Ok(())
     }
 
-    /// Checks that no other socket keeps it from having this address.
+    /// Fails if another socket's binding prevents this socket from using `address`.
     pub(super) fn check_port(&self, kernel: &Kernel, address: SocketAddr) -> Result<()> {
         let wanted = self.port_use_at(address.ip());
         let mut others = bound_to(kernel, &Binding::Port(self.kind, address.port())).iter();
@@ -178,7 +185,8 @@ impl Socket {
         let binding = if name[0] == 0 {
             Binding::AbstractName(self.kind, name.clone())
         } else {
-            let (start, umask) = (Rc::clone(&table(kernel).directory), table(kernel).umask);
+            let start = Rc::clone(&table(kernel).directory);
+            let umask = table(kernel).umask;
             let place = resolve(kernel, start, &name, Lookup::NEW_NAME)?;
             require(place.inode.is_none(), Errno::ADDRINUSE)?;
             let inode = create(kernel, &place, libc::S_IFSOCK | 0o777 & !umask, Body::Other)?;
@@ -196,7 +204,7 @@ impl Socket {
         self.local.replace(address);
     }
 
-    /// Frees its port or its name. A port stays in TIME_WAIT if this side has ended a connection first.
+    /// Frees the socket's port or name. The port stays in TIME_WAIT if this side closed its connection first.
     pub(super) fn unbind(&self, kernel: &mut Kernel) {
         let Some(binding) = self.binding.take() else { return };
         let network = &mut kernel.io.network;
@@ -206,8 +214,9 @@ impl Socket {
                 network.bound.remove(&binding);
             }
         }
-        if let (Binding::Port(_, port), Some(port_use), true) =
-            (binding, self.port_use(), self.has_ended_first.get())
+        if let Binding::Port(_, port) = binding
+            && let Some(port_use) = self.port_use()
+            && self.has_ended_first.get()
         {
             network.lingering.insert((port, port_use), kernel.clock.now() + TIME_WAIT);
         }

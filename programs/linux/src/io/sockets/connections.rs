@@ -1,4 +1,4 @@
-//! How connections come about.
+//! Establishes stream connections: listening, connecting and accepting, within this host or with another one.
 
 use super::address::{Family, SocketAddress, host_at, is_local, own_ip, route};
 use super::bindings::{is_public, listener_at, socket_named};
@@ -23,7 +23,7 @@ pub(super) fn join(first: &Socket, second: &Socket) {
     }
 }
 
-/// Another host has connected.
+/// Adds a connection from another host to its listener's backlog, or resets it if nothing is listening.
 pub(super) fn on_accepted(kernel: &mut Kernel, stream: u64, from: SocketAddr, port: u16) {
     let to = SocketAddr::new(own_ip(kernel), port);
     let Some(listener) = listener_at(kernel, from, to) else {
@@ -36,7 +36,7 @@ pub(super) fn on_accepted(kernel: &mut Kernel, stream: u64, from: SocketAddr, po
 }
 
 impl Socket {
-    /// The queue of a listener never overflows.
+    /// Starts listening. The backlog is unlimited.
     pub(super) fn listen(&self, kernel: &mut Kernel) -> Result<()> {
         require(self.has_connections(), Errno::OPNOTSUPP)?;
         require(matches!(self.state.get(), State::Unconnected | State::Listening), Errno::INVAL)?;
@@ -73,7 +73,7 @@ impl Socket {
         }
     }
 
-    /// Frees all that a socket which does not listen has.
+    /// Releases the connection, binding and unread messages of a socket that isn't listening.
     pub(super) fn end(&self, kernel: &mut Kernel, resets: bool) {
         if self.has_connections() {
             self.disconnect(kernel, resets);
@@ -82,7 +82,8 @@ impl Socket {
         self.inbox.take().discard(kernel);
     }
 
-    /// Returns the socket of a new connection, which still needs its peer.
+    /// Adds the socket for a new connection to this listener's backlog, and returns it. The caller must still set its
+    /// peer.
     fn add_to_backlog(&self, kernel: &mut Kernel, local: SocketAddress) -> Rc<Self> {
         let socket = Self::new(kernel, self.family, self.kind);
         socket.options.replace(self.options.borrow().clone());
@@ -116,7 +117,7 @@ impl Socket {
         Ok(())
     }
 
-    /// Gives it a port, and returns the source and the destination for what it sends to `to`.
+    /// Binds the socket if necessary, and returns the source and destination addresses for sending to `to`.
     pub(super) fn route_to(&self, kernel: &mut Kernel, to: SocketAddr) -> Result<(SocketAddr, SocketAddr)> {
         let lacks_route = if to.is_ipv4() { self.has_option(ONLY_IPV6) } else { !is_local(kernel, to.ip()) };
         require(!lacks_route, Errno::NETUNREACH)?;
@@ -156,18 +157,17 @@ impl Socket {
         Ok(())
     }
 
-    /// Makes a TCP socket as if it had never been connected. It keeps its port.
+    /// Resets a TCP socket to its unconnected state. It keeps its port.
     pub(super) fn forget_connection(&self, kernel: &mut Kernel) {
         debug_assert!(self.family != Family::Unix, "a Unix socket connects only once");
         self.disconnect(kernel, true);
         self.inbox.take();
         self.remote.take();
         self.state.set(State::Unconnected);
-        for flag in
-            [&self.owes_connect_result, &self.receives_no_more, &self.sends_no_more, &self.peer_has_ended]
-        {
-            flag.set(false);
-        }
+        self.owes_connect_result.set(false);
+        self.receives_no_more.set(false);
+        self.sends_no_more.set(false);
+        self.peer_has_ended.set(false);
         self.unconfirmed.take();
         self.unreported.take();
     }

@@ -1,4 +1,4 @@
-//! Sockets without connections: UDP, Unix datagrams and netlink.
+//! Sends and receives on connectionless sockets: UDP, Unix datagram sockets and netlink.
 
 use super::address::{Family, SocketAddress, broadcast_of, host_at, is_local};
 use super::bindings::{socket_at, socket_named};
@@ -20,7 +20,7 @@ use std::rc::{Rc, Weak};
 
 const UDP_SIZE_MAX: usize = 65507;
 
-/// The UDP socket at `to` that takes datagrams of `from`.
+/// The UDP socket at `to` that accepts datagrams from `from`.
 fn receiver_at(kernel: &Kernel, from: SocketAddr, to: SocketAddr) -> Option<Rc<Socket>> {
     let accepts = |socket: &Socket| {
         socket.remote.borrow().as_ref().is_none_or(|remote| remote.internet() == Some(from))
@@ -28,7 +28,8 @@ fn receiver_at(kernel: &Kernel, from: SocketAddr, to: SocketAddr) -> Option<Rc<S
     socket_at(kernel, Kind::Datagrams, from, to, accepts)
 }
 
-/// Returns whether a socket is there. The datagram is dropped if the buffer of that socket is full.
+/// Delivers a datagram, and returns whether a socket is bound at `to`. The datagram is dropped if that socket's buffer
+/// is full.
 pub(super) fn deliver_udp(kernel: &mut Kernel, from: SocketAddr, to: SocketAddr, bytes: Vec<u8>) -> bool {
     let Some(socket) = receiver_at(kernel, from, to) else { return false };
     if !socket.is_full() {
@@ -42,7 +43,7 @@ pub(super) fn deliver_udp(kernel: &mut Kernel, from: SocketAddr, to: SocketAddr,
     true
 }
 
-/// A datagram has found no socket at `to`. Only a socket that is connected to that address learns it.
+/// Handles a datagram that found no socket at `to`. The sender gets an error only if it is connected to that address.
 pub(super) fn on_refused(kernel: &mut Kernel, from: SocketAddr, to: SocketAddr) {
     if let Some(socket) =
         receiver_at(kernel, to, from).filter(|socket| socket.state.get() == State::Connected)
@@ -56,7 +57,8 @@ impl Socket {
         self.option(RECEIVE_BUFFER) as usize <= self.inbox.borrow().unread()
     }
 
-    /// UDP accepts any IPv4 address, because programs connect to a public one to learn their own.
+    /// Sets or clears the default destination. UDP accepts any IPv4 address, because programs connect to a public one
+    /// to learn their own address.
     pub(super) fn choose_peer(&self, kernel: &mut Kernel, peer: Option<SocketAddress>) -> Result<()> {
         let (link, remote) = match peer {
             Some(SocketAddress::Internet(to)) => {
@@ -99,7 +101,7 @@ impl Socket {
         }
     }
 
-    /// Whether this socket can send to a Unix socket. If not, it is woken when that may have changed.
+    /// Whether a Unix `receiver` has room for a datagram. If not, this socket is woken when that may have changed.
     pub(super) fn has_room_at(&self, receiver: &Self) -> bool {
         let mut blocked = receiver.blocked_senders.borrow_mut();
         if receiver.is_full() && !blocked.iter().any(|sender| sender.ptr_eq(&self.this)) {
@@ -141,11 +143,8 @@ impl Socket {
                 require(self.has_room_at(&receiver), Errno::AGAIN)?;
                 let bytes = buffers.take(kernel, size_max)?;
                 let from = self.is_bound().then(|| self.local.borrow().clone());
-                receiver.deliver(
-                    kernel,
-                    bytes,
-                    Envelope { from, sender: kernel.pid(), ..std::mem::take(envelope) },
-                );
+                let envelope = Envelope { from, sender: kernel.pid(), ..std::mem::take(envelope) };
+                receiver.deliver(kernel, bytes, envelope);
                 Ok(())
             }
             Family::Netlink => self.ask_netlink(kernel, buffers),
@@ -158,7 +157,7 @@ impl Socket {
             to.ip() == broadcast_of(kernel.machine.address()) || to.ip() == Ipv4Addr::BROADCAST;
         require(!is_broadcast || self.has_option(MAY_BROADCAST), Errno::ACCESS)?;
         if is_broadcast || to.ip().is_multicast() {
-            // A host without a route for them fails in the same way.
+            // A real host without a route for these addresses fails in the same way.
             return Err(kernel.lacks(if is_broadcast { "broadcast" } else { "multicast" }, Errno::NETUNREACH));
         }
         let (from, to) = self.route_to(kernel, to)?;
@@ -191,11 +190,8 @@ impl Socket {
         };
         self.local.replace(SocketAddress::Netlink { port });
         for answer in answer_netlink(kernel, self.netlink_protocol.get(), &request, port) {
-            self.deliver(
-                kernel,
-                answer,
-                Envelope { from: Some(self.family.no_address()), ..Envelope::default() },
-            );
+            let envelope = Envelope { from: Some(self.family.no_address()), ..Envelope::default() };
+            self.deliver(kernel, answer, envelope);
         }
         Ok(())
     }

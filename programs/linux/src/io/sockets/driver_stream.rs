@@ -1,4 +1,5 @@
-//! A TCP connection of the driver. It belongs to no process, and never blocks.
+//! Provides the TCP connections over which the driver sends a system file's requests. They belong to no process and
+//! never block.
 
 use super::address::Family;
 use super::inbox::Envelope;
@@ -21,7 +22,7 @@ impl DriverStream {
         Self(socket)
     }
 
-    /// Returns how many of the bytes it has sent.
+    /// Sends as many bytes as there is room for, and returns that number.
     pub(crate) fn send(&self, kernel: &mut Kernel, bytes: &[u8]) -> usize {
         let socket = &self.0;
         let count = bytes.len().min(socket.room(kernel));
@@ -38,14 +39,14 @@ impl DriverStream {
         count
     }
 
-    /// Appends all that has arrived.
+    /// Appends everything that has arrived to `bytes`.
     pub(crate) fn receive(&self, kernel: &mut Kernel, bytes: &mut Vec<u8>) {
         let inbox = self.0.inbox.take();
         self.0.confirm(kernel, inbox.unread(), inbox.unread());
         inbox.append_to(bytes);
     }
 
-    /// `None` while more can arrive, and `Ok` if the peer has ended it in order.
+    /// How the connection ended: `Ok` if the peer closed it cleanly, and `None` while more data can still arrive.
     pub(crate) fn end(&self) -> Option<Result<(), Errno>> {
         if self.0.peer_has_ended.get() { Some(Ok(())) } else { self.0.error.get().map(Err) }
     }

@@ -1,4 +1,4 @@
-//! A socket as an open file.
+//! Makes a socket usable as an open file, by implementing [`Endpoint`] for reading, writing, polling and closing it.
 
 use super::address::SocketAddress;
 use super::inbox::{Envelope, Receipt};
@@ -18,17 +18,17 @@ pub(super) fn socket_of(description: &Description) -> Result<Rc<Socket>> {
     Ok(description.endpoint_as().ok_or(Errno::NOTSOCK)?)
 }
 
-/// What a send has besides its bytes.
+/// The parameters of a send, other than its bytes.
 #[derive(Default)]
 pub(super) struct Sending {
     pub(super) to: Option<SocketAddress>,
     pub(super) envelope: Envelope,
-    /// `MSG_NOSIGNAL`.
-    pub(super) is_quiet: bool,
+    /// Whether `MSG_NOSIGNAL` suppresses `SIGPIPE`.
+    pub(super) suppresses_sigpipe: bool,
 }
 
 impl Socket {
-    /// Of `flags`, it takes `O_NONBLOCK`.
+    /// Creates a description for the socket. Among `flags`, only `O_NONBLOCK` is used.
     pub(super) fn open(self: Rc<Self>, kernel: &mut Kernel, flags: i32) -> Rc<Description> {
         let inode = nameless_inode(kernel, libc::S_IFSOCK | 0o777, Body::Other, |number| {
             format!("socket:[{number}]")
@@ -54,26 +54,27 @@ impl Socket {
             return self.send_datagram(kernel, buffers, sending.to.as_ref(), &mut sending.envelope);
         }
         let result = self.send_to_peer(kernel, buffers, &mut sending.envelope);
-        if is_error(&result, Errno::PIPE) && self.kind == Kind::Stream && !sending.is_quiet {
+        if is_error(&result, Errno::PIPE) && self.kind == Kind::Stream && !sending.suppresses_sigpipe {
             kernel.raise(libc::SIGPIPE);
         }
         result
     }
 
-    /// The fewest unread bytes for which a reader of a stream is woken.
+    /// How many unread bytes a stream needs before its reader is woken.
     fn low_water(&self) -> usize {
         let more_may_come = self.state.get() == State::Connected && !self.receives_no_more.get();
         if self.kind == Kind::Stream && more_may_come { self.option(LOW_WATER) as usize } else { 0 }
     }
 
-    /// Lets a read that may wait do so until it can have the bytes that `SO_RCVLOWAT` asks for.
+    /// Makes a blocking read wait until as many bytes are available as `SO_RCVLOWAT` asks for.
     pub(in crate::io) fn await_low_water(
         &self,
         kernel: &Kernel,
         transfer: &Transfer<'_>,
         buffers: &Buffers,
     ) -> Result<()> {
-        let is_short = (1..self.low_water().min(buffers.left())).contains(&self.inbox.borrow().unread());
+        let unread = self.inbox.borrow().unread();
+        let is_short = 0 < unread && unread < self.low_water().min(buffers.left());
         if is_short
             && !transfer.wants_all
             && !kernel.is_cut_short()

@@ -1,4 +1,4 @@
-//! What the simulator reports about the network.
+//! Applies the simulator's network events, such as a new connection or received data, to the host's sockets.
 
 use super::address::own_ip;
 use super::connections::on_accepted;
@@ -60,7 +60,8 @@ pub(in crate::io) fn on_event(kernel: &mut Kernel, event: HostEvent) {
     }
 }
 
-/// An earlier event of the same step may have made the host reset the stream.
+/// Calls `handle` with a stream's socket, if it still exists. An earlier event in the same step may have reset the
+/// stream.
 fn on_stream(kernel: &mut Kernel, stream: u64, handle: impl FnOnce(&Socket, &mut Kernel)) {
     if let Some(socket) = kernel.io.network.streams.get(&stream).cloned() {
         handle(&socket, kernel);

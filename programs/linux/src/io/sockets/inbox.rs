@@ -1,4 +1,4 @@
-//! What has arrived at a socket, and has not been read.
+//! Queues the messages that have arrived at a socket and haven't been read yet.
 
 use super::address::SocketAddress;
 use crate::io::buffers::Buffers;
@@ -10,20 +10,20 @@ use std::collections::VecDeque;
 use std::net::IpAddr;
 use std::rc::Rc;
 
-/// What comes with the bytes of a message.
+/// The metadata of a message.
 #[derive(Clone, Default)]
 pub(super) struct Envelope {
-    /// Of a datagram.
+    /// The source address of a datagram.
     pub(super) from: Option<SocketAddress>,
     pub(super) destination: Option<IpAddr>,
-    /// Of a message between Unix sockets. The descriptions must be installed or released.
+    /// The open files passed between Unix sockets. They must be either installed or released.
     pub(super) descriptions: Vec<Rc<Description>>,
     pub(super) sender: Pid,
 }
 
 struct Message {
     bytes: Vec<u8>,
-    /// How many of them have been read.
+    /// How many of the bytes have been read.
     start: usize,
     envelope: Envelope,
 }
@@ -34,7 +34,7 @@ pub(super) struct Inbox {
     unread: usize,
 }
 
-/// What a read has found, besides the bytes in its buffers.
+/// The result of a read, apart from the bytes in its buffers.
 #[derive(Default)]
 pub(super) struct Receipt {
     pub(super) envelope: Envelope,
@@ -70,7 +70,7 @@ impl Inbox {
         self.messages.iter().for_each(|message| bytes.extend_from_slice(&message.bytes[message.start..]));
     }
 
-    /// Reads across messages, but not beyond one that has descriptions.
+    /// Reads bytes across message boundaries, but stops after a message that passes descriptions.
     pub(super) fn read_stream(
         &mut self,
         kernel: &mut Kernel,

@@ -1,4 +1,4 @@
-//! The two network interfaces of a host, as netlink and `ioctl` show them.
+//! Describes a host's two network interfaces, `lo` and `eth0`, to programs that ask through netlink or `ioctl`.
 
 use super::address::SUBNET_BITS;
 use crate::io::errors::require;
@@ -20,7 +20,8 @@ pub(in crate::io) struct Interface {
 }
 
 pub(in crate::io) fn interfaces(kernel: &Kernel) -> [Interface; 2] {
-    let (ip, up) = (kernel.machine.address(), libc::IFF_UP | libc::IFF_RUNNING);
+    let ip = kernel.machine.address();
+    let up = libc::IFF_UP | libc::IFF_RUNNING;
     let [a, b, c, d] = ip.octets();
     [
         Interface {
@@ -92,7 +93,8 @@ impl Interface {
 
     /// The body of `RTM_NEWROUTE` for the default route.
     fn route_message(&self) -> Vec<u8> {
-        let (table, scope) = (libc::RT_TABLE_MAIN, libc::RT_SCOPE_LINK);
+        let table = libc::RT_TABLE_MAIN;
+        let scope = libc::RT_SCOPE_LINK;
         let head =
             [libc::AF_INET as u8, 0, 0, 0, table, libc::RTPROT_BOOT, scope, libc::RTN_UNICAST, 0, 0, 0, 0];
         [
@@ -121,7 +123,8 @@ struct Header {
     port: u32,
 }
 
-/// The datagrams with which netlink answers a request of the socket at `port`. It only lists links, addresses and routes.
+/// The datagrams that answer a netlink request from the socket at `port`. Only listing links, addresses and routes is
+/// supported.
 pub(super) fn answer_netlink(kernel: &mut Kernel, protocol: i32, request: &[u8], port: u32) -> Vec<Vec<u8>> {
     let Some((raw_header, body)) = request.split_at_checked(size_of::<Header>()) else { return Vec::new() };
     let header: Header = bytemuck::pod_read_unaligned(raw_header);
@@ -132,7 +135,7 @@ pub(super) fn answer_netlink(kernel: &mut Kernel, protocol: i32, request: &[u8],
     };
     let refusal =
         |error: i32| vec![message(libc::NLMSG_ERROR as u16, 0, &[bytes_of(&-error), raw_header].concat())];
-    // As a Linux without the modules that list sockets. `ss` then reads `/proc/net`.
+    // Answer like a Linux without the socket diagnostics modules. `ss` then falls back to `/proc/net`.
     if protocol == libc::NETLINK_SOCK_DIAG {
         kernel.does_without("the list of sockets by netlink");
         return refusal(libc::ENOENT);
@@ -181,7 +184,7 @@ fn socket_address(ip: Ipv4Addr) -> Vec<u8> {
     [bytes_of(&[libc::AF_INET as u16, 0]), &ip.octets()].concat()
 }
 
-/// Performs an `ioctl` that asks about interfaces. `None` for another command.
+/// Performs an `ioctl` that queries an interface. Returns `None` for any other command.
 pub(in crate::io) fn control(kernel: &mut Kernel, command: u64, argument: Address) -> Option<Outcome> {
     let value: fn(&Interface) -> Vec<u8> = match command {
         libc::SIOCGIFCONF => return Some(list(kernel, argument)),
@@ -207,7 +210,7 @@ pub(in crate::io) fn control(kernel: &mut Kernel, command: u64, argument: Addres
     }))
 }
 
-/// `SIOCGIFCONF`. Without a buffer, it only stores the length.
+/// Performs `SIOCGIFCONF`, which lists the interfaces. Without a buffer, it only stores the required length.
 fn list(kernel: &mut Kernel, argument: Address) -> Outcome {
     let [room, buffer] = kernel.memory.read::<[u64; 2]>(argument)?;
     let mut requests = interfaces(kernel).map(|it| Request::new(&it, &socket_address(it.ip))).to_vec();

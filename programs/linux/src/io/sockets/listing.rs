@@ -1,4 +1,4 @@
-//! The tables of sockets in `/proc/net`, which `ss`, `netstat` and `lsof` read.
+//! Generates the socket tables in `/proc/net`, which `ss`, `netstat` and `lsof` read.
 
 use super::address::{Family, SocketAddress};
 use super::socket::{Kind, Socket, State};
@@ -10,19 +10,19 @@ use std::rc::Rc;
 type Describe = fn(&mut Kernel) -> String;
 
 pub(in crate::io) const TABLES: [(&str, Describe); 7] = [
-    ("net/tcp", |kernel| of_internet(kernel, Family::Ipv4, Kind::Stream)),
-    ("net/tcp6", |kernel| of_internet(kernel, Family::Ipv6, Kind::Stream)),
-    ("net/udp", |kernel| of_internet(kernel, Family::Ipv4, Kind::Datagrams)),
-    ("net/udp6", |kernel| of_internet(kernel, Family::Ipv6, Kind::Datagrams)),
+    ("net/tcp", |kernel| internet_table(kernel, Family::Ipv4, Kind::Stream)),
+    ("net/tcp6", |kernel| internet_table(kernel, Family::Ipv6, Kind::Stream)),
+    ("net/udp", |kernel| internet_table(kernel, Family::Ipv4, Kind::Datagrams)),
+    ("net/udp6", |kernel| internet_table(kernel, Family::Ipv6, Kind::Datagrams)),
     ("net/raw", |_| INTERNET_HEADER.into()),
     ("net/raw6", |_| INTERNET_HEADER.into()),
-    ("net/unix", of_unix),
+    ("net/unix", unix_table),
 ];
 
 const INTERNET_HEADER: &str =
     "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n";
 
-/// The open sockets with their inode numbers, and with 0 the connections that have not been accepted.
+/// The open sockets of a family with their inode numbers, followed by the unaccepted connections with the number 0.
 fn sockets(kernel: &Kernel, family: Family) -> Vec<(u64, Rc<Socket>)> {
     let descriptors = kernel
         .io
@@ -37,12 +37,14 @@ fn sockets(kernel: &Kernel, family: Family) -> Vec<(u64, Rc<Socket>)> {
     all.filter(|(_, socket)| socket.family == family).collect()
 }
 
-fn of_internet(kernel: &Kernel, family: Family, kind: Kind) -> String {
+fn internet_table(kernel: &Kernel, family: Family, kind: Kind) -> String {
     let of_kind = sockets(kernel, family).into_iter().filter(|(_, socket)| socket.kind == kind);
     let lines = of_kind.filter_map(|(inode, socket)| {
-        let (state, local) = (state_number(&socket)?, socket.internet_address().filter(|address| address.port() != 0)?);
+        let state = state_number(&socket)?;
+        let local = socket.internet_address().filter(|address| address.port() != 0)?;
         let remote = socket.remote.borrow().as_ref().unwrap_or(&family.no_address()).internet()?;
-        let [local, remote] = [local, remote].map(|address| in_hexadecimal(address, family));
+        let local = in_hexadecimal(local, family);
+        let remote = in_hexadecimal(remote, family);
         let user = kernel.credentials().user.effective;
         let unsent = socket.unsent_bytes();
         let unread = socket.inbox.borrow().unread() + socket.backlog.borrow().len();
@@ -51,7 +53,7 @@ fn of_internet(kernel: &Kernel, family: Family, kind: Kind) -> String {
     lines.enumerate().fold(INTERNET_HEADER.into(), |text, (slot, line)| text + &format!("{slot:4}: {line}\n"))
 }
 
-/// `None` for a socket that Linux does not list.
+/// Linux's number for the socket's state, or `None` if Linux wouldn't list the socket.
 fn state_number(socket: &Socket) -> Option<u8> {
     const ESTABLISHED: u8 = 1;
     const SYN_SENT: u8 = 2;
@@ -70,7 +72,7 @@ fn state_number(socket: &Socket) -> Option<u8> {
     }
 }
 
-/// Linux prints each four bytes of an address as a number of the processor.
+/// Formats an address as Linux does, with each group of four bytes printed as a little-endian number.
 fn in_hexadecimal(address: SocketAddr, family: Family) -> String {
     let bytes = match address.ip() {
         IpAddr::V4(ip) if family == Family::Ipv4 => ip.octets().to_vec(),
@@ -81,7 +83,7 @@ fn in_hexadecimal(address: SocketAddr, family: Family) -> String {
     format!("{}:{:04X}", String::from_iter(words), address.port())
 }
 
-fn of_unix(kernel: &mut Kernel) -> String {
+fn unix_table(kernel: &mut Kernel) -> String {
     const ACCEPTS: u32 = 1 << 16;
     const UNCONNECTED: u8 = 1;
     const CONNECTED: u8 = 3;

@@ -1,4 +1,5 @@
-//! The calls that send and receive with flags, addresses or control messages.
+//! Implements the `send` and `recv` families of system calls, which add flags, addresses and control messages to a
+//! transfer.
 
 use super::address::{Family, SocketAddress, as_ipv6, store};
 use super::endpoint::{Sending, socket_of};
@@ -21,7 +22,7 @@ use std::rc::Rc;
 const DESCRIPTIONS_MAX: usize = 253;
 const CONTROL_SIZE_MAX: usize = 20 << 10;
 const MESSAGES_MAX: u32 = 1024;
-/// An `mmsghdr` is a header and the length of its message.
+/// The size of an `mmsghdr`, which is a header followed by the length of its message.
 const BATCH_ITEM_SIZE: u64 = size_of::<Header>() as u64 + 8;
 
 /// A `msghdr`.
@@ -73,13 +74,8 @@ pub(crate) fn sendto(
     name_length: i32,
 ) -> Outcome {
     with_description(kernel, fd, |kernel, description| {
-        send(
-            kernel,
-            description,
-            Buffers::one(buffer, count)?,
-            &Header { name, name_length, ..Header::zeroed() },
-            flags,
-        )
+        let header = Header { name, name_length, ..Header::zeroed() };
+        send(kernel, description, Buffers::one(buffer, count)?, &header, flags)
     })
 }
 
@@ -116,11 +112,11 @@ fn send(
     } else if flags & libc::MSG_MORE != 0 && !socket.has_connections() {
         return Err(unsupported("MSG_MORE for a datagram"));
     }
-    let mut sending = Sending { is_quiet: flags & libc::MSG_NOSIGNAL != 0, ..Sending::default() };
+    let mut sending = Sending { suppresses_sigpipe: flags & libc::MSG_NOSIGNAL != 0, ..Sending::default() };
     if header.name != 0 && header.name_length != 0 && !socket.has_connections() {
         sending.to = socket.family.read(kernel, header.name, header.name_length)?;
     }
-    // An earlier attempt has sent them with its first bytes.
+    // If an earlier attempt made progress, it already sent the descriptions with its first bytes.
     if kernel.attempt().progress == 0 {
         sending.envelope.descriptions = read_control(kernel, &socket, header)?;
     }
@@ -132,11 +128,13 @@ fn send(
     transfer.run(kernel, &mut buffers, |kernel, buffers| socket.send(kernel, buffers, &mut sending))
 }
 
-/// Returns the descriptions that the control messages pass. Those for IP choose a source or a priority, which have no effect.
+/// Parses the control messages, and returns the descriptions that they pass. IP control messages only choose a source
+/// or a priority, so they are ignored.
 fn read_control(kernel: &mut Kernel, socket: &Socket, header: &Header) -> Result<Vec<Rc<Description>>> {
     require(header.control_length <= CONTROL_SIZE_MAX, Errno::NOBUFS)?;
     let bytes = kernel.memory.read_bytes(header.control, header.control_length)?;
-    let (mut rest, mut descriptions) = (&bytes[..], Vec::new());
+    let mut rest = &bytes[..];
+    let mut descriptions = Vec::new();
     while let Some(raw) = rest.get(..CONTROL_HEADER_SIZE) {
         let ControlHeader { length, level, kind } = pod_read_unaligned(raw);
         let body = rest.get(CONTROL_HEADER_SIZE..length).ok_or(Errno::INVAL)?;
@@ -150,10 +148,8 @@ fn read_control(kernel: &mut Kernel, socket: &Socket, header: &Header) -> Result
                 let own = kernel.credentials();
                 require(body.len() == size_of::<[u32; 3]>(), Errno::INVAL)?;
                 let [pid, user, group]: [u32; 3] = pod_read_unaligned(body);
-                require(
-                    pid == kernel.pid() as u32 && own.user.has(user) && own.group.has(group),
-                    Errno::PERM,
-                )?;
+                let is_own = pid == kernel.pid() as u32 && own.user.has(user) && own.group.has(group);
+                require(is_own, Errno::PERM)?;
             }
             (libc::SOL_SOCKET, libc::SCM_RIGHTS | libc::SCM_CREDENTIALS)
             | (libc::IPPROTO_IP | libc::IPPROTO_IPV6, _) => {}
@@ -232,16 +228,16 @@ fn receive_message(kernel: &mut Kernel, description: &Description, address: Addr
     let mut control = Control { bytes: Vec::new(), room: header.control_length, is_cut: false };
     control.add_envelope(kernel, &socket, receipt.envelope, flags);
     kernel.memory.write_bytes(header.control, &control.bytes)?;
-    let cut = if buffers.done() < receipt.whole_length { libc::MSG_TRUNC } else { 0 };
-    let result_flags =
-        cut | flags & libc::MSG_CMSG_CLOEXEC | if control.is_cut { libc::MSG_CTRUNC } else { 0 };
+    let data_cut = if buffers.done() < receipt.whole_length { libc::MSG_TRUNC } else { 0 };
+    let control_cut = if control.is_cut { libc::MSG_CTRUNC } else { 0 };
+    let result_flags = data_cut | control_cut | flags & libc::MSG_CMSG_CLOEXEC;
     kernel.memory.write(address + offset_of!(Header, control_length) as u64, &control.bytes.len())?;
     kernel.memory.write(address + offset_of!(Header, flags) as u64, &result_flags)?;
     store_sender(kernel, &socket, from, header.name, address + offset_of!(Header, name_length) as u64)?;
     Ok(length)
 }
 
-/// Returns the result of the call too.
+/// Receives into the buffers, and returns the call's result together with the message's metadata.
 fn receive(
     kernel: &mut Kernel,
     description: &Description,
@@ -251,7 +247,8 @@ fn receive(
 ) -> Result<(u64, Receipt)> {
     require(flags & libc::MSG_OOB == 0, Errno::INVAL)?;
     require(flags & libc::MSG_ERRQUEUE == 0, Errno::AGAIN)?;
-    let (peeks, is_stream) = (flags & libc::MSG_PEEK != 0, socket.kind == Kind::Stream);
+    let peeks = flags & libc::MSG_PEEK != 0;
+    let is_stream = socket.kind == Kind::Stream;
     let wait_limit = wait_limit(description, socket, Side::Receiving, flags);
     let wants_all = is_stream && flags & libc::MSG_WAITALL != 0;
     if socket.is_tcp() && peeks && wants_all {
@@ -263,16 +260,15 @@ fn receive(
     let transfer = Transfer { description, wait_limit, wants_all: wants_all && !peeks };
     socket.await_low_water(kernel, &transfer, buffers)?;
     let count = transfer.run(kernel, buffers, |kernel, buffers| {
-        // Descriptions end a read. An error after some bytes is left to the next call.
+        // A read ends once it has received descriptions. An error that follows some bytes is left for the next call.
         if receipt.envelope.descriptions.is_empty() && (buffers.done() == 0 || !socket.has_only_error()) {
             receipt = socket.receive(kernel, buffers, peeks)?;
         }
         Ok(())
     })?;
-    Ok((
-        if flags & libc::MSG_TRUNC != 0 && !is_stream { receipt.whole_length as u64 } else { count },
-        receipt,
-    ))
+    let wants_whole_length = flags & libc::MSG_TRUNC != 0 && !is_stream;
+    let length = if wants_whole_length { receipt.whole_length as u64 } else { count };
+    Ok((length, receipt))
 }
 
 fn store_sender(
@@ -305,11 +301,8 @@ impl Control {
         let room = self.body_room();
         self.is_cut |= room.is_none_or(|room| room < body.len());
         if let Some(body) = room.map(|room| &body[..room.min(body.len())]) {
-            self.bytes.extend(bytes_of(&ControlHeader {
-                length: CONTROL_HEADER_SIZE + body.len(),
-                level,
-                kind,
-            }));
+            let header = ControlHeader { length: CONTROL_HEADER_SIZE + body.len(), level, kind };
+            self.bytes.extend(bytes_of(&header));
             self.bytes.extend(body);
             self.bytes.resize(self.bytes.len().next_multiple_of(8).min(self.room), 0);
         }
@@ -317,32 +310,27 @@ impl Control {
 
     fn add_envelope(&mut self, kernel: &mut Kernel, socket: &Socket, envelope: Envelope, flags: i32) {
         if let Some(ip) = envelope.destination {
-            let interface: &[u8] = &if ip.is_loopback() { 1_u32 } else { 2 }.to_ne_bytes();
+            let interface_index: u32 = if ip.is_loopback() { 1 } else { 2 };
+            let interface: &[u8] = &interface_index.to_ne_bytes();
             if socket.has_option(WANTS_IPV6_DESTINATION) {
-                self.add(
-                    libc::IPPROTO_IPV6,
-                    libc::IPV6_PKTINFO,
-                    &[&as_ipv6(ip).octets(), interface].concat(),
-                );
+                let body = [&as_ipv6(ip).octets(), interface].concat();
+                self.add(libc::IPPROTO_IPV6, libc::IPV6_PKTINFO, &body);
             }
-            if let (IpAddr::V4(ip), true) = (ip, socket.has_option(WANTS_DESTINATION)) {
-                self.add(
-                    libc::IPPROTO_IP,
-                    libc::IP_PKTINFO,
-                    &[interface, &ip.octets(), &ip.octets()].concat(),
-                );
+            if let IpAddr::V4(ip) = ip
+                && socket.has_option(WANTS_DESTINATION)
+            {
+                let body = [interface, &ip.octets(), &ip.octets()].concat();
+                self.add(libc::IPPROTO_IP, libc::IP_PKTINFO, &body);
             }
         }
         if socket.family == Family::Unix && socket.has_option(PASSES_CREDENTIALS) {
             let [user, _, group, _] = kernel.credentials_of(envelope.sender).shown_ids();
-            self.add(
-                libc::SOL_SOCKET,
-                libc::SCM_CREDENTIALS,
-                bytes_of(&[envelope.sender as u32, user, group]),
-            );
+            let credentials = [envelope.sender as u32, user, group];
+            self.add(libc::SOL_SOCKET, libc::SCM_CREDENTIALS, bytes_of(&credentials));
         }
         let install_flags = if flags & libc::MSG_CMSG_CLOEXEC != 0 { libc::O_CLOEXEC } else { 0 };
-        let (sent, mut numbers) = (envelope.descriptions.len(), Vec::new());
+        let sent = envelope.descriptions.len();
+        let mut numbers = Vec::new();
         for description in envelope.descriptions {
             if numbers.len() < self.body_room().unwrap_or(0) / 4 {
                 numbers.extend(install(kernel, description, install_flags).ok().map(|fd| fd as i32));

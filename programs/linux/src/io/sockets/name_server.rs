@@ -1,5 +1,5 @@
-//! Answers the programs that ask DNS with the names of all hosts (RFC 1035 §4.1). It is a part of the host, so no
-//! fault of the network reaches it.
+//! Answers DNS queries for the names of all hosts (RFC 1035 §4.1). The name server is part of the host, so network
+//! faults don't affect it.
 
 use crate::kernel::Kernel;
 use crate::machine::boot::HostFault;
@@ -10,11 +10,12 @@ use std::net::{Ipv4Addr, SocketAddr};
 const PORT: u16 = 53;
 const HEADER_SIZE: usize = 12;
 
-/// The types of questions that have records.
+// The record types that this server has: `A` and `PTR`.
 const ADDRESS: u16 = 1;
 const POINTER: u16 = 12;
 
-/// Docker passes a name that it lacks on to the name server of its machine, which answers with this code.
+/// The response code for an unknown name. Docker forwards such a name to its machine's name server, which answers this
+/// way.
 const NO_SUCH_NAME: u8 = 3;
 const SECONDS_TO_LIVE: u32 = 600;
 
@@ -22,7 +23,7 @@ pub(super) fn is_at(kernel: &Kernel, address: SocketAddr) -> bool {
     kernel.machine.names.name_server.is_some_and(|ip| address == (ip, PORT).into())
 }
 
-/// `None` unless the message is a query with one question.
+/// The reply to a query, or `None` unless the message is a standard query with one question.
 pub(super) fn reply(kernel: &mut Kernel, query: &[u8]) -> Option<Vec<u8>> {
     let (&[id_high, id_low, flags @ 0..8, _, 0, 1, ..], body) = query.split_first_chunk::<HEADER_SIZE>()?
     else {
@@ -42,34 +43,35 @@ pub(super) fn reply(kernel: &mut Kernel, query: &[u8]) -> Option<Vec<u8>> {
     if let Some(position) = kernel.machine.names.take_preferred(&records) {
         records.swap(0, position);
     }
-    // It is authoritative, repeats the wish for recursion, and offers that.
+    // The header says that the answer is authoritative, echoes the request for recursion, and offers recursion.
     let mut reply =
         vec![id_high, id_low, 0x84 | flags & 1, 0x80 | code, 0, 1, 0, records.len() as u8, 0, 0, 0, 0];
     reply.extend(&body[..body.len() - rest.len()]);
     for record in records {
-        let (name_of_question, length) = ([0xc0, HEADER_SIZE as u8], (record.len() as u16).to_be_bytes());
-        reply.extend(
-            [&name_of_question[..], kind_and_class, &SECONDS_TO_LIVE.to_be_bytes(), &length, &record]
-                .concat(),
-        );
+        // This is a compressed name, which points to the one in the question.
+        let name_of_question = [0xc0, HEADER_SIZE as u8];
+        reply.extend(name_of_question);
+        reply.extend(kind_and_class);
+        reply.extend(SECONDS_TO_LIVE.to_be_bytes());
+        reply.extend((record.len() as u16).to_be_bytes());
+        reply.extend(record);
     }
     Some(reply)
 }
 
-/// The one type of records that a name has, and their data.
+/// The type and data of a name's records. A name never has records of more than one type.
 fn records_of(kernel: &mut Kernel, name: &str) -> (u16, Vec<Vec<u8>>) {
     if name == LOCALHOST {
         return (ADDRESS, vec![Ipv4Addr::LOCALHOST.octets().into()]);
     }
-    let (names, mut has_left_out) = (&kernel.machine.names, false);
+    let names = &kernel.machine.names;
+    let mut has_left_out = false;
     let (kind, records): (_, Vec<_>) = match name.strip_suffix(".in-addr.arpa").map(str::parse::<Ipv4Addr>) {
         Some(Ok(reversed)) => {
             let host = names.host_at(Ipv4Addr::from_bits(reversed.to_bits().swap_bytes()));
             has_left_out = host.is_some_and(|it| it.is_absent);
-            (
-                POINTER,
-                host.iter().filter(|it| !it.is_absent).map(|it| encode_name(&it.name_of_address)).collect(),
-            )
+            let present = host.iter().filter(|it| !it.is_absent);
+            (POINTER, present.map(|it| encode_name(&it.name_of_address)).collect())
         }
         _ => {
             let hosts = names.hosts_named(name).filter(|host| {
@@ -80,7 +82,7 @@ fn records_of(kernel: &mut Kernel, name: &str) -> (u16, Vec<Vec<u8>>) {
         }
     };
     if has_left_out {
-        kernel.meet(HostFault::ContainerDns);
+        kernel.note_fault_effect(HostFault::ContainerDns);
         if records.is_empty() {
             kernel.report(MachineChange::FailedLookup);
         }
@@ -88,7 +90,7 @@ fn records_of(kernel: &mut Kernel, name: &str) -> (u16, Vec<Vec<u8>>) {
     (kind, records)
 }
 
-/// A name in lower case, and the bytes after it.
+/// Decodes a name into lowercase, and also returns the bytes after it.
 fn read_name(mut bytes: &[u8]) -> Option<(String, &[u8])> {
     let mut labels = Vec::new();
     loop {

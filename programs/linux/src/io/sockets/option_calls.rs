@@ -1,4 +1,4 @@
-//! `setsockopt` and `getsockopt`.
+//! Implements `setsockopt` and `getsockopt`. The values that each option accepts are defined in `options`.
 
 use super::address::Family;
 use super::options::{self, BUFFER_SIZE, OptionName, Side, Values, is_optional, values_of};
@@ -30,6 +30,7 @@ fn check_level(socket: &Socket, level: i32) -> Result<()> {
     require(has_level, if socket.family == Family::Unix { Errno::OPNOTSUPP } else { Errno::NOPROTOOPT })
 }
 
+/// The result of using an option that the host doesn't implement.
 fn missing(kernel: &mut Kernel, option @ (level, name): OptionName) -> Stop {
     let what = format!("the socket option {name} of the level {level}");
     match option {
@@ -62,7 +63,7 @@ pub(crate) fn setsockopt(
             require(size_of::<Timeval>() as i32 <= length, Errno::INVAL)?;
             let time: Timeval = kernel.memory.read(value)?;
             require((0..1_000_000).contains(&time.microseconds), Errno::DOM)?;
-            // 0 is no limit, and a negative time ends at once.
+            // A time of 0 means no limit, and a negative one expires at once.
             let timeout = time.nanoseconds().map_or(Some(0), |timeout| (timeout > 0).then_some(timeout));
             socket.options.borrow_mut().timeouts[side_of(name) as usize] = timeout;
         }
@@ -103,7 +104,7 @@ fn set_number(
     require(option != options::ONLY_IPV6 || !socket.is_bound(), Errno::INVAL)?;
     let number = match values {
         _ if option == options::LOW_WATER => {
-            // The peer must be able to send so much before any read.
+            // The peer must be able to send this much before anything is read.
             let most = kernel.io.network.window as u32 / 4;
             if most < number as u32 {
                 kernel.does_without("a large `SO_RCVLOWAT`");
@@ -114,7 +115,7 @@ fn set_number(
         Values::Range(_, least, most) => {
             Some(number).filter(|it| (least..=most).contains(it)).ok_or(Errno::INVAL)?
         }
-        // Linux adds as much again for its bookkeeping.
+        // Linux doubles the value to leave room for its bookkeeping.
         Values::Size(least) => (2 * (number as u32).min(BUFFER_SIZE as u32) as i32).max(least),
     };
     let before = socket.option(option);
@@ -127,9 +128,9 @@ fn set_number(
         socket.stop_user_timeout(kernel);
         socket.start_user_timeout(kernel);
     }
-    let is_of_probes =
+    let configures_probes =
         [options::IDLE_SECONDS, options::PROBE_SECONDS, options::PROBE_COUNT].contains(&option);
-    let matters = is_of_probes && socket.has_option(options::KEEPS_ALIVE)
+    let matters = configures_probes && socket.has_option(options::KEEPS_ALIVE)
         || [options::KEEPS_ALIVE, options::USER_TIMEOUT].contains(&option);
     if matters && number != before {
         socket.report_timeouts(kernel);
@@ -164,9 +165,8 @@ fn encode(kernel: &Kernel, socket: &Socket, option: OptionName) -> Option<Vec<u8
             return Some(bytes_of(&Timeval::of(socket.timeout(side_of(name)).unwrap_or(0))).to_vec());
         }
         (SOL_SOCKET, libc::SO_LINGER) => {
-            return Some(
-                bytes_of(&socket.options.borrow().linger.map_or([0, 0], |seconds| [1, seconds])).to_vec(),
-            );
+            let linger = socket.options.borrow().linger.map_or([0, 0], |seconds| [1, seconds]);
+            return Some(bytes_of(&linger).to_vec());
         }
         (SOL_SOCKET, libc::SO_PEERCRED) => {
             let pid = if socket.family == Family::Unix { socket.peer_pid.get() as u32 } else { 0 };
@@ -211,10 +211,11 @@ fn tcp_state(socket: &Socket) -> u8 {
     }
 }
 
-/// A `tcp_info` with the sizes of a new connection, by which programs divide. Its times and counters are zeros.
+/// A `tcp_info` with zero times and counters. The sizes are those of a new connection, because programs divide by them.
 fn tcp_information(socket: &Socket) -> Vec<u8> {
     const FIRST_CONGESTION_WINDOW: i32 = 10;
-    let (mut bytes, segment) = (vec![0; 232], socket.option((IPPROTO_TCP, libc::TCP_MAXSEG)));
+    let mut bytes = vec![0; 232];
+    let segment = socket.option((IPPROTO_TCP, libc::TCP_MAXSEG));
     bytes[0] = tcp_state(socket);
     for (offset, value) in [
         (offset_of!(libc::tcp_info, tcpi_snd_mss), segment),

@@ -1,4 +1,4 @@
-//! The options that a program has set on a socket.
+//! Lists the supported socket options with their defaults and limits, and stores the values that a program has set.
 
 use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_NETLINK, SOL_SOCKET};
 use std::collections::BTreeMap;
@@ -23,18 +23,18 @@ pub(super) const WANTS_DESTINATION: OptionName = (IPPROTO_IP, libc::IP_PKTINFO);
 pub(super) const WANTS_IPV6_DESTINATION: OptionName = (IPPROTO_IPV6, libc::IPV6_RECVPKTINFO);
 pub(super) const ONLY_IPV6: OptionName = (IPPROTO_IPV6, libc::IPV6_V6ONLY);
 
-/// The values of an option that is an `int`.
+/// The values that an `int` option accepts.
 #[derive(Clone, Copy)]
 pub(super) enum Values {
-    /// 0 or 1, and at first 0.
+    /// Either 0 or 1, with a default of 0.
     Switch,
-    /// The default, the least and the most.
+    /// The default, the minimum and the maximum.
     Range(i32, i32, i32),
-    /// The size of a buffer, with its least value.
+    /// A buffer size, with its minimum.
     Size(i32),
 }
 
-/// The default and the limit of the size of a buffer.
+/// The default buffer size, which is also the most that a program can request.
 pub(super) const BUFFER_SIZE: i32 = 212_992;
 
 /// The values that an option accepts. Options without a constant above only tune things that the simulator decides, so
@@ -83,7 +83,7 @@ pub(super) fn values_of(option: OptionName) -> Option<Values> {
     })
 }
 
-/// The name of an option that would hold data or events back, and has no effect.
+/// The name of an option that would delay data or events on Linux, but has no effect here.
 pub(super) fn ignored_delay(option: OptionName) -> Option<&'static str> {
     match option {
         (IPPROTO_TCP, libc::TCP_CORK) => Some("`TCP_CORK`"),
@@ -93,7 +93,8 @@ pub(super) fn ignored_delay(option: OptionName) -> Option<&'static str> {
     }
 }
 
-/// Whether programs know that Linux may lack an option. These only make a socket faster, or tell more about it.
+/// Whether programs cope with a Linux that lacks an option. These options only make a socket faster or report more
+/// about it.
 pub(super) fn is_optional(option: OptionName) -> bool {
     match option {
         (SOL_SOCKET, name) => [
@@ -132,7 +133,7 @@ pub(in crate::io) enum Side {
 #[derive(Clone, Default)]
 pub(super) struct Options {
     pub(super) numbers: BTreeMap<OptionName, i32>,
-    /// Nanoseconds, by [`Side`].
+    /// The timeouts in nanoseconds, indexed by [`Side`].
     pub(super) timeouts: [Option<u64>; 2],
     /// The seconds of `SO_LINGER`. With 0, closing resets the connection.
     pub(super) linger: Option<i32>,

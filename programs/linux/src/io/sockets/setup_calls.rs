@@ -1,4 +1,4 @@
-//! The calls that make, name, connect and shut down sockets.
+//! Implements the system calls that create, bind, connect and shut down sockets.
 
 use super::address::{Family, SocketAddress, store};
 use super::connections::join;
@@ -28,7 +28,7 @@ fn family_and_kind(kernel: &mut Kernel, family: i32, flags: i32, protocol: i32) 
         _ => return Err(kernel.lacks(&format!("sockets of the family {family}"), Errno::AFNOSUPPORT)),
     };
     let (kind, own_protocol) = match (family, flags & KIND_MASK) {
-        // `NETLINK_ROUTE` is 0.
+        // `NETLINK_ROUTE` is accepted too, because its number is 0.
         (Family::Netlink, libc::SOCK_RAW | libc::SOCK_DGRAM) => (Kind::Datagrams, libc::NETLINK_SOCK_DIAG),
         (Family::Unix, libc::SOCK_STREAM) => (Kind::Stream, libc::AF_UNIX),
         (Family::Unix, libc::SOCK_DGRAM | libc::SOCK_RAW) => (Kind::Datagrams, libc::AF_UNIX),
@@ -39,7 +39,7 @@ fn family_and_kind(kernel: &mut Kernel, family: i32, flags: i32, protocol: i32) 
         (_, 11..) => return Err(Errno::INVAL.into()),
         _ => return Err(Errno::SOCKTNOSUPPORT.into()),
     };
-    // As a Linux that was built without SCTP or Multipath TCP.
+    // Other protocols fail as on a Linux that was built without SCTP or Multipath TCP.
     require(protocol == 0 || protocol == own_protocol, Errno::PROTONOSUPPORT)?;
     Ok((family, kind))
 }
@@ -63,7 +63,7 @@ pub(crate) fn socketpair(
 ) -> Outcome {
     let (family, kind) = family_and_kind(kernel, family, flags, protocol)?;
     require(family == Family::Unix, Errno::OPNOTSUPP)?;
-    let sockets = [(); 2].map(|()| Socket::new(kernel, family, kind));
+    let sockets = [Socket::new(kernel, family, kind), Socket::new(kernel, family, kind)];
     join(&sockets[0], &sockets[1]);
     let pair = sockets.map(|socket| {
         socket.peer_pid.set(kernel.pid());
@@ -79,10 +79,8 @@ pub(super) fn socket_at(kernel: &mut Kernel, fd: i32) -> Result<Rc<Socket>> {
 pub(crate) fn bind(kernel: &mut Kernel, fd: i32, address: Address, length: i32) -> Outcome {
     let socket = socket_at(kernel, fd)?;
     let address = socket.family.read(kernel, address, length)?;
-    socket.bind(
-        kernel,
-        address.ok_or(if socket.family.is_internet() { Errno::AFNOSUPPORT } else { Errno::INVAL })?,
-    )?;
+    let error = if socket.family.is_internet() { Errno::AFNOSUPPORT } else { Errno::INVAL };
+    socket.bind(kernel, address.ok_or(error)?)?;
     socket.has_chosen_address.set(true);
     Ok(0)
 }
@@ -152,7 +150,7 @@ fn connect_tcp(
     if !socket.owes_connect_result.get() {
         require(socket.state.get() == State::Unconnected, Errno::ISCONN)?;
         socket.begin_connecting(kernel, to)?;
-        // Also on loopback, where the result is known already.
+        // A nonblocking call fails this way even on loopback, where the result is already known.
         require(!matches!(wait_limit, WaitLimit::None), Errno::INPROGRESS)?;
     }
     match socket.state.get() {
@@ -175,7 +173,8 @@ fn connect_tcp(
 pub(crate) fn shutdown(kernel: &mut Kernel, fd: i32, how: i32) -> Outcome {
     let socket = socket_at(kernel, fd)?;
     require((libc::SHUT_RD..=libc::SHUT_RDWR).contains(&how), Errno::INVAL)?;
-    let (receiving, sending) = (how != libc::SHUT_WR, how != libc::SHUT_RD);
+    let receiving = how != libc::SHUT_WR;
+    let sending = how != libc::SHUT_RD;
     match socket.state.get() {
         State::Listening if socket.is_tcp() && receiving => socket.stop_listening(kernel),
         State::Listening if socket.is_tcp() => {}
@@ -201,12 +200,8 @@ pub(crate) fn getsockname(kernel: &mut Kernel, fd: i32, address: Address, length
 
 pub(crate) fn getpeername(kernel: &mut Kernel, fd: i32, address: Address, length: Address) -> Outcome {
     let socket = socket_at(kernel, fd)?;
-    let peer = socket
-        .remote
-        .borrow()
-        .clone()
-        .filter(|_| socket.state.get() == State::Connected)
-        .ok_or(Errno::NOTCONN)?;
+    require(socket.state.get() == State::Connected, Errno::NOTCONN)?;
+    let peer = socket.remote.borrow().clone().ok_or(Errno::NOTCONN)?;
     store(kernel, &socket.family.encode(&peer), address, length)?;
     Ok(0)
 }

@@ -1,4 +1,4 @@
-//! The state of a socket, and that of all sockets of the host.
+//! Defines the state of one socket, and the network state that all of a host's sockets share.
 
 use super::address::{Family, SocketAddress};
 use super::inbox::{Envelope, Inbox};
@@ -16,7 +16,7 @@ use std::rc::{Rc, Weak};
 
 #[derive(Default)]
 pub(in crate::io) struct Network {
-    /// The bytes that a stream may send before the peer has read any.
+    /// How many bytes a stream may send before the peer has read any.
     pub(super) window: usize,
     pub(super) faults: Faults,
     /// The connections to other hosts, by the number of their stream.
@@ -26,7 +26,7 @@ pub(in crate::io) struct Network {
     pub(super) bound: BTreeMap<Binding, Vec<Rc<Socket>>>,
     /// The ports of TCP connections in TIME_WAIT, each with the time at which that ends.
     pub(super) lingering: BTreeMap<(u16, PortUse), u64>,
-    /// The connections whose peer does not read, by their channels, each with the time at which it gives up.
+    /// The connections whose peer isn't reading, by channel, each with the time at which it times out.
     pub(super) user_timeouts: BTreeMap<Channel, (u64, Rc<Socket>)>,
     pub(super) last_port: Option<u16>,
 }
@@ -60,7 +60,7 @@ pub(super) struct PortUse {
 pub(super) enum Kind {
     Stream = libc::SOCK_STREAM as isize,
     Datagrams = libc::SOCK_DGRAM as isize,
-    /// A connection of Unix sockets that keeps the borders of messages.
+    /// A Unix connection that preserves message boundaries.
     Packets = libc::SOCK_SEQPACKET as isize,
 }
 
@@ -74,13 +74,13 @@ pub(super) enum State {
     Gone,
 }
 
-/// The way to the peer.
+/// How a socket reaches its peer.
 #[derive(Clone, Default)]
 pub(super) enum Link {
     #[default]
     None,
     Local(Weak<Socket>),
-    /// The number of a stream of the simulator.
+    /// A peer on another host, identified by the simulator's stream number.
     Remote(u64),
 }
 
@@ -104,21 +104,21 @@ pub(in crate::io) struct Socket {
     pub(super) error: Cell<Option<Errno>>,
     /// Whether a `connect` has begun whose result no `connect` has reported.
     pub(super) owes_connect_result: Cell<bool>,
-    /// Nothing more arrives: the peer has ended, or the program has shut this side down.
+    /// Whether nothing more can arrive, because the peer has closed or the program has shut down this direction.
     pub(super) receives_no_more: Cell<bool>,
     pub(super) sends_no_more: Cell<bool>,
     pub(super) peer_has_ended: Cell<bool>,
-    /// The side that ends a connection first has TIME_WAIT.
+    /// Whether this side closed the connection first, which leaves its port in TIME_WAIT.
     pub(super) has_ended_first: Cell<bool>,
-    /// Bytes that were sent to another host, and that it has not reported as read.
+    /// How many bytes were sent to another host that it hasn't yet reported as read.
     pub(super) unconfirmed: Cell<usize>,
-    /// Bytes that were read, and that the simulator has not been told of.
+    /// How many bytes were read but not yet reported to the simulator.
     pub(super) unreported: Cell<usize>,
-    /// Unix sockets that wait for room in its inbox.
+    /// The Unix sockets that are waiting for room in this socket's inbox.
     pub(super) blocked_senders: RefCell<Vec<Weak<Self>>>,
-    /// The process that has made it listen, or that is at the other end of a Unix connection.
+    /// The process that called `listen`, or the one at the other end of a Unix connection.
     pub(super) peer_pid: Cell<Pid>,
-    /// 0 unless it is a socket of netlink.
+    /// The protocol of a netlink socket, and 0 for any other socket.
     pub(super) netlink_protocol: Cell<i32>,
 }
 
@@ -131,7 +131,8 @@ impl Network {
 
     pub(in crate::io) fn new(host: &HostStart, now: u64) -> Self {
         let has_fault = |name: &str| host.faults.contains(&name);
-        // The options of those connections are not known. SO_REUSEADDR on the new socket is enough.
+        // The options of the previous start's lingering connections are unknown, so SO_REUSEADDR on the new socket is
+        // enough.
         let earlier_use = PortUse {
             ip: std::net::Ipv4Addr::UNSPECIFIED.into(),
             only_ipv6: false,
@@ -215,7 +216,7 @@ impl Socket {
         self.local.borrow().internet()
     }
 
-    /// The socket of this host to which it is connected, while that is open.
+    /// The connected peer, if it is on this host and still open.
     pub(super) fn local_peer(&self) -> Option<Rc<Self>> {
         match &*self.link.borrow() {
             Link::Local(peer) => peer.upgrade(),

@@ -1,4 +1,4 @@
-//! The bytes of a connection, and its end.
+//! Transfers bytes over a connection with flow control, and handles its shutdown, reset and failure.
 
 use super::address::Family;
 use super::inbox::{Envelope, Receipt};
@@ -13,29 +13,31 @@ use crate::machine::boot::HostFault;
 use crate::outcome::{Errno, Result};
 use seaworthy_wire::host::Call;
 
-/// The most bytes of one send with the fault `short_write`.
+/// The most bytes that one send transfers under the `short_write` fault.
 const SHORT_WRITE: usize = 32 << 10;
 
-/// What a TCP connection of Linux holds with its default settings, if the peer does not read.
+/// How many bytes a TCP connection buffers with Linux's default settings, if the peer doesn't read.
 const TCP_BUFFERS: usize = 3_840 << 10;
 
 impl Socket {
-    /// The bytes that it has sent, and that the peer has not read.
+    /// How many bytes this socket has sent that the peer hasn't read.
     pub(super) fn unread_by_peer(&self) -> usize {
         self.local_peer().map_or(self.unconfirmed.get(), |peer| peer.inbox.borrow().unread())
     }
 
-    /// How many bytes it may send before the peer reads any. `SO_SNDBUF` fixes the size, which Linux otherwise tunes.
+    /// How many bytes this socket may send before the peer reads any. `SO_SNDBUF` fixes the size, which Linux otherwise
+    /// tunes.
     fn capacity(&self, kernel: &Kernel) -> usize {
         let window = kernel.io.network.window;
-        // A TCP peer has a buffer too. It must hold more than the quarter of a window after which reads are reported.
-        let of_peer = if self.is_tcp() { window / 2 } else { 0 };
+        // A TCP peer has a buffer too. It must hold more than a quarter of the window, because reads are reported only
+        // then.
+        let peer_buffer = if self.is_tcp() { window / 2 } else { 0 };
         let chosen = self.options.borrow().numbers.get(&SEND_BUFFER).copied();
         let is_large = self.is_tcp()
             && kernel.boot.has(HostFault::RealMachine)
             && !kernel.boot.has(HostFault::SmallBuffers);
         let most = if is_large { TCP_BUFFERS } else { window };
-        chosen.map_or(most, |size| most.min(size as usize + of_peer))
+        chosen.map_or(most, |size| most.min(size as usize + peer_buffer))
     }
 
     /// How many more bytes it may send.
@@ -89,7 +91,7 @@ impl Socket {
         }
     }
 
-    /// The first bytes that it sends take the descriptions of `envelope` with them.
+    /// Sends as much as there is room for. The descriptions in `envelope` travel with the first bytes.
     pub(super) fn send_to_peer(
         &self,
         kernel: &mut Kernel,
@@ -115,7 +117,7 @@ impl Socket {
         let room = self.room(kernel);
         require(self.kind == Kind::Stream || buffers.left() <= kernel.io.network.window, Errno::MSGSIZE)?;
         if self.is_tcp() && room <= buffers.left() {
-            kernel.meet(HostFault::SmallBuffers);
+            kernel.note_fault_effect(HostFault::SmallBuffers);
         }
         require(room > 0, Errno::AGAIN)?;
         let is_cut =
@@ -132,7 +134,7 @@ impl Socket {
             self.queue.wake(kernel, WRITABLE);
         }
         if let Some(stream) = self.stream() {
-            // What the peer hears may depend on them.
+            // The data may depend on earlier writes through mappings, so the simulator must see those first.
             report_mapped_writes(kernel)?;
             self.unconfirmed.update(|unconfirmed| unconfirmed + bytes.len());
             kernel.output.call(&Call::Send { stream, data: bytes });
@@ -146,13 +148,14 @@ impl Socket {
         Ok(())
     }
 
-    /// Tells the simulator of the options for keep-alive and of `TCP_USER_TIMEOUT`.
+    /// Reports the keep-alive options and `TCP_USER_TIMEOUT` to the simulator.
     pub(super) fn report_timeouts(&self, kernel: &mut Kernel) {
         let Some(stream) = self.stream() else { return };
         let microseconds = |option| self.option(option) as u64 * 1_000_000;
         let keep_alive = if self.has_option(KEEPS_ALIVE) { microseconds(IDLE_SECONDS) } else { 0 };
         if keep_alive > 0 && kernel.io.network.faults.keep_alive_probes {
-            let (interval, count) = (microseconds(PROBE_SECONDS), self.option(PROBE_COUNT) as u32);
+            let interval = microseconds(PROBE_SECONDS);
+            let count = self.option(PROBE_COUNT) as u32;
             kernel.output.call(&Call::SetProbes { stream, interval, count });
         }
         kernel.output.call(&Call::SetTimeouts {
@@ -162,14 +165,14 @@ impl Socket {
         });
     }
 
-    /// The peer sends no more.
+    /// Records that the peer has finished sending.
     pub(super) fn on_ended(&self, kernel: &mut Kernel) {
         self.peer_has_ended.set(true);
         self.receives_no_more.set(true);
         self.note_end_of_both(kernel);
     }
 
-    /// The TCP connection is gone.
+    /// Ends a TCP connection with an error.
     pub(super) fn fail(&self, kernel: &mut Kernel, error: Errno) {
         if let Link::Remote(stream) = self.link.take() {
             kernel.io.network.streams.remove(&stream);
@@ -180,10 +183,8 @@ impl Socket {
         self.receives_no_more.set(true);
         self.sends_no_more.set(true);
         self.has_ended_first.set(false);
-        self.set_error(
-            kernel,
-            if error == Errno::CONNRESET && self.peer_has_ended.get() { Errno::PIPE } else { error },
-        );
+        let was_closed_by_peer = error == Errno::CONNRESET && self.peer_has_ended.get();
+        self.set_error(kernel, if was_closed_by_peer { Errno::PIPE } else { error });
     }
 
     fn note_end_of_both(&self, kernel: &mut Kernel) {
@@ -213,7 +214,7 @@ impl Socket {
         self.note_end_of_both(kernel);
     }
 
-    /// Ends its connection, if it has one. As on Linux, unread data makes that a reset.
+    /// Closes the connection, if there is one. As on Linux, unread data turns the close into a reset.
     pub(super) fn disconnect(&self, kernel: &mut Kernel, resets: bool) {
         self.stop_user_timeout(kernel);
         let resets = resets || !self.inbox.borrow().is_empty();

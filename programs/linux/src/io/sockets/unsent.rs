@@ -1,6 +1,7 @@
-//! The bytes that stay at the sender of a TCP connection while its peer does not read, and the options that wait for them.
+//! Models the bytes that stay with a TCP sender while its peer isn't reading, and the options that depend on them:
+//! `TCP_USER_TIMEOUT` and `SO_LINGER`.
 //!
-//! A stream delivers all bytes at once. Those beyond the buffer of the peer count as unsent.
+//! A simulated stream really delivers all bytes at once. The ones that exceed the peer's buffer count as unsent.
 
 use super::options::USER_TIMEOUT;
 use super::socket::{Socket, State};
@@ -10,7 +11,7 @@ use crate::process::scheduler::{Alarm, Channel};
 use crate::time::clock::SECOND;
 use seaworthy_wire::host::WINDOW;
 
-/// Linux's default for the buffer of a receiver.
+/// Linux's default size for a receive buffer.
 const BUFFER_OF_PEER: usize = WINDOW as usize / 2;
 
 /// `TCP_USER_TIMEOUT` counts from the first probe of a closed window, which comes after this time.
@@ -34,9 +35,10 @@ impl Socket {
         }
     }
 
-    /// Begins to count `TCP_USER_TIMEOUT` if bytes are unsent, unless it counts already.
+    /// Starts the `TCP_USER_TIMEOUT` timer if there are unsent bytes, unless it is already running.
     pub(super) fn start_user_timeout(&self, kernel: &mut Kernel) {
-        let (channel, milliseconds) = (self.queue.channel, self.option(USER_TIMEOUT) as u64);
+        let channel = self.queue.channel;
+        let milliseconds = self.option(USER_TIMEOUT) as u64;
         if 0 < milliseconds
             && 0 < self.unsent_bytes()
             && !kernel.io.network.user_timeouts.contains_key(&channel)
@@ -61,12 +63,12 @@ impl Socket {
         }
     }
 
-    /// With `SO_LINGER`, the last `close` waits for the unsent bytes, also if the socket does not block.
+    /// With `SO_LINGER`, makes the last `close` wait for the unsent bytes, even on a nonblocking socket.
     pub(in crate::io) fn await_linger(&self, kernel: &Kernel) -> Result<()> {
-        // A negative time is no limit.
+        // The cast makes a negative time effectively unlimited.
         let seconds = self.options.borrow().linger.unwrap_or(0) as u32;
         let end = kernel.attempt().began + u64::from(seconds) * SECOND;
-        // Unread bytes make it a reset.
+        // With unread bytes, the close is a reset, which sends nothing more.
         let sends_rest = self.is_tcp() && 0 < self.unsent_bytes() && self.inbox.borrow().is_empty();
         if sends_rest && kernel.clock.now() < end && !kernel.is_interrupted() {
             return Err(Wait::on(self.queue.channel).until(end).into());
@@ -75,6 +77,7 @@ impl Socket {
     }
 }
 
+/// Handles the expiry of a socket's `TCP_USER_TIMEOUT`.
 pub(crate) fn on_alarm(kernel: &mut Kernel, channel: Channel) {
     let (due, socket) =
         kernel.io.network.user_timeouts.remove(&channel).expect("an alarm ends with its entry");
