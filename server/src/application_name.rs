@@ -4,8 +4,8 @@ use seaworthy_core::journal::Identity;
 use seaworthy_core::types::NodeId;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The name of an application. Encoded commands and states do not say what they are, so that one application could
-/// misread those of another. Requests, streams between servers, data directories and backups therefore carry this name.
+/// The name of an application. Encoded commands and states carry no type information, so one application could misread
+/// those of another. Requests, streams between servers, data directories and backups therefore carry this name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ApplicationName(&'static str);
 
@@ -22,13 +22,13 @@ impl ApplicationName {
     /// The key-value store. Its name is empty, so that its messages and files need none.
     pub const STORE: Self = Self("");
 
-    /// Bytes of the longest name.
+    /// The maximum length of a name, in bytes.
     pub(crate) const LENGTH_MAX: usize = 40;
 
-    /// A name, which must stay the same for as long as data of the application exists.
+    /// Creates a name. It must stay the same for as long as the application's data exists.
     ///
     /// # Panics
-    /// Unless it has 1 to 40 visible ASCII characters.
+    /// Panics unless the name has 1 to 40 visible ASCII characters.
     pub fn new(name: &'static str) -> Self {
         let valid =
             (1..=Self::LENGTH_MAX).contains(&name.len()) && name.bytes().all(|byte| byte.is_ascii_graphic());

@@ -72,7 +72,7 @@ pub struct FaultyNetwork<N> {
     delayed: Arc<AtomicUsize>,
 }
 
-/// The most messages that are delayed at a time. Further ones are lost.
+/// How many messages can be delayed at once. Further ones are lost.
 const DELAYED_MAX: usize = 10_000;
 
 impl<N: Network> FaultyNetwork<N> {
@@ -88,7 +88,8 @@ impl<N: Network> Network for FaultyNetwork<N> {
             None => {}
             Some(Duration::ZERO) => self.inner.send(message),
             Some(delay) if self.delayed.fetch_add(1, Ordering::Relaxed) < DELAYED_MAX => {
-                let (inner, delayed) = (Arc::clone(&self.inner), Arc::clone(&self.delayed));
+                let inner = Arc::clone(&self.inner);
+                let delayed = Arc::clone(&self.delayed);
                 tokio::spawn(async move {
                     tokio::time::sleep(delay).await;
                     delayed.fetch_sub(1, Ordering::Relaxed);

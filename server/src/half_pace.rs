@@ -3,8 +3,8 @@
 use std::thread;
 use std::time::Instant;
 
-/// Leaves half of the time of long work to others, such as the task that sends heartbeats on the same processor, and the
-/// log on the same disk.
+/// Makes long work pause for half of the time. That leaves the processor to the task that sends heartbeats, and the
+/// disk to the log.
 #[derive(Debug)]
 pub(crate) struct HalfPace(Instant);
 

@@ -12,7 +12,7 @@ use seaworthy_core::types::Term;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The most terms that a server remembers.
+/// How many terms a server remembers.
 const TERMS_MAX: usize = 1_024;
 
 /// The terms of a cluster's leaders, as far as one server or client knows them.
@@ -37,7 +37,7 @@ pub struct Leadership {
 }
 
 impl Lineage {
-    /// For data up to this term from a version without lineages.
+    /// The lineage for data that a version without lineages wrote, up to this term.
     pub(crate) fn unknown_until(term: Term) -> Self {
         Self { incomplete_until: term.0, ..Self::default() }
     }
@@ -58,6 +58,7 @@ impl Lineage {
         self.terms.iter().any(differs) || self.skips(other.committed) || other.skips(self.committed)
     }
 
+    /// Whether this lineage knows a later term, but lacks `term` although it should have its id.
     fn skips(&self, term: u64) -> bool {
         self.incomplete_until < term && term < self.latest_term().0 && !self.terms.contains_key(&term)
     }
@@ -70,7 +71,7 @@ impl Lineage {
         Self { terms, committed, incomplete_until }.latest(TERMS_MAX)
     }
 
-    /// The lineage with only this many terms.
+    /// A copy that keeps only the latest `count` terms.
     pub(crate) fn latest(&self, count: usize) -> Self {
         let mut newest_first = self.terms.iter().rev().map(|(term, id)| (*term, *id));
         let terms = newest_first.by_ref().take(count).collect();

@@ -22,7 +22,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time;
 
-/// The name of the cluster: the default of the command line, which can thus use its data directories.
+/// The name of the cluster. It is the command line's default, so that the command line can use these data directories.
 const CLUSTER: &str = "seaworthy";
 
 /// How long an operation or an election may take. It is long, so that tests pass on a busy machine.
@@ -43,7 +43,7 @@ pub struct LocalCluster<A: Application> {
     root: TemporaryDirectory,
 }
 
-/// Dropping a state ends its tasks.
+/// The state of one server. Dropping it ends its tasks.
 #[derive(Debug)]
 enum State<A: Application> {
     Up { server: Server<A>, _service: oneshot::Sender<()> },
@@ -80,9 +80,15 @@ impl<A: Application> LocalCluster<A> {
     /// If the name is invalid, or `servers` is 0.
     pub async fn start(name: &'static str, servers: u64) -> Result<Self, LocalClusterError> {
         assert!(0 < servers, "a cluster has at least one server");
-        let (name, root) = (ApplicationName::new(name), TemporaryDirectory::new(&env::temp_dir())?);
-        let (addresses, sockets, states) = Default::default();
-        let mut cluster = Self { name, addresses, sockets, states, root };
+        let name = ApplicationName::new(name);
+        let root = TemporaryDirectory::new(&env::temp_dir())?;
+        let mut cluster = Self {
+            name,
+            addresses: BTreeMap::new(),
+            sockets: BTreeMap::new(),
+            states: BTreeMap::new(),
+            root,
+        };
         let nodes = (1..=servers).map(NodeId::new);
         let founding = founding_disk::<A>(Membership::new(nodes.clone()), Limits::for_servers());
         for node in nodes.clone() {
@@ -152,8 +158,9 @@ impl<A: Application> LocalCluster<A> {
     /// There is no such server, or it cannot read its files.
     pub async fn restart(&mut self, node: NodeId) -> Result<(), LocalClusterError> {
         self.stop(node).await?;
-        let (identity, address) = (self.name.identity(CLUSTER, node), self.addresses[&node].clone());
-        // The same type as in `serve`, so that the server is compiled once.
+        let identity = self.name.identity(CLUSTER, node);
+        let address = self.addresses[&node].clone();
+        // The storage has the same type as in `serve`, so that the server is compiled only once.
         let storage: Box<dyn Storage> = Box::new(FileStorage::open(&self.directory(node), identity)?);
         let peers = Peers::for_application(self.name, identity, address, self.addresses.clone(), None);
         let server = Server::start_application(Config::new(node, 0), storage, peers.clone())?;

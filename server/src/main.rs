@@ -2,8 +2,8 @@
 
 #![forbid(unsafe_code)]
 
-/// A request allocates dozens of small blocks, and other threads free many of them. The allocator of glibc needs a fifth of
-/// the leader's time for that.
+/// A request allocates dozens of small blocks, and other threads free many of them. With glibc's allocator, that takes
+/// a fifth of the leader's time.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -21,10 +21,10 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::time;
 
-/// The most concurrent connections.
+/// The limit on concurrent connections.
 const CONNECTIONS_MAX: usize = 16;
 
-/// Bytes of the largest request.
+/// The maximum size of a request, in bytes.
 const REQUEST_MAX: usize = 8 << 10;
 
 /// How long a connection may last.
@@ -56,7 +56,7 @@ pub(crate) async fn serve_while_founding(listener: Option<&TcpListener>) -> Infa
     }
 }
 
-/// `page` gives `None` if the server is unavailable.
+/// Serves the text that `page` produces, which is `None` while the server is unavailable.
 async fn serve_page<F>(listener: &TcpListener, page: impl Fn() -> F + Clone + Send + 'static) -> Infallible
 where
     F: Future<Output = Option<String>> + Send + 'static,
@@ -106,7 +106,7 @@ fn page(status: &Status, counters: &Counters) -> prometheus::Result<String> {
     add_gauges_with_labels(&registry, status)?;
     add_counters(&registry, counters)?;
     let mut page = TextEncoder::new().encode_to_string(&registry.gather())?;
-    // The text of a label identifies a series, and queries name the bounds with six decimals.
+    // A label's exact text identifies its series, and existing queries write the bounds with six decimals.
     for bound in DURATION_BOUNDS {
         page = page.replace(&format!("le=\"{bound}\""), &format!("le=\"{bound:.6}\""));
     }

@@ -59,30 +59,31 @@ pub(crate) enum Rejection {
 }
 
 impl Roster {
-    /// For a server that waits to be added to a cluster.
+    /// The roster of a server that waits to be added to a cluster.
     pub(crate) fn blank() -> Self {
         let lineage = Some(Lineage::default());
         Self { directory: random_u64(), members: Directories::new(), upgrade: None, lineage, copy: None }
     }
 
-    /// For a server that founds a cluster together with `others`.
+    /// The roster of a server that founds a cluster together with `others`.
     pub(crate) fn founding(node: NodeId, directory: u64, mut others: Directories) -> Self {
         others.insert(node, directory);
         Self { directory, members: others, ..Self::blank() }
     }
 
-    /// For the only server of a cluster that starts from a backup.
+    /// The roster of the only server of a cluster that starts from a backup.
     pub(crate) fn restored(node: NodeId) -> Self {
         Self::founding(node, random_u64(), Directories::new())
     }
 
-    /// For a member whose data was written before rosters existed.
+    /// The roster of a member whose data was written before rosters existed.
     pub(crate) fn upgrading(node: NodeId, founders: Directories) -> Self {
         Self { upgrade: Some(founders), ..Self::restored(node) }
     }
 
-    /// For a copy of a cluster that is to become a cluster of its own. Each new id follows from the old one and `name`, so
-    /// the copy's servers agree on them without talking to each other. Repeating it changes nothing.
+    /// The roster for a copy of a cluster that is to become a cluster of its own. Each new id is derived from the old
+    /// one and `name`, so the copy's servers agree on them without talking to each other. Renaming again with the same
+    /// name changes nothing.
     pub(crate) fn renamed(&self, name: &str) -> Self {
         if self.copy.as_deref() == Some(name) {
             return self.clone();
@@ -177,12 +178,12 @@ impl Roster {
 #[derive(Clone, Debug)]
 pub(crate) struct Peer {
     pub(crate) node: NodeId,
-    /// `None` if it runs a version without rosters.
+    /// The caller's roster, or `None` if it runs a version without rosters.
     pub(crate) roster: Option<Roster>,
 }
 
 impl Peer {
-    /// `None` if it runs a version without lineages.
+    /// The caller's lineage, or `None` if it runs a version without lineages.
     pub(crate) fn lineage(&self) -> Option<&Lineage> {
         self.roster.as_ref()?.lineage.as_ref()
     }

@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use tempfile::TempDir;
 
-/// The beginning of their names, by which abandoned directories are found.
+/// The prefix of the directories' names, by which abandoned ones are found.
 const PREFIX: &str = "seaworthy-server-";
 
 /// A temporary directory that is deleted when this value is dropped. If the process is killed before, the next

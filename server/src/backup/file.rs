@@ -1,4 +1,4 @@
-//! The file of a backup.
+//! Reads and writes backup files. The parent module describes their format.
 
 use super::{Backup, INDEX_GAP};
 use crate::application_name::{ApplicationName, OtherApplication};
@@ -13,9 +13,11 @@ use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64;
 
 const MAGIC: [u8; 8] = *b"swbackup";
+/// The format version for the key-value store, whose header has no application name.
 const STORE_VERSION: u64 = 1;
-/// The format with the name of an application.
+/// The format version whose header includes the application's name.
 const NAMED_VERSION: u64 = 2;
+/// Where the application's name starts in the header.
 const NAME_OFFSET: usize = 56;
 
 /// Why a backup cannot be written or used.
@@ -70,7 +72,7 @@ fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Back
 }
 
 impl Backup {
-    /// The bytes before the state.
+    /// Encodes the header, which precedes the state in the file.
     pub fn header(&self) -> Vec<u8> {
         let version = if self.application.is_empty() { STORE_VERSION } else { NAMED_VERSION };
         let EntryId { term, index } = self.last;
@@ -99,24 +101,26 @@ impl Backup {
             return Err(BackupError::Length { found: bytes.len() as u64, expected: header_size as u64 });
         };
         let field = |place: usize| u64::from_le_bytes(header.as_chunks().0[place]);
+        let [version, cluster, term, index, size, checksum] = [1, 2, 3, 4, 5, 6].map(field);
         if header[name_end..] != xxh3_64(&header[..name_end]).to_le_bytes() {
             return Err(BackupError::Damaged("header"));
         }
-        if !is_named && field(1) != STORE_VERSION {
-            return Err(BackupError::Version(field(1)));
+        if !is_named && version != STORE_VERSION {
+            return Err(BackupError::Version(version));
         }
-        let (found, expected) = (bytes.len() as u64, field(5).saturating_add(header_size as u64));
+        let found = bytes.len() as u64;
+        let expected = size.saturating_add(header_size as u64);
         if found != expected {
             return Err(BackupError::Length { found, expected });
         }
         let state = EncodedState::from(Bytes::new(state));
         // Indexes are below 2^63, also after a restore.
-        if state.checksum() != field(6) || (1 << 63) - INDEX_GAP <= field(4) {
+        if state.checksum() != checksum || (1 << 63) - INDEX_GAP <= index {
             return Err(BackupError::Damaged("state"));
         }
         let application =
             String::from_utf8_lossy(&header[NAME_OFFSET..name_end]).trim_end_matches('\0').to_owned();
-        Ok(Self { application, cluster: field(2), last: EntryId::new(field(3), field(4)), state })
+        Ok(Self { application, cluster, last: EntryId::new(term, index), state })
     }
 
     /// Writes a new file.
@@ -139,8 +143,8 @@ impl Backup {
     }
 }
 
-/// A backup file that is being written. It gets its name when it is complete and has been checked; if this value is
-/// dropped before, nothing is left.
+/// A backup file that is being written. It gets its final name only once it is complete and checked. Dropping it
+/// earlier leaves nothing behind.
 #[derive(Debug)]
 pub struct BackupFile(NewFile);
 

@@ -38,12 +38,13 @@ use seaworthy_core::state_machine::StateMachine;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId};
 use std::any::Any;
 
-/// The log of a restored cluster begins this many entries after the backup. The index of an entry is also the id of the
-/// session that it opens. Without the gap, a session could get the id of one that the old cluster opened after the
-/// backup, and answer the requests of its client. The gap also exceeds the lifetime of every session in the backup, so
-/// that all of them expire with the first write.
+/// How many indexes a restored cluster's log skips after the backup's last entry.
 ///
-/// At a million entries per second, a cluster needs nine years for as many.
+/// A session's id is the index of the entry that opens it. Without the gap, a new session could get the id of one that
+/// the old cluster opened after the backup, and answer that session's client. The gap also exceeds the lifetime of
+/// every session in the backup, so they all expire with the first write.
+///
+/// Even at a million entries per second, a cluster would take nine years to cover this gap.
 const INDEX_GAP: u64 = 1 << 48;
 
 /// The state of a cluster after one entry of its log.

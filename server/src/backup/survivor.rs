@@ -1,4 +1,4 @@
-//! A backup from the data of a server whose cluster has lost its majority for good.
+//! Recovers a backup from a surviving server's data, after its cluster has permanently lost its majority.
 
 use super::Backup;
 use crate::application_name::ApplicationName;
@@ -23,7 +23,7 @@ pub struct Survivor {
     pub committed: EntryId,
 }
 
-/// Why a cluster is not recovered from a server.
+/// Why a cluster cannot be recovered from a server.
 #[derive(Debug, thiserror::Error)]
 pub enum SurvivorError {
     /// The data directory cannot be read.
@@ -100,7 +100,8 @@ impl Survivor {
     }
 }
 
-/// The configuration that is in force as soon as it is in the log (thesis §4.1); `None` for a blank server.
+/// Returns the latest membership, which takes effect as soon as it is in the log (Raft thesis §4.1). A blank server has
+/// none.
 pub(crate) fn latest_membership(durable: &DurableState) -> Option<&Membership> {
     let snapshot = durable.snapshot.as_ref()?;
     let mut entries =

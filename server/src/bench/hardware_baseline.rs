@@ -1,4 +1,4 @@
-//! The speed of the machine without a server: syncs of its disk, and empty gRPC calls.
+//! Measures the machine itself, without a server: how fast it syncs its disk and makes empty gRPC calls.
 
 use super::{BenchError, median, per_second, unavailable};
 use crate::percentile::percentile;
@@ -22,7 +22,7 @@ const BLOCK: usize = 4 << 10;
 /// Number of blocks in the file, which are overwritten in turn.
 const BLOCKS: u64 = 64;
 
-/// The time between two syncs that look for pauses.
+/// The interval between the syncs that detect pauses of the machine.
 const SYNC_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Number of concurrent callers for the throughput of gRPC calls.
@@ -59,9 +59,11 @@ impl HardwareBaseline {
     }
 }
 
-/// The median time of a write and its sync.
+/// Measures the median time of a write and its sync.
 fn sync(directory: PathBuf, duration: Duration) -> io::Result<Duration> {
-    let (mut file, begun, mut times) = (SyncedFile::create(&directory)?, Instant::now(), Vec::new());
+    let mut file = SyncedFile::create(&directory)?;
+    let begun = Instant::now();
+    let mut times = Vec::new();
     while times.is_empty() || begun.elapsed() < duration {
         times.push(file.write_and_sync()?);
     }
@@ -69,10 +71,11 @@ fn sync(directory: PathBuf, duration: Duration) -> io::Result<Duration> {
     Ok(percentile(&times, 50).unwrap_or(duration))
 }
 
-/// The longest time in which the disk or the processors of the machine stood still, until `stop` is closed. It is measured
-/// by syncing a small file again and again.
+/// Measures the longest stall of the machine's disk or processors, by syncing a small file repeatedly until `stop` is
+/// closed.
 pub(super) fn longest_pause(directory: &Path, stop: &mpsc::Receiver<()>) -> io::Result<Duration> {
-    let (mut file, mut longest) = (SyncedFile::create(directory)?, Duration::ZERO);
+    let mut file = SyncedFile::create(directory)?;
+    let mut longest = Duration::ZERO;
     loop {
         let begun = Instant::now();
         if stop.recv_timeout(SYNC_INTERVAL) != Err(mpsc::RecvTimeoutError::Timeout) {
@@ -97,7 +100,7 @@ impl SyncedFile {
         Ok(Self { file, next_block: 0 })
     }
 
-    /// Returns the time that it took.
+    /// Overwrites and syncs the next block, and returns how long that took.
     fn write_and_sync(&mut self) -> io::Result<Duration> {
         let begun = Instant::now();
         self.file.write_all_at(&[0; BLOCK], self.next_block * BLOCK as u64)?;
@@ -107,7 +110,7 @@ impl SyncedFile {
     }
 }
 
-/// The latencies of all calls of this number of concurrent callers.
+/// Makes empty gRPC calls from `callers` concurrent tasks, and returns the latency of every call.
 async fn calls(callers: usize, duration: Duration) -> Result<Vec<Duration>, BenchError> {
     let failed = |error: &dyn std::error::Error| unavailable("empty gRPC calls", error.to_string());
     let listener = TcpListener::bind("127.0.0.1:0").await?;
@@ -133,7 +136,8 @@ async fn calls(callers: usize, duration: Duration) -> Result<Vec<Duration>, Benc
 }
 
 async fn call(channel: Channel, until: Instant) -> Result<Vec<Duration>, tonic::Status> {
-    let (mut client, mut times) = (HealthClient::new(channel), Vec::new());
+    let mut client = HealthClient::new(channel);
+    let mut times = Vec::new();
     loop {
         let begun = Instant::now();
         if until <= begun {

@@ -1,14 +1,14 @@
-//! The latencies of a load, in a fixed amount of memory. A list of them would grow to a gigabyte in ten minutes, and its
-//! growth would pause the clients.
+//! Records the latencies of a load in a histogram of fixed size. A plain list would grow to a gigabyte in ten minutes,
+//! and its reallocations would pause the clients.
 
 use hdrhistogram::Histogram;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A latency keeps this number of decimal digits, so that it is rounded up by at most 0.1 %.
+/// The number of significant digits that the histogram keeps. A latency is rounded up by at most 0.1 %.
 const PRECISION: u8 = 3;
 
-/// The operations that have ended.
+/// The timing of the operations that have completed.
 #[derive(Debug)]
 pub(super) struct Latencies {
     micros: Histogram<u64>,
@@ -42,7 +42,7 @@ impl Latencies {
         (!self.micros.is_empty()).then_some(Duration::from_micros(micros))
     }
 
-    /// The longest time between the ends of two operations; `None` if there are fewer.
+    /// The longest gap between two consecutive completions, or `None` with fewer than two operations.
     pub(super) fn longest_pause(&self) -> Option<Duration> {
         self.longest_pause
     }

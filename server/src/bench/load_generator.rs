@@ -26,11 +26,10 @@ use proto::kv_client::KvClient;
 /// The value that all writes set.
 const VALUE: [u8; 100] = [b'v'; 100];
 
-/// Before each measurement, the clients run for a fraction of its duration without being measured: one part in this
-/// many.
+/// The clients warm up before each measurement, for its duration divided by this number.
 const WARM_UP_PARTS: u32 = 4;
 
-/// The longest time for which they do so.
+/// The longest warm-up.
 const WARM_UP_MAX: Duration = Duration::from_secs(1);
 
 /// One client.
@@ -54,7 +53,7 @@ pub(super) async fn connect(
     Ok(clients)
 }
 
-/// Writes each of this number of keys once.
+/// Writes each key in `0..keys` once.
 pub(super) async fn fill(workers: &mut Vec<Worker>, keys: u64) -> Result<(), String> {
     let mut tasks = JoinSet::new();
     let step = workers.len().max(1);
@@ -72,8 +71,8 @@ pub(super) async fn fill(workers: &mut Vec<Worker>, keys: u64) -> Result<(), Str
     Ok(())
 }
 
-/// Runs this number of clients concurrently, on random ones of this number of keys. Without a `kind`, half of the
-/// operations are writes. Returns the latencies of the operations that ended within `duration`.
+/// Runs `clients` workers concurrently, on random keys in `0..keys`. Without a `kind`, half of the operations are
+/// writes. Returns the latencies of the operations that ended within `duration`.
 pub(super) async fn run(
     workers: &mut Vec<Worker>,
     clients: usize,
@@ -85,7 +84,8 @@ pub(super) async fn run(
     let ready = Arc::new(Barrier::new(clients));
     let mut tasks = JoinSet::new();
     for mut worker in workers.drain(..clients) {
-        let (ready, latencies) = (Arc::clone(&ready), Arc::clone(&latencies));
+        let ready = Arc::clone(&ready);
+        let latencies = Arc::clone(&latencies);
         tasks.spawn(async move {
             let random = randomness::random_below;
             let any_kind = || [OperationKind::Write, OperationKind::Read][random(2) as usize];

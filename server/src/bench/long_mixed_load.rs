@@ -1,5 +1,5 @@
-//! A long mixed load on a large store. It shows what short measurements miss: pauses while snapshots are written, changes
-//! of the leader, how much memory the servers need, and how long a restart takes.
+//! Runs a long mixed load on a large store. It shows what short measurements miss: pauses while snapshots are written,
+//! leader changes, memory use, and the time that a restart takes.
 
 use super::load_generator::{self, Worker};
 use super::{BenchError, FILLED, hardware_baseline, per_second, restart, unavailable};
@@ -53,7 +53,7 @@ struct Observed {
     longest_log: u64,
 }
 
-/// Loads a cluster whose store has this number of keys, and whose files are in `directory`. The workers are used up.
+/// Runs the load on a cluster that holds `keys` keys and keeps its files in `directory`.
 pub(super) async fn run<C: Fn(&LaunchOptions) -> Command>(
     processes: &mut ServerProcesses<C>,
     directory: &Path,
@@ -61,9 +61,11 @@ pub(super) async fn run<C: Fn(&LaunchOptions) -> Command>(
     keys: u64,
     duration: Duration,
 ) -> Result<MixedLoad, BenchError> {
-    let (directory, (stop, stopped)) = (directory.to_owned(), mpsc::channel());
+    let directory = directory.to_owned();
+    let (stop, stopped) = mpsc::channel();
     let machine_pause = spawn_blocking(move || hardware_baseline::longest_pause(&directory, &stopped));
-    let (mut observed, clients) = (Observed::default(), workers.len());
+    let mut observed = Observed::default();
+    let clients = workers.len();
     let latencies = tokio::select! {
         ended = load_generator::run(&mut workers, clients, None, keys, duration) => {
             ended.map_err(|reason| unavailable(FILLED, reason))?
@@ -82,7 +84,7 @@ pub(super) async fn run<C: Fn(&LaunchOptions) -> Command>(
         longest_pause: latencies.longest_pause().unwrap_or(duration),
         longest_machine_pause: machine_pause.await.expect("`longest_pause` does not panic")?,
         terms: terms.map_or(0, |(first, last)| last.0 - first.0),
-        // Each server had one at the beginning.
+        // Each server already had one snapshot when the load began.
         snapshots: observed.snapshots.len().saturating_sub(NODES.len()),
         memory: memory.map_or(0, |usage| usage.now),
         peak_memory: memory.map_or(0, |usage| usage.peak),
@@ -90,7 +92,7 @@ pub(super) async fn run<C: Fn(&LaunchOptions) -> Command>(
     })
 }
 
-/// Asks all servers for their status until it is dropped.
+/// Polls the status of all servers until the future is dropped.
 async fn watch<C: Fn(&LaunchOptions) -> Command, T>(
     processes: &ServerProcesses<C>,
     observed: &mut Observed,

@@ -26,13 +26,13 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
-/// Number of keys in use, unless a store was filled.
+/// The number of keys that clients use in a cluster that was not filled beforehand.
 const KEYS: u64 = 10_000;
 
 /// Number of connections that the clients of a cluster share.
 const CONNECTIONS: usize = 8;
 
-/// Long timeouts: on a busy machine the benchmark reports bad results instead of failing.
+/// The timeouts are long, so that on a busy machine the benchmark reports bad results instead of failing.
 const SETTINGS: Settings =
     Settings { operation_timeout: Duration::from_secs(60), attempt_timeout: Duration::from_secs(5) };
 
@@ -55,9 +55,9 @@ pub struct Plan {
     pub data_directories: Vec<(String, PathBuf)>,
     /// Addresses of the members of a running etcd cluster, to be measured as well. May be empty.
     pub etcd: Vec<String>,
-    /// Number of keys that another cluster, `filled`, and etcd have from the beginning. `None`: there is no such cluster.
+    /// If set, an extra cluster named `filled` is measured. It and etcd are first filled with this many keys.
     pub keys: Option<u64>,
-    /// How long that cluster is loaded with reads and writes after all rounds. Zero: not at all.
+    /// How long the filled cluster runs a mixed load after the last round. Zero skips that load.
     pub mixed_load: Duration,
 }
 
@@ -92,10 +92,10 @@ pub struct Measurement {
 pub struct Report {
     /// The speed of the machine itself.
     pub baseline: HardwareBaseline,
-    /// In the order of clusters, operations and numbers of clients.
+    /// The measurements, ordered by cluster, operation and number of clients.
     pub measurements: Vec<Measurement>,
-    /// The writes of the filled cluster in all rounds, in percent of those of the nearly empty one on the same disk. Unlike
-    /// a median it includes the few measurements during which a large snapshot is taken.
+    /// The filled cluster's write throughput over all rounds, as a percentage of that of the nearly empty cluster on
+    /// the same disk. Unlike a median, it includes the few measurements during which a large snapshot is taken.
     pub filled_writes_percent: Option<u64>,
     /// The result of the mixed load, if there was one.
     pub mixed_load: Option<MixedLoad>,
@@ -145,7 +145,9 @@ pub async fn bench(
     mut on_round: impl FnMut(u32),
 ) -> Result<Report, BenchError> {
     let workers = plan.clients.iter().copied().max().unwrap_or(0) as usize;
-    let (mut running_clusters, mut clusters, mut baselines) = (Vec::new(), Vec::new(), Vec::new());
+    let mut running_clusters = Vec::new();
+    let mut clusters = Vec::new();
+    let mut baselines = Vec::new();
     let filled =
         plan.keys.and(plan.data_directories.first()).map(|(_, directory)| (FILLED.to_owned(), directory));
     let directories = plan.data_directories.iter().map(|(name, directory)| (name.clone(), directory));
@@ -255,7 +257,7 @@ fn per_second(count: usize, duration: Duration) -> u64 {
     (count as u128 * 1_000_000 / duration.as_micros().max(1)) as u64
 }
 
-/// The median of a value of each item.
+/// The median of `value` over all items.
 fn median<T, V: Copy + Ord + Default>(all: &[T], value: impl Fn(&T) -> V) -> V {
     let mut values: Vec<V> = all.iter().map(value).collect();
     values.sort_unstable();

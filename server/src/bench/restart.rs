@@ -21,7 +21,8 @@ pub struct Restart {
     pub duration: Duration,
 }
 
-/// Writes until a follower has this number of entries after its snapshot, but not longer than `limit`. Then restarts it.
+/// Writes until a follower has `entries` entries after its snapshot, or until `limit` has passed. Then restarts that
+/// follower.
 pub(super) async fn measure<C: Fn(&LaunchOptions) -> Command>(
     processes: &mut ServerProcesses<C>,
     mut workers: Vec<Worker>,
@@ -67,7 +68,7 @@ async fn follower_with_longest_log<C: Fn(&LaunchOptions) -> Command>(
     followers.max_by_key(entries_after_snapshot)
 }
 
-/// Asks until there is a status. `problem` is the error after a timeout.
+/// Calls `ask` until it returns a status. After a timeout, it fails with `problem`.
 async fn wait_for<F: Future<Output = Option<Status>>>(
     problem: &str,
     ask: impl Fn() -> F,

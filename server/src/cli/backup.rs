@@ -65,7 +65,7 @@ fn restore<A: Application>(
     storage: StorageKind,
 ) -> Result<()> {
     let backup = Backup::read(file)?;
-    // Reads all of it, so that nothing is created if that is impossible.
+    // This decodes the whole state, so an unreadable backup fails before anything is created.
     print_contents::<A>(name, &backup)?;
     let identity = name.identity(cluster, id);
     claim_directory(data, name)?;

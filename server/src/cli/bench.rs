@@ -46,7 +46,7 @@ pub(super) async fn bench(bench: &arguments::Bench) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The load average of the machine, if it is known: other work makes the results worse.
+/// Describes the machine's load average, if it is known. Other work on the machine makes the results worse.
 fn load() -> String {
     let text = std::fs::read_to_string("/proc/loadavg").unwrap_or_default();
     text.split(' ').next().map_or_else(String::new, |load| format!(", load average {load}"))
@@ -72,7 +72,8 @@ fn table(plan: &Plan, report: &Report) -> String {
     );
     for measurement in &report.measurements {
         let Measurement { cluster, kind, clients, per_second, median, p99 } = measurement;
-        let (median, p99) = (milliseconds(*median), milliseconds(*p99));
+        let median = milliseconds(*median);
+        let p99 = milliseconds(*p99);
         text += &format!(
             "{cluster:<8} {:<6} {clients:>7} {per_second:>12} {median:>12} {p99:>12}\n",
             name(*kind)

@@ -1,4 +1,4 @@
-//! What keeps `status` from calling a cluster healthy.
+//! Finds the problems that make `status` report a cluster as unhealthy.
 
 use super::cluster_status::{ServerStatus, leader_status};
 use crate::client::Failure;
@@ -16,7 +16,8 @@ fn names(nodes: impl IntoIterator<Item = NodeId>) -> String {
     Vec::from_iter(nodes.into_iter().map(|node| node.to_string())).join(", ")
 }
 
-/// An alarm for each address of another cluster, and for each server that has found another state on others.
+/// Returns an alarm for each address that belongs to another cluster, and for each server that has found its state to
+/// differ from another's.
 pub(super) fn alarms(statuses: &[ServerStatus]) -> Vec<String> {
     let strangers = statuses.iter().filter(|(_, status)| matches!(status, Err(Failure::OtherCluster(_))));
     let strangers = strangers.map(|(address, _)| format!("ALARM: {address} belongs to another cluster"));
@@ -27,7 +28,7 @@ pub(super) fn alarms(statuses: &[ServerStatus]) -> Vec<String> {
     strangers.chain(different).collect()
 }
 
-/// Why the cluster does not have exactly one leader that a majority follows.
+/// Describes the problem, unless the cluster has exactly one leader and a majority follows it.
 pub(super) fn missing_leader(statuses: &[ServerStatus]) -> Option<String> {
     let Some(leader) = leader_status(statuses) else { return Some("no server leads".to_owned()) };
     // A server can answer at several addresses.

@@ -54,12 +54,12 @@ pub(super) fn table(statuses: &[ServerStatus]) -> String {
                 [status.id.to_string(), role, term, commit, applied, status.last.to_string(), matched]
             }
             Err(failure) => {
-                let [a, b, c, d, e] = [(); 5].map(|()| String::new());
-                [name.clone(), failure.to_string(), a, b, c, d, e]
+                let blank = String::new;
+                [name.clone(), failure.to_string(), blank(), blank(), blank(), blank(), blank()]
             }
         });
     }
-    // A failure stands in the second column and may have any length: it does not widen the column.
+    // A failure appears in the second column. It can be long, so it does not count toward that column's width.
     let width = |column: usize| {
         let cells = rows.iter().filter(|row| column != 1 || !row[2].is_empty());
         cells.map(|row| row[column].chars().count()).max().unwrap_or(0)

@@ -1,11 +1,11 @@
-//! The configuration file of `serve`: a JSON object whose fields are the long options.
+//! Reads the configuration file of `serve`, which is a JSON object whose fields are the long options.
 
 use super::Result;
 use seaworthy_history::formats::decode_text;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-/// Bytes of the largest configuration file.
+/// The maximum size of a configuration file, in bytes.
 const CONFIG_MAX: u64 = 64 << 10;
 
 /// Inserts the options of the configuration file, if there is one, before all other options of `serve`: a later option

@@ -1,6 +1,6 @@
 //! What `--help` prints after the options: examples, and what a command does in detail.
 
-/// After the help of the program.
+/// The text that follows the program's own help.
 pub(super) const PROGRAM: &str = "\
 Examples:
   seaworthy-server                three simulated servers, and a prompt
@@ -8,7 +8,7 @@ Examples:
   printf 'SET a 1\\nGET a\\n' | seaworthy-server
   seaworthy-server client --endpoints 127.0.0.1:7101 --command 'GET a'";
 
-/// After the help of `serve`.
+/// The text that follows the help of `serve`.
 pub(super) const SERVE: &str = "\
 To run one of three servers, use the same command for every start:
   seaworthy-server serve --id 1 --listen 127.0.0.1:7101 --data data/1 \\
@@ -40,7 +40,7 @@ may do. For example, with --cluster demo:
 If your certificates set an extended key usage, servers need serverAuth and
 clientAuth, while clients and operators need clientAuth.";
 
-/// After the help of `backup`.
+/// The text that follows the help of `backup`.
 pub(super) const BACKUP: &str = "\
 To back up a running cluster, and start a new cluster from the backup:
   seaworthy-server backup save --endpoints 10.0.0.1:7101 monday.backup
@@ -50,7 +50,7 @@ To back up a running cluster, and start a new cluster from the backup:
 The new cluster consists of one server. To add more, start them with empty data
 directories and `serve --join`, and then run `member add`.";
 
-/// After the help of `torture`.
+/// The text that follows the help of `torture`.
 #[cfg(any(feature = "simulator", test))]
 pub(super) const TORTURE: &str = "\
 This command starts three server processes on loopback, with their data in a
@@ -82,7 +82,7 @@ reads, and the second disables syncs with Debian's eatmydata package:
   export LD_PRELOAD=libeatmydata.so
   seaworthy-server torture --rounds 3 --faults cut-all-power";
 
-/// After the help of `bench`.
+/// The text that follows the help of `bench`.
 pub(super) const BENCH: &str = "\
 This command starts two clusters of three server processes on loopback. One
 stores its data on disk, where every write waits for a sync, and the other in

@@ -104,7 +104,7 @@ fn runtime(threads: Option<u16>) -> io::Result<Runtime> {
     builder.worker_threads(usize::from(threads)).enable_all().build()
 }
 
-/// Logs to stderr, at the level of `SEAWORTHY_LOG`; in colours on a terminal, unless `NO_COLOR` is set.
+/// Starts logging to stderr at the level in `SEAWORTHY_LOG`. A terminal gets colors, unless `NO_COLOR` is set.
 fn start_logging(default: &str) -> Result<()> {
     let level = std::env::var("SEAWORTHY_LOG").unwrap_or_else(|_| default.to_owned());
     let filter = EnvFilter::try_new(&level).map_err(|error| {
@@ -206,7 +206,8 @@ fn run_operator_task<A: Application>(
             Ok(ExitCode::SUCCESS)
         }
         OperatorTask::Status { connection } => {
-            // It changes nothing, and its table is the way to find out which address belongs to another cluster.
+            // This skips the check that all endpoints belong to one cluster. `status` changes nothing, and its table is
+            // how users find the address that doesn't belong.
             Prompt::new(runtime, remote(connection.endpoints()?)).run_one(&OperatorCommand::Status)
         }
         OperatorTask::Member { connection, change } => {
@@ -226,7 +227,7 @@ impl ConnectionOptions {
         Ok(Endpoints::new(self.endpoints.clone(), self.tls.read(&self.cluster)?))
     }
 
-    /// The endpoints, if they all belong to one cluster.
+    /// Returns the endpoints, after checking that they all belong to one cluster.
     fn connect(&self, runtime: &Runtime) -> Result<Endpoints> {
         let endpoints = self.endpoints()?;
         runtime.block_on(endpoints.check_one_cluster())?;

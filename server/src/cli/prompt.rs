@@ -13,7 +13,7 @@ use std::io::{self, BufRead, IsTerminal, Read, Write};
 use std::process::ExitCode;
 use tokio::runtime::Runtime;
 
-/// Bytes of the longest line: enough for the largest command with every byte escaped as `\xHH`.
+/// The maximum length of a line, in bytes. It fits the largest command with every byte escaped as `\xHH`.
 const LINE_MAX: u64 = 16 << 20;
 
 /// The source of the command lines.
@@ -144,7 +144,8 @@ impl<'a> Prompt<'a> {
     }
 }
 
-/// Escapes what a terminal or a CI service would obey, since values and errors may come from other users.
+/// Escapes sequences that a terminal or a CI service would interpret, because values and errors may come from other
+/// users.
 fn escaped(text: &str) -> String {
     with_escapes(text, |character| character.escape_unicode().to_string()).replace('\t', r"\u{9}")
 }

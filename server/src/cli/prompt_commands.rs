@@ -1,5 +1,5 @@
-//! The commands of the prompt that control the cluster, beside those of the key-value store: their syntax and their
-//! help.
+//! Defines the syntax and the help of the prompt's operator commands, which control the cluster. The key-value store
+//! defines its own commands.
 
 use seaworthy_core::kv::{SYNOPSES, Synopsis};
 use seaworthy_core::types::NodeId;
@@ -30,7 +30,7 @@ pub(super) enum Fault {
     Partition(Vec<Vec<NodeId>>),
     Isolate(Target),
     Heal,
-    /// Added to the delivery time of every message; zero ends it.
+    /// A delay for every message. Zero ends it.
     Delay(Duration),
     /// The share of messages that is lost, in percent.
     Loss(u32),
@@ -154,7 +154,7 @@ fn target(words: &[&str]) -> Option<Target> {
     }
 }
 
-/// Groups of servers, separated by `|`. No server may be in two groups, and no group may be empty.
+/// Parses groups of servers, separated by `|`. No server may be in two groups, and no group may be empty.
 fn groups(words: &[&str]) -> Option<Vec<Vec<NodeId>>> {
     let mut groups = vec![Vec::new()];
     let mut seen = Vec::new();
@@ -170,7 +170,7 @@ fn groups(words: &[&str]) -> Option<Vec<Vec<NodeId>>> {
     groups.iter().all(|group| !group.is_empty()).then_some(groups)
 }
 
-/// `50ms` or `2s`, up to a minute.
+/// Parses a delay of up to a minute, such as `50ms` or `2s`.
 fn delay(words: &[&str]) -> Option<Duration> {
     parse_duration(&words.join(" ")).filter(|delay| *delay <= Duration::from_secs(60))
 }

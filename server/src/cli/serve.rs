@@ -1,4 +1,4 @@
-//! `serve`: runs one server of a cluster until a signal, or until it must not continue.
+//! `serve`: runs one server of a cluster until it receives a signal or fails.
 
 use super::Result;
 use super::arguments::Serve;
@@ -35,7 +35,8 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 /// [`founding_disk`] for one application.
 type FoundingDisk = fn(Membership, Limits) -> DurableState;
 
-/// All that a server needs to start. Its type is the same for all applications, so that most of this file is compiled once.
+/// Everything that a server needs to start. The type is the same for all applications, so most of this file is compiled
+/// only once.
 struct Resources {
     serve: Arc<Serve>,
     roster: Roster,
@@ -60,7 +61,8 @@ pub(super) fn serve<A: Application>(
     }
 }
 
-/// Checks that the server may be exposed as asked, and opens its resources. `None` if it is asked to stop meanwhile.
+/// Checks that the server may be exposed as requested, and opens its resources. Returns `None` if the server is asked
+/// to stop in the meantime.
 fn prepare(
     name: ApplicationName,
     runtime: &Runtime,
@@ -111,7 +113,8 @@ async fn create_data_directory(
     let members = Membership::new(founder.others.keys().copied().chain([serve.id]));
     let founder = Founder { directory: directory.id(), ..founder };
     let founders = founder.found(listener).await.map_err(|error| {
-        let (node, data) = (serve.id, serve.data.display());
+        let node = serve.id;
+        let data = serve.data.display();
         format!(
             "{error}, but the data directory {data} is empty: if {node} is a new server, add --join; if it has lost its \
              data, remove {node} from the cluster, and add the server with another id and --join"
@@ -145,7 +148,7 @@ fn stop_request(until_stdin_ends: bool) -> Result<impl Future<Output = ()>> {
     })
 }
 
-/// A second handle to the socket, so that it stays open when the first is closed.
+/// Returns two handles to the same socket, so that it stays open when one of them is closed.
 fn duplicate(listener: TcpListener) -> std::io::Result<(TcpListener, TcpListener)> {
     let listener = listener.into_std()?;
     Ok((TcpListener::from_std(listener.try_clone()?)?, TcpListener::from_std(listener)?))
@@ -179,7 +182,8 @@ async fn open_resources(
         Some(address) => Some(bind(address).await?),
         None => None,
     };
-    // Also without TLS: SIGHUP would end the process, and systemd would take that for a clean stop.
+    // SIGHUP is handled even without TLS. Otherwise it would end the process, and systemd would take that for a clean
+    // stop.
     let hangups = signal(SignalKind::hangup())?;
     tokio::spawn(reload_certificates_at_sighup(Arc::clone(serve), tls.clone(), hangups));
     let mut stop_request = Box::pin(stop_request(serve.until_stdin_ends)?);

@@ -1,4 +1,4 @@
-//! The roster with which `serve` starts, and whether its options fit that cluster.
+//! Opens the roster that `serve` starts with, and checks that the options fit the cluster that it describes.
 
 use super::arguments::Serve;
 use crate::backup::latest_membership;
@@ -60,7 +60,7 @@ pub(super) fn check_peers(serve: &Serve, roster: &Roster, membership: &Membershi
             "{id} is in a cluster with {other}, but with these options it would found a second one if it lost its data: \
              add --peers with the addresses of the other servers, or --join"
         )),
-        // Otherwise a backup that is restored on every machine would seem to work, with one leader on each.
+        // Without this check, restoring a backup on every machine would seem to work, with one leader on each.
         (None, Some(other)) if was_always_alone => Err(format!(
             "{id} is the only member of its cluster, but --peers names {other}: restore a backup on one server only, start \
              the others with empty directories, give all of them --join, and add them with `member add`"

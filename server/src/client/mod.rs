@@ -329,7 +329,8 @@ impl<T: Transport<A>, A: Application> Client<T, A> {
         }
     }
 
-    /// The server for the next attempt: the one that has answered last, if it has not failed since.
+    /// The server for the next attempt. It is the presumed leader if there is one, and otherwise the next server in
+    /// turn.
     pub(crate) fn target(&self) -> String {
         if let Some(believed_leader) = &self.believed_leader {
             return believed_leader.clone();

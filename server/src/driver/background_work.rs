@@ -1,5 +1,5 @@
-//! Does the work that the state machine hands out beside its steps: encoding and decoding its state, and writing snapshots
-//! to the disk.
+//! Runs the state machine's background work on other threads: encoding and decoding its state, and writing snapshots to
+//! disk.
 
 use crate::half_pace::HalfPace;
 use crate::storage::{SnapshotFiles, StorageError};
@@ -12,13 +12,13 @@ use tokio::task::{JoinError, JoinSet};
 #[derive(Debug)]
 pub(super) struct BackgroundThreads<A: Application> {
     results: JoinSet<WorkResult<A>>,
-    /// `None` if snapshots go through the write queue.
+    /// Where snapshots are written, or `None` if they go through the write queue.
     snapshot_files: Option<SnapshotFiles>,
-    /// The threads hold weak references, by which they notice that the server has stopped.
+    /// The threads hold weak references to this, which is how they notice that the server has stopped.
     server: Arc<()>,
 }
 
-/// `None` if the work has no result for the state machine.
+/// The result of one piece of work. It is `None` if there is nothing to give to the state machine.
 type WorkResult<A> = Result<Option<FinishedWork<A>>, StorageError>;
 
 impl<A: Application> BackgroundThreads<A> {
@@ -28,21 +28,22 @@ impl<A: Application> BackgroundThreads<A> {
 
     /// Starts the work on a thread of its own.
     pub(super) fn start(&mut self, work: BackgroundWork<A>) {
-        let (server, files) = (Arc::downgrade(&self.server), self.snapshot_files.clone());
+        let server = Arc::downgrade(&self.server);
+        let files = self.snapshot_files.clone();
         self.results.spawn_blocking(move || {
             let mut pace = HalfPace::begin();
-            let go_on = || {
+            let should_continue = || {
                 pace.pause();
                 0 < Weak::strong_count(&server)
             };
             match files {
-                Some(files) => work.run_with_disk(&mut files.disk(), go_on),
-                None => Ok(work.run(go_on)),
+                Some(files) => work.run_with_disk(&mut files.disk(), should_continue),
+                None => Ok(work.run(should_continue)),
             }
         });
     }
 
-    /// Waits for the next result. `None` if there is no work. An error if the thread panicked.
+    /// Waits for the next result. Returns `None` if there is no work, and an error if the thread panicked.
     pub(super) async fn finished(&mut self) -> Option<Result<WorkResult<A>, JoinError>> {
         self.results.join_next().await
     }

@@ -28,7 +28,8 @@ pub(crate) struct Counters {
     pub(crate) durations: Durations,
     /// Snapshots written to disk, taken here or received from the leader.
     pub(crate) snapshots: AtomicU64,
-    /// The size of the latest snapshot in bytes, also if it is from before the start. It holds the whole state.
+    /// The size of the latest snapshot in bytes, even if it was taken before the server started. It holds the whole
+    /// state.
     pub(crate) snapshot_bytes: AtomicU64,
     /// The state hashes, and the servers whose states differ.
     pub(crate) state_hashes: StateHashes,
@@ -60,7 +61,8 @@ impl Default for Durations {
 }
 
 impl Counters {
-    /// Counts a sync that made this number of records durable, with the size of the snapshot among them.
+    /// Counts a sync that made `records` records durable. `snapshot_bytes` is the size of the snapshot among them, if
+    /// any.
     pub(super) fn on_sync(&self, records: usize, snapshot_bytes: Option<u64>, duration: Duration) {
         self.durations.syncs.observe(duration.as_secs_f64());
         count(&self.records, records as u64);

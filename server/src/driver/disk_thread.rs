@@ -14,7 +14,7 @@ const IDLE_AFTER: Duration = Duration::from_millis(200);
 /// The server's side of the disk thread.
 #[derive(Debug)]
 pub(super) struct DiskThread {
-    /// `None` while the thread is being closed.
+    /// The queue of batches to write. It is `None` while the thread is being closed.
     batches: Option<std_mpsc::Sender<Vec<Record>>>,
     /// One result per batch.
     done: mpsc::UnboundedReceiver<Result<(), StorageError>>,
@@ -39,7 +39,8 @@ impl DiskThread {
         let _ = self.batches.as_ref().map(|batches| batches.send(batch));
     }
 
-    /// Waits for the result of the batch in progress, or indefinitely if there is none. `None` if the thread has ended.
+    /// Waits for the result of the batch in progress, or indefinitely if there is none. Returns `None` if the thread
+    /// has ended.
     pub(super) async fn done(&mut self) -> Option<Result<(), StorageError>> {
         self.done.recv().await
     }
@@ -69,7 +70,8 @@ fn work(
         let result = match batch {
             Ok(batch) => {
                 idle = false;
-                let (records, begun) = (batch.len(), Instant::now());
+                let records = batch.len();
+                let begun = Instant::now();
                 let snapshot_bytes = batch.iter().rev().find_map(|record| match record {
                     Record::Snapshot { snapshot, .. } => Some(snapshot.data.size()),
                     _ => None,

@@ -26,7 +26,7 @@ pub(super) enum Call<A: Application> {
     Freeze(oneshot::Sender<FrozenState<A>>),
 }
 
-/// A copy of the replicated state, which later entries do not change. It takes constant time, whatever the size.
+/// A copy of the replicated state, which later entries do not change. Making it takes constant time, whatever its size.
 #[derive(Debug)]
 pub(crate) struct FrozenState<A: Application> {
     /// The last entry that was applied to it.
@@ -96,7 +96,7 @@ impl<A: Application> ServerHandle<A> {
     /// Delivers a message from a peer. Waits while the server's queue is full. Drops the message if the server has
     /// stopped.
     pub async fn deliver(&self, message: Message) {
-        // As if the network had lost it.
+        // A stopped server misses the message, as if the network had lost it.
         let _ = self.messages.send(message).await;
     }
 
@@ -153,7 +153,7 @@ impl<A: Application> ServerHandle<A> {
         Ok(Status { differs_from: self.counters.state_hashes.different(), ..status })
     }
 
-    /// A state that is at least as recent as the outcome of `barrier`.
+    /// Runs the `barrier` request, and returns a copy of the state that is at least as recent as its outcome.
     ///
     /// # Errors
     /// The server refuses, or has stopped.
@@ -214,8 +214,8 @@ pub struct Status {
     pub state_hash: u64,
     /// The number of keys; `None` unless the application is the key-value store, and on a simulated server.
     pub keys: Option<u64>,
-    /// The servers that had another state after the same entry since this server started: an operator must find out
-    /// which one is wrong. Empty on a simulated server.
+    /// The servers that were found, since this one started, to have a different state after the same entry. An operator
+    /// must find out which one is wrong. The list is empty on a simulated server.
     pub differs_from: Vec<NodeId>,
     /// The membership in force.
     pub membership: Membership,

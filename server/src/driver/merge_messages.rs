@@ -7,7 +7,7 @@ use seaworthy_core::message::{AppendOutcome, Body, Entry, Message};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
 
-/// The most bytes of entries in a merged message.
+/// The maximum size of the entries in a merged message, in bytes.
 const MERGED_MAX: usize = 1 << 20;
 
 /// The messages of several steps. The order per peer is kept.
@@ -72,7 +72,8 @@ fn merge(earlier: &mut Message, later: Message) -> Option<Message> {
             Body::AppendReply { round, outcome: AppendOutcome::Accepted { matched } },
             Body::AppendReply { round: latest, outcome: AppendOutcome::Accepted { matched: further } },
         ) if *round <= latest && *matched <= further => {
-            (*round, *matched) = (latest, further);
+            *round = latest;
+            *matched = further;
             None
         }
         (_, body) => Some(Message { body, ..later }),

@@ -43,13 +43,13 @@ pub trait Network: Send + Sync + 'static {
     /// Sends a message, without blocking. The message may be lost, delayed, duplicated or reordered.
     fn send(&self, message: Message);
 
-    /// Called when the server becomes the leader, before it sends a message as such, and again at its first commit. It must
-    /// not block.
+    /// Called when the server becomes the leader, before it sends any message in that role, and again at its first
+    /// commit. It must not block.
     fn note_leadership(&self, _: Leadership) {}
 }
 
-/// The capacity of the queue of messages, and of that of calls. Also the most items of a queue that are handled before
-/// the next look at the clock.
+/// The capacity of the message queue and of the call queue. It also limits how many items of a queue are handled before
+/// the clock is checked again.
 const QUEUE: usize = 256;
 
 /// A running server. Dropping it stops the server.
@@ -367,7 +367,7 @@ impl<A: Application, N: Network> Driver<A, N> {
                 return;
             }
             Call::Freeze(reply_sender) => {
-                // As above.
+                // The caller may have stopped waiting.
                 let _ = reply_sender.send(FrozenState::of(&self.raft));
                 return;
             }

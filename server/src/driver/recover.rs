@@ -1,4 +1,4 @@
-//! Reads the log and decodes the snapshot at the same time. With a large state, each takes a good part of a start.
+//! Speeds up a start by reading the log and decoding the snapshot in parallel. With a large state, both take long.
 
 use super::ServerError;
 use crate::storage::{SnapshotFiles, Storage};
@@ -10,7 +10,7 @@ use xxhash_rust::xxh3::Xxh3Default;
 
 /// Returns the durable state, and the state in its snapshot if that was decoded meanwhile.
 ///
-/// Only the log says which bytes the snapshot has. So the decoded state is dropped unless it came from those bytes.
+/// Only the log records the snapshot's checksum, so the decoded state is dropped unless its bytes match that checksum.
 pub(super) fn recover<A: Application>(
     storage: &mut dyn Storage,
 ) -> Result<(DurableState, Option<StateMachine<A>>), ServerError> {

@@ -9,7 +9,7 @@ use seaworthy_core::types::{LogIndex, NodeId};
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Mutex;
 
-/// The hash after each entry whose index is a multiple of this is kept: all servers keep the same ones.
+/// The hash is kept after each entry whose index is a multiple of this, so all servers keep the same hashes.
 const INTERVAL: u64 = 64;
 
 /// The number of hashes that are kept.
@@ -60,7 +60,7 @@ impl StateHashes {
     }
 
     /// Compares the hashes of another server with those after the same entries here. Raises the alarm if one differs.
-    /// Returns the own hashes after these entries, as far as they are known.
+    /// Returns this server's hashes after those entries, as far as it knows them.
     pub(crate) fn compare(&self, peer: NodeId, samples: &[StateHash]) -> Vec<StateHash> {
         let mut inner = lock_unpoisoned(&self.0);
         let mut known = Vec::new();

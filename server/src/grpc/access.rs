@@ -14,13 +14,13 @@ use tonic::{Request, Status};
 pub(super) struct Access {
     pub(super) application: ApplicationName,
     pub(super) identity: Identity,
-    /// `None`: every caller has all permissions.
+    /// The certificates. Without them, every caller has all permissions.
     pub(super) tls: Option<Tls>,
 }
 
 impl Access {
-    /// Checks that the certificate of the caller grants a permission. Its connection then gets a place among those of
-    /// its kind.
+    /// Checks that the caller's certificate grants `role`. The connection of a peer or an operator then counts toward
+    /// the limit for its kind.
     pub(super) fn check<T>(&self, request: &Request<T>, role: CertificateRole) -> Result<(), Status> {
         let caller = request.extensions().get::<Caller>();
         if let Some(tls) = &self.tls {

@@ -24,7 +24,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 pub(crate) struct Admission {
     node: NodeId,
     roster: watch::Sender<Roster>,
-    /// Locked for the whole of each change.
+    /// The roster's file. It stays locked for the whole of each change.
     record: Mutex<RosterRecord>,
 }
 
@@ -109,7 +109,7 @@ pub(super) struct AdmittedStream {
     sender: Peer,
     /// The latest term in which the sender has led without passing on a lineage.
     term_without_lineage: Term,
-    /// `None` if this server has no roster.
+    /// The admission rules and the current roster, or `None` if this server has no roster.
     admission: Option<(Arc<Admission>, watch::Receiver<Roster>)>,
 }
 
@@ -122,8 +122,8 @@ impl AdmittedStream {
         Ok(Self { sender, term_without_lineage: Term(0), admission })
     }
 
-    /// Call it before a message is delivered. The sender may no longer be welcome, for example because this server has joined another
-    /// cluster since the stream began.
+    /// Checks the sender again, and must be called before each message is delivered. The sender may no longer be
+    /// admitted, for example because this server has joined another cluster since the stream began.
     pub(super) async fn check(&mut self, message: &Message) -> Result<(), Status> {
         let Some((admission, roster)) = &mut self.admission else { return Ok(()) };
         if matches!(&message.body, Body::InstallSnapshot(chunk) if chunk.newcomer.is_some()) {
@@ -162,8 +162,10 @@ impl From<&proto::Lineage> for Lineage {
     }
 }
 
-/// The `Hello` with a roster. An older version ignores the roster, so unless the receiver may run one, the cluster's name moves to a
-/// field that such a version does not read, which makes it refuse the call.
+/// Adds the roster to a `Hello`.
+///
+/// An older version would ignore the roster. So unless the receiver is allowed to run such a version, the cluster's
+/// name moves to a field that older versions do not read, which makes them refuse the call.
 pub(super) fn with_roster(hello: proto::Hello, roster: &Roster) -> proto::Hello {
     let encode = |directories: &Directories| proto::Directories {
         directories: (directories.iter())
@@ -186,7 +188,7 @@ pub(super) fn has_same_name(hello: &proto::Hello, identity: Identity) -> bool {
     hello.roster.as_ref().map_or(hello.cluster, |roster| roster.cluster) == identity.cluster
 }
 
-/// The server `node`, which has sent this `Hello`.
+/// Describes the calling server `node`, from the `Hello` that it sent.
 pub(super) fn caller(node: NodeId, hello: &proto::Hello) -> Result<Peer, Status> {
     let decode = |encoded: &proto::Directories| {
         let entries =

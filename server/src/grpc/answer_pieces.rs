@@ -1,7 +1,7 @@
 //! Divides the answer to a read of a whole HASH or SET into pieces, for `ExecuteInPieces`.
 //!
-//! The pieces come from a clone of the value, which shares its memory with the store. So they show one moment, and a
-//! reader costs one piece, whatever the size of the value.
+//! The pieces come from a clone of the value, which shares its memory with the store. They therefore show a single
+//! moment, and each reader needs memory for only one piece, whatever the size of the value.
 
 use seaworthy_core::copy_on_write_map::CopyOnWriteMap;
 use seaworthy_core::kv::{Answer, Command, ELEMENT_SIZE, Store, Value};
@@ -14,7 +14,7 @@ const PIECE_SIZE: usize = 64 << 10;
 /// The pieces of an answer, each made when it is needed.
 pub(super) type Pieces<R> = Box<dyn Iterator<Item = R> + Send>;
 
-/// The answer to a command that only reads, in at least one piece. No piece if the command writes.
+/// Answers a read in one or more pieces. A command that writes yields no pieces.
 pub(super) fn of_store(store: &Store, command: &Command) -> Pieces<Answer> {
     match (command, store.value(command.key())) {
         (Command::HGetAll { .. }, Some(Value::Hash(fields))) => {
@@ -35,7 +35,8 @@ fn divide<V: Clone>(
 ) -> impl Iterator<Item = Vec<(Bytes, V)>> {
     let mut next_name = Some(Bytes::default());
     iter::from_fn(move || {
-        let (mut piece, mut size) = (Vec::new(), 0);
+        let mut piece = Vec::new();
+        let mut size = 0;
         for (name, value) in elements.iter_from(&next_name.take()?) {
             if PIECE_SIZE <= size {
                 next_name = Some(name.clone());

@@ -70,12 +70,12 @@ impl<A: Application> Codec<A> {
         answer_size: |answer| answer.to_bytes().len(),
         is_long_read: A::is_read,
         read_in_pieces: None,
-        // No command is known to be harmless. Only the leader can open a session.
+        // No command is known to be harmless, so the barrier opens a session, which only the leader can do.
         barrier: || Operation::Register,
     };
 
-    /// The codec of `A`. Only its type can tell: [`Application`] knows no protocol, and the public functions that lead
-    /// here, such as `Service::new`, take no codec.
+    /// Selects the codec for `A` by its type. Nothing else identifies it: [`Application`] knows no protocol, and public
+    /// functions such as `Service::new` take no codec.
     pub(super) fn new() -> Self {
         <dyn Any>::downcast_ref::<Self>(&Codec::STORE).cloned().unwrap_or(Self::ENCODED)
     }
@@ -125,7 +125,8 @@ impl<A: Application> Codec<A> {
     }
 }
 
-/// Bytes after the value are an error: they may be a field that only the sender's version has.
+/// Decodes a value that must fill all of `bytes`. Leftover bytes are an error, because they may be a field that only
+/// the sender's version has.
 fn decode_all<T: Encoding>(bytes: &[u8]) -> Result<T, String> {
     let (value, rest) = T::decode(bytes).map_err(|error| error.to_string())?;
     if rest.is_empty() { Ok(value) } else { Err("bytes are left after its end".to_owned()) }

@@ -29,18 +29,18 @@ use tonic::codegen::BoxFuture;
 /// How long a call may take. A client with a longer timeout sends its request again.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The most bytes of large answers that have not been delivered. Further ones wait.
+/// The limit on the total bytes of large answers that await delivery. Further answers wait.
 const UNDELIVERED_MAX: u32 = 64 << 20;
 
 /// An answer with more bytes than this is large.
 const LARGE_ANSWER: usize = 64 << 10;
 
-/// The most long reads at the same time, such as those of whole hashes and sets. Each takes the server a few milliseconds,
-/// in which it sends no heartbeats.
+/// The limit on concurrent long reads, such as those of whole hashes and sets. Each takes a few milliseconds, during
+/// which the server sends no heartbeats.
 const LONG_READS_MAX: usize = 16;
 
-/// The most answers that are read in pieces at the same time. Further ones wait. Each keeps its value in memory, also if
-/// the store has changed it meanwhile.
+/// The limit on answers that are read in pieces concurrently. Further ones wait. Each keeps its value in memory, even
+/// if the store has since changed it.
 const ANSWERS_IN_PIECES_MAX: usize = 8;
 
 /// The most bytes that a stream adds to a reply.
@@ -48,7 +48,7 @@ const STREAM_OVERHEAD: usize = 16;
 
 type PendingCall<'a, T> = Pin<Box<dyn Future<Output = Result<T, RequestError>> + Send + 'a>>;
 
-/// The replies to a read, and its place among the [`ANSWERS_IN_PIECES_MAX`] unless it is refused.
+/// The replies to a read, with its permit for one of the [`ANSWERS_IN_PIECES_MAX`] slots. A refused read has no permit.
 pub(super) type LimitedPieces = (Pieces<proto::ExecuteReply>, Option<OwnedSemaphorePermit>);
 
 /// A decoded request, or its refusal.
@@ -100,7 +100,7 @@ impl<A: Application> TypedService<A> {
         }
     }
 
-    /// Decodes a request. Its bytes count among those in progress until the permit is dropped.
+    /// Decodes a request. Its bytes count toward the limit on requests in progress until the permit is dropped.
     fn admit(&self, request: proto::ExecuteRequest) -> Result<(SemaphorePermit<'_>, Decoded<A>), Status> {
         let size = u32::try_from(request.encoded_len()).unwrap_or(u32::MAX);
         let permit = self.in_progress.try_acquire_many(size);
@@ -141,7 +141,7 @@ impl<A: Application> TypedService<A> {
         let size = u32::try_from(size).unwrap_or(u32::MAX).min(UNDELIVERED_MAX);
         let permit = answer(Arc::clone(&self.undelivered).acquire_many_owned(size)).await?;
         let permit = permit.expect("the semaphore is never closed");
-        // In a thread of its own, because the one of the server may be the only other one.
+        // Encode on a separate thread, because the runtime may have only one, which also runs the server.
         let encoded = spawn_blocking(move || encode_large(result, encode_answer)).await;
         let reply = encoded.map_err(|_| Status::internal("the answer cannot be encoded"))?;
         Ok((reply, Some(UntilDelivered::new(permit, caller.map(|caller| caller.connection.clone())))))
@@ -240,8 +240,8 @@ impl<A: Application> fmt::Debug for TypedService<A> {
     }
 }
 
-/// Encodes a large answer. A client takes a reply above its limit for a refusal without effect, although the command ran:
-/// such a reply is replaced with an unknown outcome.
+/// Encodes a large answer. A client would mistake a reply above its size limit for a refusal without effect, although
+/// the command ran, so such a reply is replaced with an unknown outcome.
 fn encode_large<R>(
     result: Result<Outcome<R>, Refusal>,
     encode_answer: fn(R) -> proto::Answer,

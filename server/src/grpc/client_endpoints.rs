@@ -67,8 +67,8 @@ impl Endpoints {
         }
     }
 
-    /// Asks all servers which cluster they belong to. Call it first, so that it is not left to chance which cluster a stale
-    /// address list leads to. Servers that cannot be reached are passed over.
+    /// Asks all servers which cluster they belong to, skipping those that cannot be reached. Call this first, or chance
+    /// decides which cluster a stale address list leads to.
     ///
     /// # Errors
     /// The servers belong to several clusters.
@@ -78,7 +78,7 @@ impl Endpoints {
         for server in servers.into_iter().flatten() {
             let endpoints = self.clone();
             calls.spawn(time::timeout(IDENTIFY_TIMEOUT, async move {
-                // Every response has the mark of its cluster, and this call needs no permission.
+                // Every response identifies its cluster, and a health check needs no permission.
                 let mut client = HealthClient::new(endpoints.channel(&server).await.ok()?.channel());
                 client.check(HealthCheckRequest::default()).await.ok().map(|_| server)
             }));
@@ -159,8 +159,8 @@ impl Endpoints {
         self.result(server, client.take_snapshot(proto::TakeSnapshotRequest {}).await)
     }
 
-    /// Saves a backup of the cluster to a new file. Any server of the key-value store can take it; of other
-    /// applications, only the leader.
+    /// Saves a backup of the cluster to a new file. With the key-value store, any server can take it. With other
+    /// applications, only the leader can.
     ///
     /// # Errors
     /// The server cannot be reached or knows no leader, or the file exists or cannot be written.
@@ -217,7 +217,7 @@ impl Endpoints {
         })
     }
 
-    /// Without the box, the crate of each application would compile the gRPC client again.
+    /// Boxes [`send`](Self::send), so that each application's crate doesn't compile the gRPC client again.
     fn send_boxed<'a>(&'a self, server: &'a str, request: proto::ExecuteRequest) -> PendingReply<'a> {
         Box::pin(self.send(server, request))
     }
@@ -260,8 +260,8 @@ impl Endpoints {
         ))
     }
 
-    /// Converts the error of a write or an instruction. Only the server knows that it did not run: a proxy may have passed it
-    /// on before it answered.
+    /// Converts the error of a write or an instruction. Only a status from the server itself proves that the request
+    /// did not run, because a proxy may have forwarded it before answering.
     fn failure_of_change(&self, server: &str, status: &tonic::Status) -> Failure {
         match self.failure(server, status) {
             Failure::RetryLater(reason) | Failure::Invalid(reason) | Failure::OtherCluster(reason)
@@ -284,7 +284,8 @@ impl Endpoints {
             }
             code => format!("{server}: {}", code.description()),
         };
-        // This side also gives such codes to errors of HTTP/2, such as ENHANCE_YOUR_CALM, which can follow a request that ran.
+        // The client's own transport also gives these codes to HTTP/2 errors, such as ENHANCE_YOUR_CALM, which can
+        // follow a request that ran.
         let received = status.source().is_none();
         match status.code() {
             Code::ResourceExhausted if received => Failure::RetryLater(text),
@@ -308,8 +309,8 @@ impl Endpoints {
 }
 
 impl Client<Endpoints> {
-    /// As [`execute`](Self::execute), but a HASH or SET is never too large to be read: `on_piece` gets its elements in
-    /// several answers, in order and as of one moment. For all other answers it is called once.
+    /// Like [`execute`](Self::execute), but can read a HASH or SET of any size. `on_piece` gets its elements in several
+    /// answers, in order and as of one moment. For any other answer, it is called once.
     ///
     /// # Errors
     /// See [`ClientError`]. The pieces so far are then only a part of the answer.
@@ -323,7 +324,8 @@ impl Client<Endpoints> {
             on_piece(answer);
             return Ok(());
         }
-        let (server, timeout) = (self.target(), self.settings().operation_timeout);
+        let server = self.target();
+        let timeout = self.settings().operation_timeout;
         let read = self.transport().read_in_pieces(&server, command, timeout, on_piece).await;
         read.map_err(|failure| ClientError::Unavailable { reason: failure.to_string() })
     }

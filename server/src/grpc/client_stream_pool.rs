@@ -1,5 +1,5 @@
-//! The client's side of `ExecuteStream`: sends each request over a stream that has no other one, and keeps the stream for
-//! the next request.
+//! The client's side of `ExecuteStream`. It sends each request over an idle stream, and then keeps that stream for the
+//! next request.
 
 use super::cluster_mark::MarkedChannel;
 use super::proto::execute_reply::Reply;
@@ -18,13 +18,14 @@ use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Status, Streaming};
 
-/// An older stream is not used again. The server ends it much later, so that no request meets that end.
+/// A stream older than this is not reused. The server times streams out much later, so no request runs into that
+/// timeout.
 const AGE_MAX: Duration = Duration::from_secs(1);
 
-/// The most streams of a connection. Further requests are single calls, for which idle streams must leave room.
+/// The limit on streams per connection. Further requests use unary calls, for which idle streams must leave room.
 const STREAMS_MAX: usize = 64;
 
-/// A request with more bytes is a single call, since its stream would end at once.
+/// A larger request uses a unary call, because its stream would end at once.
 const REQUEST_BYTES_MAX: usize = 2 << 10;
 
 /// A connection to a server, with its streams.
@@ -61,10 +62,13 @@ impl RequestStreams {
         self.channel.clone()
     }
 
-    /// Sends a request, and waits for its reply. Sends it a second time only to a server without streams.
+    /// Sends a request, and waits for its reply. If the server turns out not to support streams, the request is sent
+    /// again as a unary call.
     pub(super) async fn execute(&self, request: ExecuteRequest) -> Result<ExecuteReply, Status> {
         let fits = request.encoded_len() <= REQUEST_BYTES_MAX && !self.unsupported.load(Ordering::Relaxed);
-        let (true, Ok(_permit)) = (fits, self.in_use.try_acquire()) else { return self.call(request).await };
+        let Some(_permit) = self.in_use.try_acquire().ok().filter(|_| fits) else {
+            return self.call(request).await;
+        };
         let mut stream = match self.take_idle() {
             Some(stream) => {
                 // If the stream has ended, its replies have the reason.
@@ -104,14 +108,15 @@ impl RequestStreams {
     }
 
     async fn open(&self, first: ExecuteRequest) -> Result<RequestStream, Status> {
-        let (opened, (requests, queue)) = (Instant::now(), mpsc::unbounded_channel());
+        let opened = Instant::now();
+        let (requests, queue) = mpsc::unbounded_channel();
         requests.send(first).expect("the queue is open");
         let replies = self.client().execute_stream(UnboundedReceiverStream::new(queue)).await?.into_inner();
         Ok(RequestStream { requests, replies, opened })
     }
 
     async fn call(&self, request: ExecuteRequest) -> Result<ExecuteReply, Status> {
-        // A joined answer could exceed `REPLY_MAX`.
+        // Ask the server not to join the pieces of a large answer, which could exceed `REPLY_MAX`.
         let mut request = tonic::Request::new(request);
         request.metadata_mut().insert(READS_PIECES, MetadataValue::from_static("true"));
         Ok(self.client().execute(request).await?.into_inner())

@@ -20,7 +20,7 @@ use tonic::transport::Channel;
 
 const METADATA: &str = "seaworthy-cluster-bin";
 
-/// A mark must stay well below the limit of 8 KiB for the headers of a request.
+// These limits keep a mark well below the 8 KiB that a request's headers may take.
 const DIRECTORIES_MAX: usize = 64;
 const TERMS_MAX: usize = 32;
 
@@ -34,7 +34,7 @@ struct ClusterMark {
 }
 
 impl ClusterMark {
-    /// `None` for a server that waits to be added to a cluster.
+    /// Builds this server's mark. A server that is waiting to be added to a cluster has none.
     fn of_server(peers: &Peers) -> Option<Self> {
         let Some(admission) = peers.admission() else {
             return Some(Self {
@@ -44,7 +44,7 @@ impl ClusterMark {
         };
         let roster = admission.roster();
         let roster = roster.borrow();
-        // The smallest ids, so that all members of a large cluster choose the same ones.
+        // Keep the smallest ids, so that all members of a large cluster choose the same ones.
         let directories = BTreeSet::from_iter(roster.entries().map(|(_, id)| *id));
         (!roster.is_blank()).then(|| Self {
             directories: directories.into_iter().take(DIRECTORIES_MAX).collect(),
@@ -113,7 +113,7 @@ pub(super) struct KnownCluster(Arc<Mutex<Known>>);
 
 #[derive(Debug, Default)]
 struct Known {
-    /// `None` until a server has sent one.
+    /// The cluster's mark, once a server has sent one.
     mark: Option<ClusterMark>,
     /// The addresses at which another cluster has answered, and that have not been reported yet.
     strangers: BTreeSet<String>,

@@ -1,9 +1,8 @@
-//! The open connections of a server. Their number is limited, separately for each kind of caller, and those that do
-//! nothing are closed.
+//! Tracks a server's open connections. It limits their number for each kind of caller, and closes idle ones.
 //!
-//! Every connection begins as that of a client. It becomes one of an operator or of a peer with the first call that only
-//! these may make. If there are too many of one kind, the one that has been without a request for the longest time is
-//! closed. So no number of silent connections keeps others out, and clients never take the place of operators or peers.
+//! Every connection starts as a client's. It becomes an operator's or a peer's with the first call that only they may
+//! make. When a kind exceeds its limit, its least recently used connection is closed. Silent connections therefore
+//! never keep others out, and clients never displace operators or peers.
 
 use crate::unpoisoned_lock::lock_unpoisoned;
 use std::collections::BTreeMap;
@@ -15,7 +14,7 @@ use tokio::sync::oneshot;
 /// The limits for connections.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
-    /// The most connections of each [`Kind`].
+    /// The maximum number of connections of each [`Kind`].
     pub(super) connections: [usize; 3],
     /// How long a connection may be without a request.
     pub(super) idle_time: Duration,
@@ -104,7 +103,7 @@ impl Connections {
         self.states().iter().filter(|state| expired(state)).for_each(|state| self.close(state.id));
     }
 
-    /// Closes the client's connection that was used least recently.
+    /// Closes the least recently used client connection.
     pub(super) fn close_oldest(&self) {
         self.limit(Kind::Client, 0);
     }

@@ -1,4 +1,4 @@
-//! Founds a cluster: a server with an empty data directory asks all others whether one exists already.
+//! Founds a cluster. A server with an empty data directory first asks all the others whether one already exists.
 //!
 //! Otherwise a server that has lost its disk would return as itself, without its votes and its log, and a majority of
 //! forgetful servers would lose acknowledged writes. The rules:
@@ -109,7 +109,7 @@ impl Founder {
             let (node, directory) = answer.expect("the task does not panic, and is not cancelled")?;
             directories.extend(directory.map(|directory| (node, directory)));
         }
-        // Do not accept connections any more that are meant for the server.
+        // Stop accepting connections, which from now on are meant for the real server.
         drop(stop);
         // This ends the calls of `Health/Watch`, which would otherwise never hear that the server serves.
         for name in HEALTH_NAMES {
@@ -119,7 +119,8 @@ impl Founder {
         Ok(directories)
     }
 
-    /// The id of the other's directory if it is new; `None` if it has already founded the cluster with this server.
+    /// Asks `node` until it answers. Returns the id of its directory if it is new, or `None` if it has already founded
+    /// the cluster with this server.
     async fn ask_until_answered(
         self: Arc<Self>,
         node: NodeId,
@@ -171,7 +172,7 @@ impl Founder {
         };
         match founding_client::FoundingClient::new(channel).introduce(request).await {
             Ok(reply) => reply.into_inner().answer.ok_or("it sent an invalid answer".to_owned()),
-            // An earlier version, which cannot wait for others: it belongs to a cluster.
+            // The server runs an earlier version, which cannot wait for others, so it already belongs to a cluster.
             Err(status) if status.code() == Code::Unimplemented => {
                 Ok(Answer::ClusterExists(proto::ClusterExists {}))
             }

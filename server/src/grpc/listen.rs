@@ -20,7 +20,7 @@ use xxhash_rust::xxh3::xxh3_64;
 /// How long the TLS handshake may take, or without TLS the first bytes.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How often idle connections are looked for.
+/// How often to check for idle connections.
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Length of the preface with which every HTTP/2 connection begins (RFC 9113 §3.4).
@@ -42,7 +42,7 @@ enum Stream {
 /// The other end of a connection. Handlers find it in the extensions of a request.
 #[derive(Clone, Debug)]
 pub(super) struct Caller {
-    /// `None` without TLS.
+    /// The caller's certificate, or `None` without TLS.
     pub(super) certificate: Option<CertificateDer<'static>>,
     pub(super) address: IpAddr,
     pub(super) connection: Connection,
@@ -52,11 +52,12 @@ impl Caller {
     /// Identifies the caller on all its connections.
     pub(super) fn origin(&self) -> Origin {
         Origin(match (&self.certificate, self.address.to_canonical()) {
-            // Not the whole certificate: its holder can turn an ECDSA signature into a second valid one.
+            // Hash only the public key. The holder could vary the whole certificate by turning its ECDSA signature into
+            // a second valid one.
             (Some(certificate), _) => webpki::EndEntityCert::try_from(certificate)
                 .map_or(0, |certificate| xxh3_64(&certificate.subject_public_key_info())),
             (None, IpAddr::V4(address)) => xxh3_64(&address.octets()),
-            // A host usually has a whole network of this size.
+            // A single host usually owns a whole /64 network.
             (None, IpAddr::V6(address)) => xxh3_64(&address.octets()[..8]),
         })
     }
@@ -91,7 +92,8 @@ pub(super) fn accept(listener: TcpListener, tls: Option<Tls>) -> ReceiverStream<
                 time::sleep(Duration::from_millis(50)).await;
                 continue;
             };
-            let (sockets, tls) = (sockets.clone(), tls.clone());
+            let sockets = sockets.clone();
+            let tls = tls.clone();
             let (connection, mut closed) = connections.open();
             tokio::spawn(async move {
                 let finished = tokio::select! {
@@ -129,7 +131,7 @@ async fn handshake(
 }
 
 impl Socket {
-    /// An error once the connection must be closed. Wakes the task when that happens.
+    /// Fails once the connection must be closed, and arranges for the task to be woken when that happens.
     fn check_open(&mut self, context: &mut Context<'_>) -> io::Result<()> {
         if self.closed.as_mut().is_some_and(|closed| Pin::new(closed).poll(context).is_ready()) {
             self.closed = None;

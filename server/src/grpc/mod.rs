@@ -53,14 +53,16 @@ mod proto {
     tonic::include_proto!("seaworthy.v1");
 }
 
-/// Bytes of the largest message between servers: more than the limits of the core's
-/// [`Config`](seaworthy_core::config::Config) allow, and the overhead of the encoding.
+/// The maximum size of a message between servers, in bytes. It covers what the core's
+/// [`Config`](seaworthy_core::config::Config) allows, plus the overhead of the encoding.
 const PEER_MESSAGE_MAX: usize = 8 << 20;
 
-/// Bytes of the largest request: a command with two values of a megabyte, with every byte escaped as `\xHH`.
+/// The maximum size of a request, in bytes. It fits a command with two values of a megabyte, with every byte escaped as
+/// `\xHH`.
 const REQUEST_MAX: usize = 9 << 20;
 
-/// Bytes of the largest reply: more than [`ANSWER_MAX`](seaworthy_core::kv::ANSWER_MAX), and the overhead of the encoding.
+/// The maximum size of a reply, in bytes. It covers [`ANSWER_MAX`](seaworthy_core::kv::ANSWER_MAX), plus the overhead
+/// of the encoding.
 const REPLY_MAX: usize = 8 << 20;
 
 /// The metadata with which a server marks each status that it sends. A status without it may come from a proxy or from the

@@ -73,7 +73,8 @@ pub(super) fn encode(message: Message) -> proto::Message {
             snapshot: Some(chunk.snapshot.into()),
             membership: Some((&chunk.membership).into()),
             offset: chunk.offset,
-            // Without bytes the follower says how much it has, and then gets them again.
+            // If the bytes cannot be read, the chunk is empty. The follower then reports how much it has, and the
+            // leader resends the rest.
             chunk: chunk.bytes.read().unwrap_or_default(),
             newcomer: chunk.newcomer,
             round: chunk.round.0,
@@ -142,7 +143,8 @@ fn body(body: Wire, term: Term) -> Result<Body> {
         },
         Wire::InstallSnapshot(install) => {
             let snapshot = snapshot_id(install.snapshot)?;
-            let (offset, size) = (install.offset, snapshot.size);
+            let offset = install.offset;
+            let size = snapshot.size;
             if offset.checked_add(install.chunk.len() as u64).is_none_or(|end| size < end) {
                 return Err(DecodeError::Chunk { offset, size });
             }
@@ -231,7 +233,8 @@ pub(super) fn membership(membership: Option<proto::Membership>) -> Result<Member
     let nodes = |numbers: Vec<u64>| numbers.into_iter().map(node).collect::<Result<Vec<_>>>();
     let voters =
         JointMajority { incoming: Majority::new(nodes(voters)?), outgoing: Majority::new(nodes(outgoing)?) };
-    let (learners, learners_next) = (nodes(learners)?, nodes(learners_next)?);
+    let learners = nodes(learners)?;
+    let learners_next = nodes(learners_next)?;
     let membership = Membership { voters, learners, learners_next, auto_leave };
     membership.validate().map_err(|error| DecodeError::Membership(error.to_string()))?;
     Ok(membership)

@@ -22,10 +22,10 @@ use tokio::time;
 use tokio_stream::Stream;
 use tonic::transport::{Channel, Endpoint};
 
-/// The most messages that wait for a stream. Further ones are lost, as in any network.
+/// How many messages can wait for a stream. Further ones are lost, as in any network.
 const QUEUE: usize = 256;
 
-/// Bytes of the longest address that a server may announce.
+/// The maximum length of an address that a server announces, in bytes.
 const ADDRESS_MAX: usize = 256;
 
 /// How long an attempt to connect may take.
@@ -51,7 +51,7 @@ struct Inner {
     /// The address at which this server is reached.
     address: String,
     tls: Option<Tls>,
-    /// `None` if only `identity` tells this cluster from others.
+    /// The roster's admission rules. Without them, only `identity` distinguishes this cluster from others.
     admission: Option<Arc<Admission>>,
     leadership: watch::Sender<Leadership>,
     /// The addresses in the configuration of this server.
@@ -66,13 +66,13 @@ struct Inner {
 /// The streams to one server.
 #[derive(Debug)]
 struct PeerStreams {
-    /// For all messages except snapshots.
+    /// The queue for all messages except snapshots.
     log: mpsc::Sender<Message>,
     snapshots: mpsc::Sender<Message>,
 }
 
 impl Peers {
-    /// As [`for_application`](Self::for_application), for a server of the key-value store.
+    /// Like [`for_application`](Self::for_application), for a server of the key-value store.
     pub fn new(
         identity: Identity,
         address: String,
@@ -82,8 +82,8 @@ impl Peers {
         Self::for_application(ApplicationName::STORE, identity, address, configured, tls)
     }
 
-    /// Opens streams from the server `identity` to all `configured` servers. `address` is the own address, which is
-    /// announced to them. Servers that are not configured become reachable when they connect and announce theirs.
+    /// Opens streams from the server `identity` to all `configured` servers, and announces its own `address` to them.
+    /// Servers that are not configured become reachable when they connect and announce theirs.
     ///
     /// The server accepts every peer with the same `identity.cluster`, so draw that number at random for each cluster.
     pub fn for_application(
@@ -106,7 +106,6 @@ impl Peers {
         admission: Option<Arc<Admission>>,
     ) -> Self {
         let others: Vec<NodeId> = configured.keys().copied().filter(|node| *node != identity.node).collect();
-        let (announced, peers, channels) = Default::default();
         let (leadership, terms) = watch::channel(Leadership::default());
         if let Some(admission) = &admission {
             tokio::spawn(Arc::clone(admission).record_terms(terms));
@@ -119,9 +118,9 @@ impl Peers {
             tls,
             admission,
             configured,
-            announced,
-            peers,
-            channels,
+            announced: Mutex::default(),
+            peers: Mutex::default(),
+            channels: Mutex::default(),
         }));
         // Open the streams now, before there are messages: the others can only reach a new server that has connected.
         others.into_iter().for_each(|node| peers.open(node));
@@ -226,7 +225,7 @@ impl Inner {
 
 type Wait = Pin<Box<dyn Future<Output = ()> + Send>>;
 
-/// What identifies both ends of a connection, and the cluster.
+/// The source of a stream's `Hello`s, which identify the cluster and both ends of the connection.
 struct Greeting {
     ends: proto::Hello,
     roster: Option<watch::Receiver<Roster>>,
@@ -245,7 +244,8 @@ impl Greeting {
         self.roster.as_ref().is_some_and(|roster| roster.has_changed().unwrap_or(false))
     }
 
-    /// What completes once this server has stored the id of a term that it leads; `None` if it already has.
+    /// Returns a future that completes once this server has stored the id of a term that it leads, or `None` if it
+    /// already has.
     fn wait_for_id(&self, term: Term) -> Option<Wait> {
         let has_id = move |roster: &Roster| roster.lineage.as_ref().is_none_or(|it| term <= it.latest_term());
         let mut roster = self.roster.as_ref().filter(|roster| !has_id(&roster.borrow()))?.clone();
@@ -285,7 +285,7 @@ impl PeerStreams {
     }
 }
 
-/// Reads the parts of snapshots that are to be sent. They are in a file, so that this may take as long as the disk does.
+/// Loads the bytes of outgoing snapshot chunks. They come from a file, so this runs apart from the stream.
 async fn read_snapshots(mut unread: mpsc::Receiver<Message>, read: mpsc::Sender<Message>) {
     while let Some(mut message) = unread.recv().await {
         if let Body::InstallSnapshot(chunk) = &mut message.body {
@@ -364,7 +364,7 @@ async fn run_stream(
         Ok(_) => "closed by this server".to_owned(),
         Err(status) => {
             let reason = status.message();
-            // An operator must correct the configuration. One line is enough for all attempts.
+            // An operator must correct the configuration. Log the reason once, not for every attempt.
             if status.code() == tonic::Code::FailedPrecondition && reason != logged_refusal {
                 tracing::warn!(peer = %node, %address, %reason, "a peer refuses this server");
                 reason.clone_into(logged_refusal);
@@ -434,7 +434,7 @@ pub(super) fn endpoint(
     }
 }
 
-/// How the errors of the libraries end if only one side uses TLS, and a message for users.
+/// How the libraries' error messages end when only one side uses TLS, each with the advice for users.
 const TLS_MISMATCHES: [(&str, &str); 2] = [
     ("frame with invalid size", "the server uses TLS: add --tls-ca, --tls-cert and --tls-key"),
     ("of type InvalidContentType", "the server does not use TLS: remove --tls-ca, --tls-cert and --tls-key"),

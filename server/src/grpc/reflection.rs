@@ -2,7 +2,7 @@
 
 use tonic::service::Routes;
 
-/// The service under both of its names: Python's and older clients ask for the former one.
+/// Builds the reflection service in versions v1 and v1alpha. Python's client and older ones ask for v1alpha.
 pub(super) fn reflection() -> Routes {
     let builder = || {
         tonic_reflection::server::Builder::configure()

@@ -1,4 +1,4 @@
-//! The server's side of `ExecuteStream`: answers the requests of a stream, one after the other.
+//! The server's side of `ExecuteStream`, which answers a stream's requests one after another.
 //!
 //! For the limits of `request_limits`, a stream is one request: all its bytes count until it ends, and they must arrive in
 //! time. That is why a stream ends after a few kilobytes. The client closes its side first, or HTTP/2 would reset it.
@@ -40,8 +40,14 @@ impl ReplyStream {
         execute: Execute,
         stopped: impl Future<Output = Status> + Send + 'static,
     ) -> Self {
-        let (requests, stopped) = (Some(requests), Box::pin(stopped));
-        Self { requests, execute, running: None, stopped, bytes: 0, _until_delivered: None }
+        Self {
+            requests: Some(requests),
+            execute,
+            running: None,
+            stopped: Box::pin(stopped),
+            bytes: 0,
+            _until_delivered: None,
+        }
     }
 
     fn poll_reply(&mut self, context: &mut Context<'_>) -> Poll<Option<Result<ExecuteStreamReply, Status>>> {
@@ -49,7 +55,8 @@ impl ReplyStream {
             if let Some(running) = &mut self.running {
                 let (reply, until_delivered) = ready!(running.as_mut().poll(context))?;
                 self.bytes += if until_delivered.is_some() { STREAM_BYTES } else { reply.encoded_len() };
-                (self.running, self._until_delivered) = (None, until_delivered);
+                self.running = None;
+                self._until_delivered = until_delivered;
                 return Poll::Ready(Some(Ok(ExecuteStreamReply {
                     reply: Some(reply),
                     last: STREAM_BYTES <= self.bytes,
@@ -78,7 +85,8 @@ impl Stream for ReplyStream {
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let reply = ready!(self.poll_reply(context));
         if !matches!(reply, Some(Ok(_))) {
-            (self.requests, self.running) = (None, None);
+            self.requests = None;
+            self.running = None;
         }
         Poll::Ready(reply)
     }

@@ -1,5 +1,5 @@
-//! Limits what requests in progress may hold: the bytes that were received of them, and the time until they are
-//! complete. It applies before a request is decoded, and therefore also to those that never end.
+//! Limits the memory that incoming requests hold, and the time that they take to arrive. The limits apply before a
+//! request is decoded, so they also cover requests that never end.
 
 use super::OWN_STATUS;
 use super::connections::{Connection, RequestInProgress};
@@ -56,7 +56,7 @@ impl DeliveryTimeout {
         Self(timeout.abort_handle())
     }
 
-    /// Starts the time again.
+    /// Restarts the timeout.
     pub(super) fn restart(&mut self, connection: Option<Connection>) {
         *self = Self::start(connection);
     }
@@ -69,7 +69,7 @@ impl Drop for DeliveryTimeout {
 }
 
 impl ReceivedBytes {
-    /// Ends the limits for this request: its caller is a peer, whose messages are handled one by one.
+    /// Lifts the limits for this request, because its caller is a peer, whose messages are handled one by one.
     pub(super) fn trust(&self) {
         *lock_unpoisoned(&self.0) = None;
     }
@@ -133,7 +133,7 @@ pub(super) fn mark_status(headers: &mut http::HeaderMap) {
 struct RequestBody {
     body: Body,
     received: ReceivedBytes,
-    /// `None` while the request has arrived without a pause.
+    /// The receive timeout, which starts when the request first has to wait for more bytes.
     timeout: Option<Pin<Box<Sleep>>>,
 }
 

@@ -38,7 +38,7 @@ use tower_layer::layer_fn;
 /// How long a peer has to send its `Hello`.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The most bytes of client requests that are in progress. Further requests are refused.
+/// The limit on the total bytes of client requests in progress. Further requests are refused.
 const IN_PROGRESS_MAX: usize = 64 << 20;
 
 /// A ping is sent on connections without traffic at this interval.
@@ -67,7 +67,7 @@ pub struct Service {
     stays_alone: bool,
     /// One permit per byte, see [`IN_PROGRESS_MAX`].
     in_progress: Arc<Semaphore>,
-    /// One permit: a backup holds the whole encoded state.
+    /// Allows one backup at a time, because each holds the whole encoded state in memory.
     backups: Arc<Semaphore>,
     /// See [`with_max_answer_bytes`](Self::with_max_answer_bytes).
     max_answer_bytes: Option<usize>,
@@ -136,8 +136,8 @@ pub(crate) fn spawn(
     (stop, tokio::spawn(serve(service, listener, async { drop(stopped.await) })))
 }
 
-/// Updates the health status: the server is healthy while it runs, and its service for clients while it knows a leader.
-/// `Health/Watch` sends each status that is set, so only changes are.
+/// Keeps the health status up to date. The server is healthy while it runs, and its client service while it knows a
+/// leader. Only changes are reported, because `Health/Watch` sends every status that is set.
 async fn report_health(
     server: Arc<dyn ApplicationService>,
     mut reporter: HealthReporter,
@@ -172,8 +172,8 @@ async fn report_health(
     }
 }
 
-/// Until this server has stopped: compares its state with those of the others, and reports members that it cannot reach
-/// for lack of an address. Followers would otherwise notice that only when they need each other for an election.
+/// Periodically compares this server's state with those of the others, until it stops. It also reports members whose
+/// address is unknown, which a follower would otherwise notice only when it needs them for an election.
 async fn watch_peers(server: Arc<dyn ApplicationService>, peers: Peers) {
     let mut reported = BTreeSet::new();
     loop {
@@ -249,8 +249,8 @@ impl Service {
         Self { founders: Arc::new(founders), ..self }
     }
 
-    /// Refuses to add members. For a server that would found a new cluster after the loss of its disk, because it knows
-    /// no other server to ask.
+    /// Makes the server refuse to add members. Use it for a server that knows no other server to ask, and would
+    /// therefore found a new cluster after losing its disk.
     #[must_use]
     pub fn alone(self) -> Self {
         Self { stays_alone: true, ..self }
@@ -263,8 +263,8 @@ impl Service {
         Self { max_answer_bytes, ..self }
     }
 
-    /// A former member that `changes` would add again, although its server is gone. The cluster would refuse any other server with
-    /// that id.
+    /// Finds a former member that `changes` would add again, although its server is gone. The cluster would refuse any
+    /// other server with that id.
     async fn reused_id(&self, changes: &[Change]) -> Result<Option<NodeId>, Status> {
         for change in changes {
             let Change::AddLearner(node) = *change else { continue };
@@ -359,7 +359,8 @@ impl store_server::Store for Service {
         self.access.check(&request, CertificateRole::Client)?;
         let caller = request.extensions().get::<Caller>().cloned().map(Arc::new);
         let reads_pieces = request.metadata().contains_key(whole_answer::READS_PIECES);
-        let (server, request) = (Arc::clone(&self.server), request.into_inner());
+        let server = Arc::clone(&self.server);
+        let request = request.into_inner();
         let (reply, until_delivered) = match self.max_answer_bytes {
             Some(limit) if !reads_pieces => whole_answer::reply(server, request, caller, limit).await?,
             _ => server.reply(request, caller).await?,
@@ -378,8 +379,8 @@ impl store_server::Store for Service {
         request: Request<Streaming<proto::ExecuteRequest>>,
     ) -> Result<Response<Self::ExecuteStreamStream>, Status> {
         self.access.check(&request, CertificateRole::Client)?;
-        let (server, caller) =
-            (Arc::clone(&self.server), request.extensions().get::<Caller>().cloned().map(Arc::new));
+        let server = Arc::clone(&self.server);
+        let caller = request.extensions().get::<Caller>().cloned().map(Arc::new);
         let execute = move |request| Arc::clone(&server).reply(request, caller.clone());
         let server = Arc::clone(&self.server);
         let stopped = async move {

@@ -1,29 +1,29 @@
 //! Limits how fast one caller opens sessions.
 //!
-//! The number of sessions is limited, and a new one takes the place of the one that was used least recently. The state
-//! machine limits those of each origin. This limit protects clients that share an origin, and clusters that ignore origins:
-//! a flood of new sessions does not end one whose client is still repeating a request.
+//! The number of sessions is limited, and a new one replaces the least recently used one. The state machine already
+//! limits the sessions of each origin. The rate limit also protects clients that share an origin, and clusters that
+//! ignore origins, so that a flood of new sessions cannot end one whose client is still retrying a request.
 
 use crate::unpoisoned_lock::lock_unpoisoned;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// How many sessions one caller may open at once. It takes 16 seconds more to reach the limit of an origin, and a client
-/// tries an operation for 10.
+/// How many sessions one caller may open at once. Reaching an origin's session limit then takes 16 more seconds, which
+/// is longer than the 10 seconds for which a client retries an operation.
 const BURST: u32 = 2_048;
 
 /// How long it takes until a caller may open one more.
 const INTERVAL: Duration = Duration::from_millis(16);
 
-/// The most callers that are remembered.
+/// How many callers are remembered.
 const ORIGINS_MAX: usize = 4_096;
 
 /// One caller, as far as the server can tell callers apart: the hash of a public key or of an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Origin(pub(super) u64);
 
-/// For each caller, when it will have the whole burst again.
+/// A rate limiter. For each caller, it stores the time at which the full burst will be available again.
 #[derive(Debug, Default)]
 pub(super) struct SessionRate(Mutex<BTreeMap<Origin, Instant>>);
 

@@ -13,7 +13,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::spawn_blocking;
 use tokio_stream::Stream;
 
-/// The state after all writes that were acknowledged before.
+/// Takes a backup that includes every write acknowledged before the call.
 pub(super) async fn take<A: Application>(
     handle: &ServerHandle<A>,
     application: ApplicationName,
@@ -34,11 +34,11 @@ pub(super) async fn take<A: Application>(
         }
         Some(Backup { application: application.as_str().to_owned(), cluster, last, state: bytes.into() })
     });
-    // It fails only with the runtime, and is cancelled only if the caller has gone.
+    // The thread fails only when the runtime shuts down, and gives up only if the caller has gone.
     encoded.await.ok().flatten().ok_or(RequestError::Stopped)
 }
 
-/// The bytes of the backup file. The permit is kept until they are sent.
+/// Streams the bytes of the backup file, and keeps the permit until they are sent.
 pub(super) fn pieces<E>(
     backup: Backup,
     permit: OwnedSemaphorePermit,

@@ -29,7 +29,7 @@ use tokio_rustls::rustls::version::TLS13;
 use tokio_rustls::rustls::{RootCertStore, ServerConfig};
 use tonic::transport::{Certificate, ClientTlsConfig, Identity};
 
-/// The own certificate, its private key, and the certificate authority. Clones share them, so that
+/// This side's certificate, its private key, and the certificate authority. Clones share them, so
 /// [`renew`](Self::renew) affects all clones.
 #[derive(Clone)]
 pub struct Tls {
@@ -95,21 +95,21 @@ impl CertificateRole {
 }
 
 impl std::fmt::Debug for Tls {
-    /// Without the key.
+    /// Leaves out the private key.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Tls").field("cluster", &self.cluster).finish_non_exhaustive()
     }
 }
 
 impl Tls {
-    /// Uses the certificate of the authority, the own certificate and its private key, all as text in PEM format. They
-    /// are not validated yet.
+    /// Takes the authority's certificate, this side's certificate and its private key, all as PEM text. They are not
+    /// validated yet.
     pub fn new(cluster: &str, authority: String, certificate: String, key: String) -> Self {
         let credentials = Credentials { authority, certificate, key, acceptor: None };
         Self { cluster: cluster.into(), credentials: Arc::new(Mutex::new(credentials)) }
     }
 
-    /// Reads the same from files.
+    /// Like [`new`](Self::new), but reads the certificates and the key from files.
     ///
     /// # Errors
     /// A file cannot be read, or users outside its group can read the private key.
@@ -217,7 +217,7 @@ impl Credentials {
         Ok(TlsAcceptor::from(Arc::new(config)))
     }
 
-    /// Checks that the authority signed the own certificate, that it has all of these names, and that it is valid
+    /// Checks that the authority signed this side's certificate, that it has all of these names, and that it is valid
     /// at both ends of a connection.
     fn check(&self, names: &[String]) -> Result<(), TlsError> {
         let invalid = invalid("the certificate");
@@ -256,7 +256,7 @@ impl Credentials {
         Ok(Arc::new(roots))
     }
 
-    /// The own certificate, followed by the intermediate ones up to the authority.
+    /// This side's certificate, followed by the intermediate ones up to the authority.
     fn chain(&self) -> Result<Vec<CertificateDer<'static>>, TlsError> {
         let invalid = invalid("the certificate");
         let chain =

@@ -1,4 +1,4 @@
-//! Joins the pieces of a large HASH or SET to one reply, for clients that know only `Execute`.
+//! Joins the pieces of a large HASH or SET into one reply, for clients that know only `Execute`.
 
 use super::answer_pieces::Pieces;
 use super::application_service::ApplicationService;
@@ -16,8 +16,8 @@ use tonic::Status;
 /// A call with this key in its metadata gets no joined answer: its client asks for the pieces by itself.
 pub(super) const READS_PIECES: &str = "seaworthy-reads-pieces";
 
-/// As [`ApplicationService::reply`], but a read whose answer is too large for the store is repeated in pieces, which are
-/// joined if they have at most `limit` bytes.
+/// Like [`ApplicationService::reply`], but repeats a read in pieces if its answer is too large for the store. The
+/// pieces are joined if they total at most `limit` bytes.
 pub(super) async fn reply(
     server: Arc<dyn ApplicationService>,
     request: ExecuteRequest,
@@ -30,8 +30,8 @@ pub(super) async fn reply(
     let mut first = Arc::clone(&server).reply(request, caller).await?;
     let (Some(read), Some(Answer::TooLarge(_))) = (read, answer(&mut first.0)) else { return Ok(first) };
     let (pieces, permit) = server.reply_in_pieces(read).await?;
-    // In a thread of its own, so that the server keeps sending heartbeats. The permit covers the memory of the thread,
-    // also if the client gives up meanwhile.
+    // Join on a separate thread, so that the server keeps sending heartbeats. The thread holds the permit for its
+    // memory, even if the client gives up meanwhile.
     let joined = spawn_blocking(move || (join(pieces, limit), permit)).await;
     match joined.map_err(|_| Status::internal("the answer cannot be encoded"))? {
         (Some(whole), permit) => Ok((whole, permit.map(|permit| UntilDelivered::new(permit, connection)))),

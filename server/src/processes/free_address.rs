@@ -11,7 +11,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// server starts, or while it is down.
 const PORTS: Range<u16> = 10_000..32_000;
 
-/// Ports are taken in turn, so that the clusters of one process differ. The first one is random, for other processes.
+/// The position of the next port to try. Ports are taken in turn, so that the clusters of one process differ. The start
+/// is random, so that different processes rarely collide.
 static NEXT: LazyLock<AtomicUsize> = LazyLock::new(|| (random_below(PORTS.len() as u64) as usize).into());
 
 /// An address on loopback with a port that is free.

@@ -20,13 +20,13 @@ const PORT: u16 = 7101;
 /// The last part of this machine's own address in the network.
 const HOST: u64 = 254;
 
-/// The most networks that can exist at a time on this machine.
+/// How many networks can exist at once on this machine.
 const NETWORKS: u64 = 250;
 
 /// A network of three servers. It is removed when this value is dropped and the servers have ended.
 #[derive(Debug)]
 pub(crate) struct KernelNetwork {
-    /// Distinguishes the networks of this machine; part of all addresses.
+    /// The number that distinguishes this network from others on the machine. It is part of every address.
     number: u64,
     namespaces: BTreeMap<NodeId, Namespace>,
     /// The namespace of the bridge. Dropping it also removes the interface of this machine.
@@ -43,7 +43,9 @@ impl KernelNetwork {
         let mut namespaces = BTreeMap::new();
         for node in NODES {
             let namespace = Namespace::open(NamespaceKind::Network)?;
-            let (port, keeper, mac_address) = (node.get(), namespace.keeper(), mac_address(node));
+            let port = node.get();
+            let keeper = namespace.keeper();
+            let mac_address = mac_address(node);
             switch.run(&ip(&format!(
                 "link add port{port} type veth peer name eth0 address {mac_address} netns {keeper}"
             )))?;
@@ -100,7 +102,8 @@ fn connect_host(switch: &Namespace) -> io::Result<u64> {
         let number = numbers.next().ok_or_else(|| {
             io::Error::other(format!("all {NETWORKS} numbers for test networks are in use"))
         })?;
-        let (name, keeper) = (format!("seaworthy{number}"), switch.keeper());
+        let name = format!("seaworthy{number}");
+        let keeper = switch.keeper();
         match run(&mut ip(&format!("link add {name} type veth peer name host netns {keeper}"))) {
             Err(error) if error.to_string().contains("File exists") => continue,
             added => added?,

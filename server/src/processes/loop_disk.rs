@@ -12,7 +12,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Bytes of a disk: few, so that it is soon full.
+/// The size of a disk in bytes. It is small, so that the disk fills quickly.
 const SIZE: u64 = 96 << 20;
 
 /// The name of the file that fills a disk.
@@ -29,7 +29,8 @@ pub(crate) struct LoopDisk {
 impl LoopDisk {
     /// Creates an image file in `root`, and mounts it.
     pub(crate) fn create(root: &Path, name: &str) -> io::Result<Self> {
-        let (image, mount) = (root.join(format!("{name}.image")), root.join(name));
+        let image = root.join(format!("{name}.image"));
+        let mount = root.join(name);
         let disk = Self { namespace: Namespace::open(NamespaceKind::Mounts)?, image, mount };
         File::create(&disk.image)?.set_len(SIZE)?;
         fs::create_dir(&disk.mount)?;
@@ -67,8 +68,8 @@ impl LoopDisk {
         self.mount()
     }
 
-    /// Fills the disk, or fills it again if there is space since. Also takes the space of the spare files of a server, with
-    /// which it could go on.
+    /// Fills the disk, including any space that has become free since the last call. It also takes the space of the
+    /// server's spare files, with which the server could otherwise keep going.
     pub(crate) fn fill(&self) -> io::Result<()> {
         self.delete_spare_files()?;
         let mut filler = File::options().create(true).append(true).open(self.filler())?;

@@ -57,7 +57,7 @@ impl LaunchOptions {
         command.arg("--listen").arg(&self.listen);
         command.arg("--peers").arg(peers.collect::<Vec<_>>().join(","));
         command.arg("--data").arg(&self.data).arg("--until-stdin-ends").env("SEAWORTHY_LOG", "error");
-        // Any other address than loopback is in an isolated kernel network.
+        // An address other than loopback always belongs to an isolated kernel network.
         if self.listen.parse().is_ok_and(|address: SocketAddr| !address.ip().is_loopback()) {
             command.arg("--insecure");
         }
@@ -83,7 +83,7 @@ pub enum NetworkKind {
 /// The operating system does not create a thread.
 pub fn wait_for_stdin_end() -> io::Result<impl Future<Output = ()>> {
     let (open, closed) = oneshot::channel::<()>();
-    // A plain thread: a blocking read on a thread of Tokio would delay the exit of the process.
+    // Use a plain thread, because a blocking read on one of Tokio's would delay the exit of the process.
     thread::Builder::new().name("stdin".to_owned()).spawn(move || {
         // The content is ignored, and an error counts as the end.
         let _ = io::copy(&mut io::stdin(), &mut io::sink());
@@ -153,8 +153,8 @@ impl<C: Fn(&LaunchOptions) -> Command> ServerProcesses<C> {
                 )
             }
         };
-        let (root, running) = (root.to_owned(), BTreeMap::new());
-        let mut processes = Self { command, root, running, addresses, links, disks };
+        let root = root.to_owned();
+        let mut processes = Self { command, root, running: BTreeMap::new(), addresses, links, disks };
         processes.start(true)?;
         Ok(processes)
     }
@@ -184,7 +184,8 @@ impl<C: Fn(&LaunchOptions) -> Command> ServerProcesses<C> {
             if let Links::KernelNetwork(kernel_network) = &self.links {
                 command = kernel_network.namespace(node).command_inside(&command);
             }
-            // In a process group of its own, so that Ctrl-C reaches only this process, which then stops the servers.
+            // The server gets its own process group, so that Ctrl-C reaches only this process, which then stops the
+            // servers.
             command.process_group(0).stdin(Stdio::piped()).stdout(Stdio::null());
             let mut child = AsyncCommand::from(command).kill_on_drop(true).spawn()?;
             // `Child::wait` would close stdin, and the server would exit.
@@ -242,7 +243,7 @@ impl<C: Fn(&LaunchOptions) -> Command> ServerProcesses<C> {
         Ok(status)
     }
 
-    /// This number of different nodes, chosen at random.
+    /// Chooses `count` different nodes at random.
     pub(crate) fn random_nodes(&self, count: usize) -> Vec<NodeId> {
         let mut nodes = NODES.to_vec();
         while count < nodes.len() {
@@ -270,7 +271,8 @@ impl<C: Fn(&LaunchOptions) -> Command> ServerProcesses<C> {
     pub(crate) fn memory(&self) -> Option<MemoryUsage> {
         let each = self.running.values().map(|process| MemoryUsage::of(process.child.id()?));
         each.reduce(|one, other| {
-            let (one, other) = (one?, other?);
+            let one = one?;
+            let other = other?;
             Some(MemoryUsage { now: one.now.max(other.now), peak: one.peak.max(other.peak) })
         })?
     }
@@ -340,8 +342,8 @@ fn loopback() -> io::Result<BTreeMap<NodeId, String>> {
 /// Runs a command and waits until it ends. If it fails, the error has the first line of its stderr.
 fn run(command: &mut Command) -> io::Result<()> {
     let program = command.get_program().display().to_string();
-    // LD_PRELOAD may be set to make the servers ignore syncs, which must not affect this command. The process group of
-    // its own lets commands that clean up continue after Ctrl-C.
+    // LD_PRELOAD may be set to make the servers ignore syncs, which must not affect this command. A separate process
+    // group lets cleanup commands continue after Ctrl-C.
     let output = command.env_remove("LD_PRELOAD").process_group(0).stdin(Stdio::null()).output();
     let output = output.map_err(|error| io::Error::other(format!("{program}: {error}")))?;
     if output.status.success() {

@@ -35,7 +35,7 @@ impl Namespace {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
-        // In a process group of its own, so that Ctrl-C does not end it before this process has cleaned up.
+        // The helper gets its own process group, so that Ctrl-C does not end it before this process has cleaned up.
         command.env_remove("LD_PRELOAD").process_group(0);
         let keeper = command.spawn().map_err(|error| io::Error::other(format!("unshare: {error}")))?;
         let mut namespace = Self { kind, keeper };
@@ -58,7 +58,7 @@ impl Namespace {
         self.keeper.id()
     }
 
-    /// The path outside for a path inside the namespace.
+    /// Translates a path inside the namespace into one that works from outside.
     pub(super) fn path_from_outside(&self, path: &Path) -> PathBuf {
         let mut root = OsString::from(format!("/proc/{}/root", self.keeper()));
         root.push(path);

@@ -58,13 +58,14 @@ async fn connect(listener: TcpListener, target: String, mut changes: watch::Rece
             () = dropped(&mut changes) => return,
         };
         let Ok((caller, _)) = caller else { continue };
-        // If the target refuses the connection, close that of the caller, too.
+        // If the target refuses the connection, close the caller's connection too.
         let Ok(callee) = TcpStream::connect(&target).await else { continue };
         // Without this, the proxy would delay small messages in its healthy state.
         if caller.set_nodelay(true).and_then(|()| callee.set_nodelay(true)).is_err() {
             continue;
         }
-        let ((from_caller, to_caller), (from_callee, to_callee)) = (caller.into_split(), callee.into_split());
+        let (from_caller, to_caller) = caller.into_split();
+        let (from_callee, to_callee) = callee.into_split();
         tokio::spawn(forward(from_caller, to_callee, changes.clone()));
         tokio::spawn(forward(from_callee, to_caller, changes.clone()));
     }

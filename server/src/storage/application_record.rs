@@ -21,7 +21,7 @@ pub fn claim_directory(path: &Path, application: ApplicationName) -> Result<(), 
     check(&directory, application)
 }
 
-/// As [`claim_directory`], but changes nothing.
+/// Checks like [`claim_directory`], but changes nothing.
 pub(crate) fn check_application(path: &Path, application: ApplicationName) -> Result<(), StorageError> {
     let directory = Directory::open(path)?;
     if directory.names(is_state)?.is_empty() {

@@ -1,4 +1,5 @@
-//! The data directory of a server: not writable outside its user and group, and locked while it is open.
+//! Opens a server's data directory, and reads and writes its files. The directory is locked while it is open, and must
+//! not be writable outside its user and group.
 
 use super::StorageError;
 use serde::Serialize;
@@ -31,8 +32,8 @@ impl Drop for Lock {
 }
 
 impl Directory {
-    /// Creates the directory and its parents unless they exist, and opens it. Afterwards its name and the names in it are
-    /// durable, also those that a killed process has left.
+    /// Creates the directory and its parents unless they exist, and opens it. Afterwards, its name and the names in it
+    /// are durable, including those that a killed process left behind.
     pub(super) fn create(path: &Path) -> Result<Self, StorageError> {
         let is_missing = |path: &&Path| !path.as_os_str().is_empty() && !path.exists();
         let created = path.ancestors().take_while(is_missing).count();
@@ -93,7 +94,8 @@ impl Directory {
         self.path.join(name)
     }
 
-    /// Creates a file that only its owner can read. Replaces an existing file of this name; of a link, only the link.
+    /// Creates a file that only its owner can read, replacing any file of this name. If that is a link, only the link
+    /// is replaced.
     pub(super) fn create_file(&self, name: &str) -> Result<File, StorageError> {
         let path = self.join(name);
         match fs::remove_file(&path) {
@@ -136,7 +138,8 @@ impl Directory {
     }
 
     pub(super) fn rename(&self, from: &str, to: &str) -> Result<(), StorageError> {
-        let (from, to) = (self.join(from), self.join(to));
+        let from = self.join(from);
+        let to = self.join(to);
         fs::rename(&from, &to).map_err(StorageError::io("rename", &from))
     }
 

@@ -1,4 +1,4 @@
-//! The storage for real use: the log format of the core in files.
+//! The production storage, which keeps the core's journal in files.
 
 use super::SEGMENT_SIZE;
 use super::directory::Directory;
@@ -90,13 +90,14 @@ impl FileStorage {
     /// Moves a large snapshot that has no file into one, which frees its memory. Earlier versions kept all snapshots in the
     /// log.
     fn free_snapshot(&mut self, durable: &mut DurableState) -> Result<(), StorageError> {
-        /// From this size on a snapshot needs a file.
+        /// A snapshot of at least this many bytes gets its own file.
         const LARGE: u64 = 1 << 20;
-        let (base, mut files) = (durable.log.base().index, self.files.snapshot_files().disk());
+        let base = durable.log.base().index;
+        let mut files = self.files.snapshot_files().disk();
         let Some(snapshot) = &mut durable.snapshot else { return Ok(()) };
         if File::of_snapshot(snapshot).is_none() && LARGE <= snapshot.data.size() {
-            let (index, number) = (snapshot.last.index.0, 1);
-            let file = File::Snapshot { index, number };
+            let number = 1;
+            let file = File::Snapshot { index: snapshot.last.index.0, number };
             write_snapshot_file(file, &snapshot.data, NoBugs)
                 .try_for_each(|operation| files.perform(operation))?;
             snapshot.data = snapshot.data.moved_to(number, files.open(file)?);

@@ -1,4 +1,4 @@
-//! What a data directory knows of the foundation of its cluster.
+//! Records in a data directory how its cluster was founded.
 //!
 //! A directory gets a random id before its server asks the others whether a cluster exists. The others remember it.
 //! If it is lost, so is the id: a server that has lost its disk cannot pass itself off as a founder that was only slow.

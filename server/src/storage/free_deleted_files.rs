@@ -15,12 +15,12 @@ const STEP: u64 = 4 << 20;
 /// The time between two steps.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// The most files that wait. Further ones are freed at once, so that they do not fill the disk.
+/// How many files can wait to be freed. Further ones are freed at once, so that they do not fill the disk.
 const WAITING_MAX: usize = 16;
 
 static WAITING: LazyLock<mpsc::SyncSender<File>> = LazyLock::new(|| {
     let (sender, files) = mpsc::sync_channel(WAITING_MAX);
-    // After any error, also without the thread, a file is simply closed.
+    // After any error, including a failure to start the thread, the file is simply closed.
     let free = move || files.into_iter().for_each(|file| drop(shrink(&file, 0)));
     let _ = thread::Builder::new().name("free-files".to_owned()).spawn(free);
     sender

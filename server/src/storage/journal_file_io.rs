@@ -52,9 +52,9 @@ impl OpenFiles {
     fn write(&mut self, file: File, offset: u64, bytes: PaddedBytes) -> io::Result<()> {
         let open = self.open.get_mut(&file).expect(CREATED_BEFORE);
         let end = offset + bytes.len() as u64;
-        let is_there = bytes.bytes.is_empty() && open.length <= offset && end <= open.zeros;
+        let is_already_zeroed = bytes.bytes.is_empty() && open.length <= offset && end <= open.zeros;
         open.length = end.max(open.length);
-        if is_there { Ok(()) } else { open.handle.write_all_at(&bytes.into_vec(), offset) }
+        if is_already_zeroed { Ok(()) } else { open.handle.write_all_at(&bytes.into_vec(), offset) }
     }
 
     fn delete_snapshots_before(&self, snapshot: File) -> Result<(), StorageError> {
@@ -122,8 +122,8 @@ impl SnapshotFiles {
         OpenFiles { directory, spare, open: BTreeMap::new() }
     }
 
-    /// The bytes of the oldest file of a snapshot, which is nearly always the one that the log names. They are not checked,
-    /// and end early after an error.
+    /// Reads the oldest snapshot file, which is nearly always the one that the log refers to. The bytes are not
+    /// checked, and end early after an error.
     pub(crate) fn read_oldest(&self) -> Option<impl Iterator<Item = Vec<u8>> + use<>> {
         const PIECE: u64 = 256 << 10;
         let names = self.directory.names(|_| true).ok()?;
@@ -172,7 +172,7 @@ impl ReadableFile for ClosedFile {
     }
 }
 
-/// An open file with a state. It is locked, so that it is not overwritten even after a later snapshot has replaced it.
+/// An open snapshot file. It is locked, so that it is not overwritten even after a later snapshot has replaced it.
 #[derive(Debug)]
 struct SnapshotFile(fs::File);
 
@@ -185,7 +185,7 @@ impl SnapshotFile {
 }
 
 impl Drop for SnapshotFile {
-    /// The file may have been deleted, and this may be the thread that sends heartbeats.
+    /// Leaves freeing a deleted file to another thread, because this may be the one that sends heartbeats.
     fn drop(&mut self) {
         self.0.try_clone().into_iter().for_each(free_deleted_files::close);
     }

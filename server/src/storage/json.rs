@@ -1,4 +1,4 @@
-//! The storage for learning: the whole state as one readable JSON file.
+//! A storage for learning and debugging, which keeps the whole state in one readable JSON file.
 
 use super::directory::Directory;
 use super::{Storage, StorageError, check_format, create_empty};
@@ -19,7 +19,7 @@ use std::path::Path;
 const STATE: &str = "state.json";
 /// An empty file that says that the directory belongs to a server, so that the loss of the state is noticed.
 const CREATED: &str = "state.json.created";
-/// Since format 2, a request to open a session may have an origin.
+/// The version of the file format. Since version 2, a request to open a session may have an origin.
 const FORMAT: u32 = 2;
 
 /// The state of a server in `state.json`, with the commands of its log as text.

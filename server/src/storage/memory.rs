@@ -1,4 +1,4 @@
-//! The storage of tests and examples: the state in memory, which is lost with the process.
+//! A storage for tests and examples, which keeps the state in memory and loses it with the process.
 
 use super::{Storage, StorageError};
 use crate::unpoisoned_lock::lock_unpoisoned;

@@ -36,8 +36,8 @@ use seaworthy_core::journal::RecoveryError;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The size of a segment in bytes. A start holds one in memory, and also reads the entries that the oldest one has before
-/// the snapshot.
+/// The size of a log segment in bytes. Recovery holds one segment in memory, and also reads the oldest segment's
+/// entries from before the snapshot.
 const SEGMENT_SIZE: u64 = 16 << 20;
 
 /// The disk of one server.

@@ -38,7 +38,7 @@ impl RosterRecord {
     }
 }
 
-/// `None` if the directory was written before rosters existed.
+/// Reads the roster. Returns `None` if the directory was written before rosters existed.
 fn read(directory: &Directory) -> Result<Option<Roster>, StorageError> {
     let roster = directory.read_json(RECORD)?;
     if roster.is_none() && founding_record::has_had_roster(directory)? {

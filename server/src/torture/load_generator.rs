@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-/// Number of keys in use at a time: few, so that operations of different clients conflict.
+/// The number of keys in use at a time. It is small, so that the operations of different clients conflict.
 const KEYS: u64 = 6;
 
 /// The running clients, and the history that they record.
@@ -26,8 +26,8 @@ pub(super) struct LoadGenerator {
     clients: JoinSet<()>,
 }
 
-/// One client. It reads through a connection of its own, and keeps to the same server until that one fails: so a server
-/// that answers reads on its own is also asked while another one leads.
+/// One client. It reads through a separate client, which stays with the same server until that one fails. A server that
+/// answers reads on its own is therefore still asked after another one has become the leader.
 struct Worker {
     writer: Client<Endpoints>,
     reader: Client<Endpoints>,
@@ -121,18 +121,20 @@ impl Recorder {
     }
 }
 
-/// Numbers of operations that are ok, failed and unknown.
+/// Counts the operations that succeeded, failed, and have an unknown outcome.
 pub(super) fn count(history: &[HistoryEvent]) -> (u64, u64, u64) {
-    let mut counts = (0, 0, 0);
+    let mut ok = 0;
+    let mut failed = 0;
+    let mut unknown = 0;
     for event in history {
         let HistoryEvent::Completed { completion, .. } = event else { continue };
         match completion {
-            Completion::Ok(_) => counts.0 += 1,
-            Completion::Failed => counts.1 += 1,
-            Completion::Unknown => counts.2 += 1,
+            Completion::Ok(_) => ok += 1,
+            Completion::Failed => failed += 1,
+            Completion::Unknown => unknown += 1,
         }
     }
-    counts
+    (ok, failed, unknown)
 }
 
 impl Worker {
@@ -160,7 +162,9 @@ impl Worker {
             state.operations += 1;
             state.keys.insert(command.key().clone());
             // Record every read as linearizable, whatever its mode, so that the checker finds stale reads.
-            let (command, mode, at) = (command.clone(), ReadMode::Leader, recorder.now());
+            let command = command.clone();
+            let mode = ReadMode::Leader;
+            let at = recorder.now();
             state.history.push(HistoryEvent::Invoked { operation, client: id, command, mode, at });
             operation
         };
@@ -191,11 +195,11 @@ impl Worker {
 /// A random command on one of the keys in use. The number in the key's name determines its type.
 fn command(generation: u64, client: ClientId) -> Command {
     let number = randomness::random_below(KEYS);
-    let name = Bytes::from(format!("{generation}/{number}").as_str());
-    let few = Bytes::from(format!("m{}", randomness::random_below(3)).as_str());
+    let key = Bytes::from(format!("{generation}/{number}").as_str());
+    let element = Bytes::from(format!("m{}", randomness::random_below(3)).as_str());
     // A unique value per write, so that a read shows which write it has seen.
     let new = Bytes::from(format!("{}.{:x};", client.0, randomness::random_u64() & 0xffff_ffff).as_str());
-    let (key, choice) = (name, randomness::random_below(6));
+    let choice = randomness::random_below(6);
     match (number % 3, choice) {
         (0, 0 | 1) => Command::Get { key },
         (0, 2) => Command::Set { key, value: new },
@@ -203,11 +207,11 @@ fn command(generation: u64, client: ClientId) -> Command {
         (0, 4) => Command::Cas { key, expected: None, new },
         (0, _) => Command::Append { key, value: new },
         (1, 0 | 1) => Command::HGetAll { key },
-        (1, 2) => Command::HDel { key, fields: vec![few] },
-        (1, _) => Command::HSet { key, pairs: vec![(few, new)] },
+        (1, 2) => Command::HDel { key, fields: vec![element] },
+        (1, _) => Command::HSet { key, pairs: vec![(element, new)] },
         (_, 0 | 1) => Command::SMembers { key },
-        (_, 2) => Command::SDel { key, members: vec![few] },
-        (_, _) => Command::SSet { key, members: vec![few] },
+        (_, 2) => Command::SDel { key, members: vec![element] },
+        (_, _) => Command::SSet { key, members: vec![element] },
     }
 }
 

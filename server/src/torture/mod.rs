@@ -112,9 +112,10 @@ pub fn check_kernel_network_possible() -> io::Result<()> {
     KernelNetwork::create().map(drop)
 }
 
-/// The command that runs a server of a test. `program` is the binary `seaworthy-server`. Its elections begin sooner than
-/// by default: they are what most faults test. It takes several snapshots per second, so that faults also hit
-/// snapshots, their transfers, and reused files.
+/// Builds the command that runs one server of a test. `program` is the `seaworthy-server` binary.
+///
+/// The server starts elections sooner than by default, because most faults test them. It takes several snapshots per
+/// second, so that faults also hit snapshots, their transfers, and reused files.
 pub fn server_command(launch: &LaunchOptions, program: &Path) -> Command {
     let mut command = with_default_timeouts(launch, program);
     command.args(["--election-timeout", "150", "--heartbeat", "50"]);

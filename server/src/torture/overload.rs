@@ -45,7 +45,7 @@ pub struct OverloadReport {
 }
 
 impl OverloadReport {
-    /// The most bytes of memory that a server may use, with so few keys and so short a log.
+    /// The memory limit for a server in bytes, given the test's few keys and short log.
     pub const MEMORY_MAX: u64 = 256 << 20;
 
     /// The longest time that a cluster may take to recover.
@@ -81,7 +81,8 @@ impl Transport for CountingTransport {
 
 /// Runs the additional clients for the planned time. The report still lacks memory and recovery time.
 pub(super) async fn run(plan: &Plan, addresses: &[String]) -> OverloadReport {
-    let (refusals, mut tasks) = (Arc::new(AtomicU64::new(0)), JoinSet::new());
+    let refusals = Arc::new(AtomicU64::new(0));
+    let mut tasks = JoinSet::new();
     let settings = Settings { operation_timeout: DEADLINE, attempt_timeout: DEADLINE };
     let until = Instant::now() + plan.overload_duration;
     let transports: Vec<CountingTransport> = (0..plan.overload_clients.div_ceil(CLIENTS_PER_CONNECTION))
@@ -101,16 +102,18 @@ pub(super) async fn run(plan: &Plan, addresses: &[String]) -> OverloadReport {
     OverloadReport { refusals: refusals.load(Ordering::Relaxed), ..overload_report }
 }
 
-/// Writes until the given time. Returns the numbers of writes that are ok, failed and unknown.
+/// Writes until the given time. Returns how many writes succeeded, failed, and have an unknown outcome.
 async fn write(mut client: Client<CountingTransport>, until: Instant) -> (u64, u64, u64) {
-    let mut counts = (0, 0, 0);
+    let mut answered = 0;
+    let mut failed = 0;
+    let mut unknown = 0;
     while Instant::now() < until {
         let key = Bytes::from(format!("overload-{}", randomness::random_below(KEYS)).as_str());
         match client.execute(Command::Set { key, value: Bytes::new(&VALUE) }).await {
-            Ok(_) => counts.0 += 1,
-            Err(ClientError::Unavailable { .. } | ClientError::Refused { .. }) => counts.1 += 1,
-            Err(ClientError::Unknown { .. }) => counts.2 += 1,
+            Ok(_) => answered += 1,
+            Err(ClientError::Unavailable { .. } | ClientError::Refused { .. }) => failed += 1,
+            Err(ClientError::Unknown { .. }) => unknown += 1,
         }
     }
-    counts
+    (answered, failed, unknown)
 }

@@ -18,7 +18,7 @@ use tokio::time::{self, Instant};
 /// How long a leader is frozen.
 const FREEZE: Duration = Duration::from_millis(500);
 
-/// After a server was isolated: how long messages may still be in flight to it.
+/// How long messages may still be in flight to a server after it is isolated.
 const IN_FLIGHT: Duration = Duration::from_millis(100);
 
 /// How long an isolated server is then watched for a higher term: several of its longest election timeouts.
@@ -62,7 +62,7 @@ impl<C: Fn(&LaunchOptions) -> Command> Runner<C> {
             }
         }
         let processes = ServerProcesses::launch(command, root.path(), disks, plan.network_kind).await?;
-        // Short attempts, so that clients soon give up on a frozen server.
+        // Attempts are short, so that clients soon give up on a frozen server.
         let settings = Settings {
             operation_timeout: Duration::from_secs(3),
             attempt_timeout: Duration::from_millis(400),
@@ -73,8 +73,7 @@ impl<C: Fn(&LaunchOptions) -> Command> Runner<C> {
             plan.clients,
             plan.reads,
         );
-        let (plan, totals) = (plan.clone(), Totals::default());
-        let runner = Self { processes, _root: root, load, plan, totals };
+        let runner = Self { processes, _root: root, load, plan: plan.clone(), totals: Totals::default() };
         runner.wait_until_serving("the start").await?;
         // Sync the initial state for servers that do not do so themselves: the control experiment without syncs is
         // meant to lose acknowledged writes, not the cluster's configuration.
@@ -153,7 +152,8 @@ impl<C: Fn(&LaunchOptions) -> Command> Runner<C> {
         self.processes.kill(nodes).await
     }
 
-    /// Cuts the disks first: if the process were killed first, the operating system could still write its data.
+    /// Cuts the power of these servers. The disks go first, because the operating system could still write a killed
+    /// process's data.
     async fn cut_power(&mut self, nodes: &[NodeId]) -> io::Result<()> {
         self.totals.power_cuts += nodes.len() as u64;
         nodes.iter().try_for_each(|node| self.processes.disks()[node].cut_power())?;
@@ -202,7 +202,7 @@ impl<C: Fn(&LaunchOptions) -> Command> Runner<C> {
         self.count_disk_failure(ended.map_err(|_| TortureError::StillRunning(label.to_owned()))??, label)
     }
 
-    /// A server whose disk has failed must exit with an error.
+    /// Counts a server's exit after a disk failure, which must be an exit with an error.
     fn count_disk_failure(&mut self, status: ExitStatus, label: &str) -> Result<(), TortureError> {
         if status.success() {
             return Err(TortureError::StillRunning(label.to_owned()));
@@ -222,8 +222,8 @@ impl<C: Fn(&LaunchOptions) -> Command> Runner<C> {
 
     /// Waits until the planned number of further operations has succeeded.
     async fn wait_until_serving(&self, label: &str) -> Result<(), TortureError> {
-        let (deadline, enough) =
-            (Instant::now() + RECOVERY_TIMEOUT, self.load.answered() + self.plan.operations);
+        let deadline = Instant::now() + RECOVERY_TIMEOUT;
+        let enough = self.load.answered() + self.plan.operations;
         while self.load.answered() < enough {
             if deadline <= Instant::now() {
                 return Err(TortureError::Unavailable(label.to_owned()));

@@ -1,5 +1,5 @@
-//! A cluster of real servers in this process: gRPC on loopback, files on the disk, and a network that can be made
-//! faulty.
+//! Runs a cluster of real servers inside this process, with gRPC on loopback, files on disk, and injectable network
+//! faults.
 
 use super::super::Result;
 use super::super::arguments::{Start, StorageKind};
@@ -238,8 +238,9 @@ fn client_of(servers: &BTreeMap<NodeId, LocalServer>) -> Client<Endpoints> {
     Client::new(Endpoints::new(addresses, None), Settings::default())
 }
 
-/// The servers that an earlier session has left in `root`, or else the founders. Further founders beside stored servers
-/// would form a second cluster, and without the servers that were added there might be no majority.
+/// Returns the servers that an earlier session left in `root`, or the founders if there are none. Extra founders next
+/// to stored servers would form a second cluster, and leaving out servers that were added later might leave no
+/// majority.
 fn nodes_to_start(start: &Start, root: &Path, storage: StorageKind) -> Result<BTreeSet<NodeId>> {
     let names = fs::read_dir(root).into_iter().flatten().flatten().map(|entry| entry.file_name());
     let named = names.filter_map(|name| node(name.to_str()?).ok().filter(|node| *name == *node.to_string()));

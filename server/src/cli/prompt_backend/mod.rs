@@ -30,7 +30,7 @@ use tokio::time::{self, Instant};
 /// How long an operator command may take, with all its attempts.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The pause between two looks at the cluster, or two attempts.
+/// The pause between two status queries, or between two attempts.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The cluster that the prompt controls.
@@ -150,7 +150,7 @@ impl Backend {
             // The simulated operator adds the node as a learner first, by itself.
             return self.change(Change::AddVoter(node)).await;
         }
-        // A learner first; it becomes a voter once it has caught up with the log.
+        // The node joins as a learner, and becomes a voter once it has caught up with the log.
         self.change(Change::AddLearner(node)).await?;
         self.change(Change::AddVoter(node)).await
     }
@@ -212,14 +212,14 @@ impl Backend {
         }
     }
 
-    /// An error unless the cluster is healthy.
+    /// Returns the status table. If the cluster is unhealthy, it returns an error with the problems and the table.
     async fn status_table(&self) -> Result<String, String> {
         let statuses = self.statuses().await;
         let table = table(&statuses);
         if statuses.iter().all(|(_, status)| status.is_err()) {
             return Err(format!("no server can be reached\n{table}"));
         }
-        // The servers answer one after the other, so only a second look is certain.
+        // The servers answer one after another, so an apparent loss must be confirmed by a second query.
         let mut problems = lost_entries(&statuses, &statuses);
         if !problems.is_empty() {
             problems = lost_entries(&statuses, &self.statuses().await);

@@ -63,7 +63,8 @@ impl RemoteCluster {
         let mut unvisited = VecDeque::from(self.endpoints.servers());
         let mut visited = BTreeMap::<String, ServerStatus>::new();
         let mut wanted = BTreeSet::from_iter(unvisited.clone());
-        let (mut members, mut located) = (BTreeSet::new(), BTreeSet::new());
+        let mut members = BTreeSet::new();
+        let mut located = BTreeSet::new();
         while let Some(address) = unvisited.pop_front() {
             if visited.contains_key(&address) {
                 continue;
@@ -75,8 +76,9 @@ impl RemoteCluster {
                     }
                     members.extend(status.membership.nodes());
                     located.extend(addresses.keys().copied().chain([status.id]));
-                    let of_members = addresses.iter().filter(|(node, _)| status.membership.contains(**node));
-                    wanted.extend(of_members.map(|(_, address)| address.clone()));
+                    let member_addresses =
+                        addresses.iter().filter(|(node, _)| status.membership.contains(**node));
+                    wanted.extend(member_addresses.map(|(_, address)| address.clone()));
                     unvisited.extend(addresses.into_values());
                     Ok(status)
                 }

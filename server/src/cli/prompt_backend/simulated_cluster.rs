@@ -38,12 +38,14 @@ pub(in super::super) const SERVERS_MAX: u64 = 15;
 /// The duration of the scenario while the session runs: ten years.
 const UNLIMITED: Span = Span::seconds(10 * 365 * 86_400);
 
-/// How long a command waits for a leader, and how often it looks for one.
+/// How long a command waits for a leader.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
+/// How often a waiting command polls the simulation.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// How long a command waits at the pace of the wall clock, and how much virtual time passes per poll after that.
+/// How long a command waits at the pace of the wall clock, before virtual time starts to run ahead.
 const REAL_WAIT_MAX: Duration = Duration::from_millis(700);
+/// How much virtual time each poll skips after that wait.
 const SKIPPED_PER_POLL: Duration = Duration::from_millis(200);
 
 /// Actions of the prompt happen at multiples of this time.
@@ -91,12 +93,12 @@ impl SimulatedCluster {
         scenario.disk.sync = default_latency();
         // A short seed, since a user may have to type it.
         let seed = u64::from(getrandom::u32().map_err(|error| error.to_string())?);
-        let (servers, retired) = (scenario.cluster.servers(), BTreeSet::new());
+        let servers = scenario.cluster.servers();
         let (requests, inbox) = channel();
         thread::Builder::new()
             .name("simulator".to_owned())
             .spawn(move || run_world(&scenario, seed, &inbox))?;
-        Ok(Self { requests, servers, retired })
+        Ok(Self { requests, servers, retired: BTreeSet::new() })
     }
 
     pub(in super::super) async fn execute(
@@ -121,7 +123,7 @@ impl SimulatedCluster {
         }
     }
 
-    /// Lets virtual time run ahead once a command has waited long, as it does without a majority.
+    /// Lets virtual time run ahead once a command has waited for long, which happens when there is no majority.
     fn skip_if_long(&self, wait: &mut Wait) {
         if REAL_WAIT_MAX < wait.begun.elapsed() {
             wait.skipped += SKIPPED_PER_POLL;
@@ -263,8 +265,8 @@ fn run_world(scenario: &Scenario, seed: u64, inbox: &Receiver<Request>) {
 
 /// A simulated world whose virtual time follows the wall clock.
 ///
-/// - All events before `tick` have been processed, and none at or after it except the actions of the prompt. So these
-///   come first at their instant, as the events of a timeline do.
+/// All events before `tick` have been processed. At or after it, only the prompt's actions have been, so they come
+/// first at their instant, just as the events of a timeline do.
 struct RealTimeWorld<'a> {
     world: ReplicaWorld<'a, RaftReplica>,
     scenario: &'a Scenario,
@@ -337,9 +339,9 @@ impl RealTimeWorld<'_> {
         match request {
             Request::Execute { command, reply } => {
                 self.waiting = Some(reply);
-                let (command, client) = (command.to_string(), CLIENT);
+                let command = command.to_string();
                 let node = Some(Role::Leader);
-                self.apply(vec![Action::Invoke { client, command, node, stay: false, read: None }]);
+                self.apply(vec![Action::Invoke { client: CLIENT, command, node, stay: false, read: None }]);
             }
             Request::Apply { actions, reply } => {
                 self.apply(actions);

@@ -1,4 +1,4 @@
-//! Carries out the instructions of an operator in the simulated cluster, which takes the actions of a scenario instead.
+//! Carries out an operator's instructions in the simulated cluster, by translating them into scenario actions.
 
 use super::super::cluster_status::{ServerStatus, leader_status};
 use super::simulated_cluster::SimulatedCluster;
@@ -39,7 +39,9 @@ fn actions(instruction: &Instruction) -> Vec<Action> {
     match instruction {
         Instruction::ChangeMembership(changes) => {
             let changed = changes.iter().map(|change| {
-                let (mut add, mut learn, mut remove) = (vec![], vec![], vec![]);
+                let mut add = vec![];
+                let mut learn = vec![];
+                let mut remove = vec![];
                 match change {
                     Change::AddVoter(node) => add.push(Target::Node(node.get())),
                     Change::AddLearner(node) => learn.push(Target::Node(node.get())),

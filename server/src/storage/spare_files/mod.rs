@@ -33,7 +33,7 @@ pub(crate) const SPARE_SUFFIX: &str = ".spare";
 /// has begun.
 const ZEROED_AHEAD: usize = 2;
 
-/// A spare file is deleted if this number of snapshots has passed without a use for it.
+/// A spare file is deleted once it has stayed unused for this many snapshots.
 const UNUSED_SNAPSHOTS_MAX: u32 = 16;
 
 /// A longer segment is not reused. It would be filled with zeros and read at a start for its whole length.
@@ -42,7 +42,8 @@ const SEGMENT_LENGTH_MAX: u64 = 2 * SEGMENT_SIZE;
 /// Zeros are synced in pieces of this many bytes, so that a sync of the log waits for few of them.
 const SYNCED_ZEROS: u64 = 1 << 20;
 
-/// The bytes of one write of zeros. Linux caches them as one unit, and goes through all of it at each later sync of a part.
+/// The buffer for one write of zeros. It is small, because Linux caches each write as one unit, and processes the whole
+/// unit whenever a part of it is synced later.
 static ZEROS: [u8; 32 << 10] = [0; 32 << 10];
 
 /// The spare files of a directory, each known by its former name.
@@ -118,7 +119,8 @@ impl SpareFiles {
             }
             reused
         });
-        // Otherwise the directory would grow if segments are written faster than zeros.
+        // Delete an unused segment instead. Otherwise the directory would grow whenever segments are written faster
+        // than they are zeroed.
         if reused.is_none()
             && let Some(oldest) = self.unused.keys().copied().find(|spare| matches!(spare, File::Segment(_)))
         {
@@ -167,7 +169,8 @@ impl SpareFiles {
         Some((spare, handle))
     }
 
-    /// Opens and locks a spare file. `None` if it is gone, is a link or has one, or is still read or written.
+    /// Opens and locks a spare file. Returns `None` if it is gone, is a symbolic link, has another hard link, or is
+    /// still in use.
     fn open_unshared(&self, spare: File) -> Option<fs::File> {
         let path = self.directory.join(&spare_name(spare));
         fs::symlink_metadata(&path).ok().filter(|metadata| metadata.is_file() && metadata.nlink() == 1)?;
@@ -175,7 +178,8 @@ impl SpareFiles {
         handle.try_lock().is_ok().then_some(handle)
     }
 
-    /// Gives a spare file its new name. `false` if that fails, or if it was deleted, replaced or linked since it was opened.
+    /// Gives a spare file its new name. Returns `false` if that fails, or if it was deleted, replaced or linked since
+    /// it was opened.
     fn rename(&self, spare: File, handle: &fs::File, to: File) -> bool {
         let name = spare_name(spare);
         let identity = |metadata: fs::Metadata| (metadata.ino(), metadata.nlink());
@@ -184,7 +188,7 @@ impl SpareFiles {
             && self.directory.rename(&name, &to.to_string()).is_ok()
     }
 
-    /// Errors are ignored: the file may be gone already, and the next start tries again.
+    /// Deletes a spare file. Errors are ignored, because the file may be gone already, and the next start tries again.
     fn delete(&self, spare: File) {
         let handle = self.open_unshared(spare);
         if self.directory.delete(&spare_name(spare)).is_ok() {
@@ -205,7 +209,8 @@ fn spare_name(file: File) -> String {
 }
 
 fn fill_with_zeros(handle: fs::File, closed: &AtomicBool) -> io::Result<OpenFile> {
-    let (length, mut pace) = (handle.metadata()?.len(), HalfPace::begin());
+    let length = handle.metadata()?.len();
+    let mut pace = HalfPace::begin();
     for offset in (0..length).step_by(ZEROS.len()) {
         let end = length.min(offset + ZEROS.len() as u64);
         handle.write_all_at(&ZEROS[..(end - offset) as usize], offset)?;
