@@ -1,4 +1,4 @@
-//! What a run of a server counts for its report, besides what the world counts.
+//! The statistics that a server's run collects for its report, besides those that every run has.
 
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::service::Tries;
@@ -8,17 +8,18 @@ use seaworthy_engine::engine::report::SdkUse;
 
 #[derive(Debug, Default)]
 pub(crate) struct ServerCounts {
+    /// How the programs used an SDK, if they did.
     pub(crate) sdk: Option<Box<SdkUse>>,
-    /// The most that one `file_fault` has counted.
+    /// The most file operations that one `file_fault` has counted.
     pub(crate) file_operations: u32,
-    /// Whether the time of the faults has ended before the first answer, for which they were waiting.
+    /// Whether the time for faults ended before the first answer, which the faults were waiting for.
     pub(crate) has_started_late: bool,
     pub(crate) has_started_test: bool,
-    /// Whether the first assertion was checked before the faults had ended; `None` before it.
+    /// Whether the first assertion was checked before the faults ended, or `None` if there has been none.
     pub(crate) has_asserted_in_time: Option<bool>,
     /// How long each Linux program took to start.
     pub(crate) start_times: SortedMap<NodeId, Span>,
-    /// In seconds.
+    /// The longest timer that a program has set, in seconds.
     pub(crate) longest_timer: u64,
     pub(crate) operator_commands: SortedMap<String, Tries>,
     /// The exit code of the latest `check` of each property on each node; `None` if it timed out.

@@ -1,4 +1,5 @@
-//! The **features** of a run: what its programs have shown, each with its first appearance. Collecting them changes no run.
+//! Collects the **features** of a run: the log patterns and code blocks that its programs reached, each with its first
+//! appearance. Collecting them doesn't change the run.
 
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::Time;
@@ -13,11 +14,12 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The log patterns and code blocks that one run of a system file reached.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunFeatures {
-    /// Each with the first line that has it.
+    /// The log patterns, each with the first line that matched it.
     pub templates: BTreeMap<Template, (Appearance, NewLine)>,
-    /// Empty unless the sweep observes blocks. It may lack those of which the sweep knows enough.
+    /// The code blocks of each program, if the sweep observes them. Blocks that the sweep has seen often enough may be
+    /// missing.
     pub blocks: BTreeMap<ProgramId, BTreeMap<Block, Appearance>>,
-    /// What the servers have run, each with its name.
+    /// The programs that the servers have run, each with its name.
     pub programs: BTreeSet<(String, ProgramKind)>,
     /// The shapes of the lines read so far, since most lines repeat on every node and every start.
     shapes: BTreeSet<Shape>,
@@ -34,7 +36,7 @@ pub struct StepFeatures {
     pub blocks: Vec<BlockReport>,
 }
 
-/// The step in which a run has first shown a feature.
+/// When and where a run first showed a feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Appearance {
     pub at: Time,
@@ -50,7 +52,7 @@ pub struct Template {
     pub text: String,
 }
 
-/// What the level or the words of a line say, the gravest first.
+/// How severe a line is, judging by its level or its words. The most severe comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {

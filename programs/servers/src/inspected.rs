@@ -1,4 +1,4 @@
-//! Shows the world of a server to an [`Inspector`], and lets its hosts go on without the scenario.
+//! Shows a server's run to an [`Inspector`], and lets the inspector drive the hosts without the scenario.
 
 use crate::connections::packet::Packet;
 use crate::event::ServerEvent;
@@ -45,7 +45,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Keeps the reason for which a host cannot go on, for [`Cluster::advance_hosts`].
+    /// Runs `action`. If a host cannot go on, this keeps the reason for [`Cluster::advance_hosts`] to report.
     fn attempt(&mut self, action: impl FnOnce(&mut Self) -> Result<(), Stop>) {
         if let Err(Stop::Violation(violation)) = action(self) {
             self.servers().unsupported.get_or_insert(violation.detail.to_string());
@@ -124,7 +124,7 @@ impl<R: Replica> Cluster for ServerRun<'_, '_, R> {
         }
         let Some((at, event)) = self.world.queue.pop() else { return Ok(false) };
         self.world.set_time(at.max(self.world.now));
-        let is_of_hosts = match &event {
+        let concerns_hosts = match &event {
             Due::OfNodes(event) => {
                 matches!(**event, Arrival(_) | Alarm(_) | Wake(_) | ClientTimeout { .. } | SyncDue(_))
             }
@@ -132,7 +132,7 @@ impl<R: Replica> Cluster for ServerRun<'_, '_, R> {
                 matches!(event, Event::Timeout { .. } | Event::Synced { .. } | Event::Backlog { .. })
             }
         };
-        if is_of_hosts {
+        if concerns_hosts {
             self.attempt(|server| server.world.handle(event));
         }
         if let Some(limit) = self.world.observers.limit {

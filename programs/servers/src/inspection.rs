@@ -1,4 +1,5 @@
-//! How `replay` looks into the run of a server. An [`Inspector`] holds for the recorded runs that its thread makes.
+//! The interface through which `replay` looks into a server's run. An [`Inspector`] applies to the recorded runs that
+//! its thread makes.
 
 pub use crate::connections::arrivals::{Arrival, Content};
 use seaworthy_core::types::NodeId;
@@ -10,15 +11,15 @@ use std::any::Any;
 use std::cell::RefCell;
 use std::rc::Rc;
 
-/// Hears what happens in a run. While it lets a [`Cluster`] advance, its other methods are called too.
+/// Observes a run. Its methods are also called while it advances a [`Cluster`] itself.
 pub trait Inspector {
-    /// Returns whether it wants to see this run. One result may take several runs, and the last one counts.
+    /// Returns whether the inspector wants to see this run. One result may take several runs, and the last one counts.
     fn begin_run(&self) -> bool;
 
-    /// Comes before each event with its time, and with `None` when the report is made.
+    /// Is called before each event with that event's time, and with `None` when the report is made.
     fn between_events(&self, cluster: &mut dyn Cluster, next: Option<Time>);
 
-    /// A node is about to take the step with this number.
+    /// Is called before a node takes the step with this number.
     fn before_step(&self, _step: u64, _node: NodeId) {}
 
     /// The orders that a host gets before it starts.
@@ -35,7 +36,7 @@ pub trait Inspector {
     }
 }
 
-/// A world between two events.
+/// The simulated cluster, as an inspector sees it between two events.
 pub trait Cluster {
     fn time(&self) -> Time;
 
@@ -52,7 +53,8 @@ pub trait Cluster {
     /// The connection to the processes of the hosts.
     fn connection(&self) -> &dyn Any;
 
-    /// Ends the scenario at this time: no further fault or operation begins, and no fault ends. The methods below need that.
+    /// Ends the scenario at this time, so that no further fault or operation begins, and no fault ends. Call this
+    /// before the methods below.
     fn leave_run(&mut self, at: Time);
 
     /// Gives a node a new host, with the same disk.
@@ -64,7 +66,7 @@ pub trait Cluster {
     /// Handles the next event of a host, a disk or the network. Returns `false` if there is none.
     ///
     /// # Errors
-    /// With a sentence, if a host cannot go on.
+    /// Returns the reason as a sentence if a host cannot go on.
     fn advance_hosts(&mut self) -> Result<bool, String>;
 }
 
@@ -87,10 +89,10 @@ pub fn inspect<T>(inspector: Rc<dyn Inspector>, run: impl FnOnce() -> T) -> T {
     run()
 }
 
-/// Returns the inspector of the new run.
+/// Decides whether the requested inspector watches the run that is beginning, and returns it if so.
 pub(crate) fn begin_run(is_recorded: bool) -> Option<Rc<dyn Inspector>> {
-    OF_THIS_RUN
-        .set(REQUESTED.with_borrow(Clone::clone).filter(|inspector| is_recorded && inspector.begin_run()));
+    let requested = REQUESTED.with_borrow(Clone::clone);
+    OF_THIS_RUN.set(requested.filter(|inspector| is_recorded && inspector.begin_run()));
     current()
 }
 

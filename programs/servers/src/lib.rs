@@ -4,8 +4,8 @@
 //! implementing the engine's trait `Nodes` in `nodes.rs`. A program's step ends in a list of calls. `steps` carries those
 //! out on simulated `connections` and on the files of a `machine`, and later tells the program what has become of them.
 //!
-//! Servers also fail in ways of their own. `faults` kills and stops them, `checking` judges how they exit and what they log, and
-//! `ending` asks them for their data once more before the run is over.
+//! Servers also fail in their own ways. `faults` kills and stops them, `checking` judges how they exit and what they
+//! log, and `ending` asks them for their data once more before the run is over.
 //!
 //! **Depend on `seaworthy-sim` instead of this crate.** Any release may change the items that it doesn't document.
 
@@ -84,12 +84,12 @@ pub struct Servers<R: Replica> {
     machines: Vec<Machine>,
     checks: Checks,
     counts: ServerCounts,
-    /// `None` unless someone looks into this run.
+    /// The inspector that is looking into this run, if any.
     inspector: Option<Rc<dyn Inspector>>,
-    /// `None` unless the run is recorded.
+    /// The copies of clients' values in packets and files, if the run is recorded.
     followed: Option<Box<FollowedData>>,
     limits: ServerLimits,
-    /// The bytes of the calls since the files and sockets were measured.
+    /// The bytes that calls have carried since the size of all files and sockets was last measured.
     unmeasured: u64,
     /// The hosts of the clients that have begun, and that of the operator.
     clients: SortedMap<HostId, ClientHost<R>>,
@@ -113,21 +113,22 @@ pub struct Servers<R: Replica> {
     interruptions: SortedMap<NodeId, Interruption>,
     exchanges: Exchanges,
     requests: Requests,
-    /// Whether the scenario has an `interrupt_exchange`, and those that wait.
+    /// Whether the scenario has any `interrupt_exchange` action.
     aims_at_exchanges: bool,
+    /// The `interrupt_exchange` actions that are waiting for their exchange.
     awaited_exchanges: Vec<AwaitedExchange>,
-    /// What a host needs that cannot be simulated, which has ended the run.
+    /// Why the run ended, if a host needed something that cannot be simulated.
     unsupported: Option<String>,
     /// See [`Settings::hides_refusals`](seaworthy_engine::engine::world::Settings::hides_refusals).
     hides_refusals: bool,
     /// See [`Settings::keeps_unsynced_writes`](seaworthy_engine::engine::world::Settings::keeps_unsynced_writes).
     keeps_unsynced_writes: bool,
     survey_events: Vec<SurveyEvent>,
-    /// The values that clients have sent to Linux programs, at which damage aims.
+    /// The values that clients have sent to Linux programs. Disk damage aims at them.
     values: KnownValues,
-    /// Empty unless the run is recorded.
+    /// The nodes' last log lines, if the run is recorded.
     logs: RecentLogs,
-    /// `None` unless they are collected.
+    /// The log patterns and code blocks that were reached, if they are collected.
     features: Option<RunFeatures>,
     dropped_lines: DroppedLines,
 }

@@ -1,4 +1,5 @@
-//! Connects servers to the engine's world.
+//! Connects servers to the engine, by implementing its `Nodes` trait. Each method hands over to the module that does
+//! the work.
 
 use crate::event::ServerEvent;
 use crate::{ServerRun, Servers};

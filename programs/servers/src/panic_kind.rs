@@ -1,4 +1,5 @@
-//! Reads from the message of a panic, in any language, whether the program has meant it.
+//! Describes how a process ended from its last message, in any language. That includes whether it was a deliberate
+//! panic or a crash.
 
 use seaworthy_engine::base::short_text::printable;
 use seaworthy_printed::cause::templates_of_text;
@@ -8,7 +9,7 @@ use seaworthy_printed::stack::place_of_panic;
 use seaworthy_printed::{is_crash, with_causes};
 use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 
-/// The most characters of a message in the place of an end.
+/// The most characters of a message that are kept to identify an end.
 const MESSAGE_MAX: usize = 200;
 
 /// The template of a message, and its place in the source if that is known.
@@ -19,7 +20,7 @@ pub fn common_words(message: &str, place: Option<&str>) -> String {
 
 #[easy_ext::ext(ProcessEndExt)]
 pub impl ProcessEnd {
-    /// An exit, of which only its text is known.
+    /// Describes an exit of which only the text is known.
     fn of_exit(text: String) -> ProcessEnd {
         let place = common_words(text.lines().next().unwrap_or_default(), None);
         let signature = Box::new(signature_of_text(&text));
@@ -39,9 +40,10 @@ pub impl ProcessEnd {
         .with_templates(templates)
     }
 
-    /// A panic, of which only its message and its stack are known.
+    /// Describes a panic of which only the message and the stack are known.
     fn of_panic(text: String) -> ProcessEnd {
-        let (line, place) = (text.lines().next().unwrap_or_default(), place_of_panic(&text));
+        let line = text.lines().next().unwrap_or_default();
+        let place = place_of_panic(&text);
         let message =
             place.as_ref().and_then(|place| line.strip_suffix(&format!(" ({place})"))).unwrap_or(line);
         let kind = if is_crash(message) { EndKind::Crash } else { EndKind::Panic };

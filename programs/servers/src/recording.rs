@@ -1,4 +1,4 @@
-//! The part of a recording whose types the engine doesn't know.
+//! The part of a run's recording that only servers have, and whose types the engine doesn't know.
 
 use crate::features::RunFeatures;
 use seaworthy_engine::base::time::Time;
@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 /// What a run of a server has shown about its programs. It is known even if the run isn't recorded.
 #[derive(Clone, Debug, Default)]
 pub struct ServerRecording {
-    /// Empty unless they are collected.
+    /// The log patterns and code blocks that the run reached, if they were collected.
     pub features: RunFeatures,
     /// All that the hosts of each system file have asked about real files.
     pub lookups: BTreeSet<(Version, Lookup)>,
@@ -34,9 +34,10 @@ pub enum Needs {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NeededFaults {
-    /// When the decisive fault struck. The run passes without the faults from then on, and fails without only the later ones.
+    /// When the decisive fault struck. The run passes without this fault and all later ones, but fails if only the
+    /// later ones are removed.
     pub last: Time,
-    /// When other faults or stalls struck without which it passes too. Only those that a report may name are tried.
+    /// When earlier faults or stalls struck that the failure also needs. Only those that a report may name are tried.
     pub earlier: Vec<Time>,
     /// Whether the run passes if its power losses undo nothing.
     pub lost_writes: bool,
@@ -61,7 +62,7 @@ impl Needs {
 }
 
 impl ServerRecording {
-    /// It is empty for any other system.
+    /// The server's part of a recording, which is empty for any other kind of system.
     pub fn of(recording: &Recording) -> &Self {
         static EMPTY: LazyLock<ServerRecording> = LazyLock::new(ServerRecording::default);
         recording.attachment.get().unwrap_or(&EMPTY)

@@ -40,7 +40,8 @@ pub const fn runtime<S: Server>() -> Runtime {
     RunScenario::runtime(&const { RunScenario(run_erased::<S>) })
 }
 
-/// Runs the server in the world that all servers of its application share, so that an edit to it compiles little again.
+/// Runs the server with its type erased. All servers of an application share that code, so an edit to one recompiles
+/// little.
 fn run_erased<S: Server>(
     context: &dyn Any,
     specification: &Specification<S::Application>,

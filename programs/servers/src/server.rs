@@ -1,4 +1,4 @@
-//! What a replica implements to be a server.
+//! The [`Server`] trait, which a replica implements in order to use sockets and files, and the effects of its steps.
 
 use crate::features::StepFeatures;
 use seaworthy_core::Application;
@@ -54,7 +54,7 @@ impl<R: Replica> HostCalls for Effects<R> {
 /// The effects that only the step of a server has.
 #[derive(Clone, Debug, Default)]
 pub struct ServerEffects {
-    /// In the order in which the program has made them.
+    /// The calls to the host, in the order in which the program made them.
     pub calls: Vec<Call>,
     /// The coverage that this step reported, which is `None` for most steps.
     pub features: Option<Box<StepFeatures>>,

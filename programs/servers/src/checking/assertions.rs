@@ -1,4 +1,5 @@
-//! The assertions of a server. Each is a cause of its own, with its own switch.
+//! Checks the assertions that a server's programs report. Each assertion is a separate property, which can be switched
+//! off on its own.
 
 use super::{ServerJudge, ServerSituation};
 use seaworthy_engine::base::excuse::Excuse;
@@ -13,7 +14,7 @@ use seaworthy_terms::HostId;
 const TEXT_MAX: usize = 500;
 
 impl<R: Replica> ServerJudge<'_, R> {
-    /// A host has reached an assertion. `failure` is its text, if it does not hold.
+    /// Handles an assertion that a host has reached. `failure` is its message, if it does not hold.
     pub(crate) fn on_assertion(
         &mut self,
         run: &ServerSituation<'_, R>,

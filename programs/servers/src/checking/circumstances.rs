@@ -1,4 +1,5 @@
-//! Decides whether a fault explains one particular failure of a program. One of the program's calls must have just failed.
+//! Decides whether an injected fault excuses a program's failure. It does only if one of the program's calls has just
+//! failed because of it.
 
 use super::{ServerJudge, ServerSituation};
 use crate::machine::failed_calls::CallError;
@@ -13,20 +14,21 @@ use seaworthy_terms::Milestone;
 /// How long a process may take to react to a failed call. Docker gives a server as long to shut down.
 pub(super) const REACTION_TIME: Span = Span::seconds(10);
 
-/// How long a fault can cause a timeout once it is over. Libraries commonly wait so long for an answer.
+/// For how long after its end a fault can still cause a timeout. Libraries commonly wait this long for an answer.
 const TIMEOUT: Span = Span::seconds(30);
 
-/// Connections fail so often during faults that one excuses a message which doesn't name its error for only this long.
+/// For how long a failed connection excuses a message that doesn't name its error. It is short because connections fail
+/// all the time during faults.
 const NETWORK_REACTION_TIME: Span = Span::seconds(2);
 
 /// What had happened to a node's process when it reported a failure.
 #[derive(Clone, Debug)]
 pub(super) struct Circumstances {
     is_damaged: bool,
-    /// The errors that faults have given it within [`REACTION_TIME`], each with its age.
+    /// The errors that faults have caused in the process's calls within [`REACTION_TIME`], each with its age.
     failed_calls: Vec<(CallError, Span)>,
     pub(super) has_lost_connection: bool,
-    /// Whether a fault, or a service that is still starting, may have kept it from getting an answer.
+    /// Whether a fault, or a service that is still starting, may have kept the process from getting an answer.
     pub(super) may_lack_peer: bool,
 }
 
@@ -59,7 +61,7 @@ impl Circumstances {
 }
 
 impl<R: Replica> ServerSituation<'_, R> {
-    /// Whether one of the node's connections has failed so lately that its process may still react to that.
+    /// Whether one of the node's connections failed so recently that its process may still be reacting to that.
     pub(super) fn has_lost_connection(&self, node: NodeId) -> bool {
         self.is_within(self.machines[position(node)].process.connection_failed_at, REACTION_TIME)
     }
@@ -91,16 +93,22 @@ impl<R: Replica> ServerJudge<'_, R> {
             || host.is_stopping
             || run.is_other_starting(node)
             || self.common.has_had_fault(run, TIMEOUT, |_| true);
-        // Not every kernel reports the calls that meet these two faults.
+        // Not every kernel reports the calls that hit a failed sync or a full disk, so these two come from the faults'
+        // times.
         let times = &process.fault_times;
         let since_full = host.disk.faults.is_full.then_some(Span::ZERO).or(times.since_freed_space(run.now));
         let mut failed_calls = Vec::new();
         failed_calls.extend(times.since_failed_sync(run.now).map(|age| (CallError::FailedSync, age)));
         failed_calls
             .extend(since_full.filter(|_| process.has_met_full_disk).map(|age| (CallError::FullDisk, age)));
-        let is_of_fault = |(error, _): &(CallError, Span)| *error == CallError::FailedRead || may_lack_peer;
+        let is_caused_by_fault =
+            |(error, _): &(CallError, Span)| *error == CallError::FailedRead || may_lack_peer;
         failed_calls.extend(
-            process.failed_calls.ages(run.now, times.running_time(run.now)).into_iter().filter(is_of_fault),
+            process
+                .failed_calls
+                .ages(run.now, times.running_time(run.now))
+                .into_iter()
+                .filter(is_caused_by_fault),
         );
         failed_calls.retain(|(_, age)| *age <= REACTION_TIME);
         Circumstances {

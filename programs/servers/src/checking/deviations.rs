@@ -1,4 +1,5 @@
-//! Describes work that has had other effects than usual as a suspect.
+//! Words the report for a deviation, which is a request or a job whose writes differ from those that it makes without
+//! faults.
 
 use super::{ServerJudge, ServerSituation};
 use crate::requests::deviations::{Deviation, Effect, Failure, Setback, WriteCount};
@@ -13,7 +14,8 @@ use std::collections::BTreeSet;
 const NAME_MAX: usize = 100;
 
 impl<R: Replica> ServerJudge<'_, R> {
-    /// Its templates name the work, what went wrong and each write, so that a listed id accepts no other deviation.
+    /// Builds the violation for a deviation. Its templates name the work, what went wrong and each write, so that
+    /// accepting one id doesn't accept any other deviation.
     ///
     /// `waited` is the time that the application has had for a repair.
     pub(crate) fn deviation(
@@ -37,7 +39,8 @@ impl<R: Replica> ServerJudge<'_, R> {
         violation.with_dual_templates(DualTemplates { current, released })
     }
 
-    /// The word for the effect in an id, the rest of a sentence that begins with the service, and a further sentence.
+    /// Returns three texts: the word for the effect in an id, the rest of a sentence that begins with the service's
+    /// name, and a further sentence.
     fn describe(
         run: &ServerSituation<'_, R>,
         deviation: &Deviation,
@@ -92,7 +95,8 @@ impl<R: Replica> ServerJudge<'_, R> {
     }
 }
 
-/// One for each write that the deviation is about, and for each that a half-done request has made or may have made.
+/// A template for each write that the deviation is about, and for each write that a half-done request made or may have
+/// made.
 fn write_templates(deviation: &Deviation) -> BTreeSet<String> {
     let template = |verb: &str, write: &WriteCount| format!("{verb} {} in {}", write.label, write.callee);
     let mut templates = BTreeSet::from_iter(deviation.writes.iter().map(|write| template("about", write)));
@@ -102,7 +106,7 @@ fn write_templates(deviation: &Deviation) -> BTreeSet<String> {
     templates
 }
 
-/// A sentence with a space before it.
+/// A sentence about what hindered the work, with a space before it.
 fn setback_text(setback: &Setback, service: &str) -> String {
     let quoted = |label: &str| format!("`{}`", printable(label, NAME_MAX));
     match setback {
@@ -128,7 +132,7 @@ fn failure_text(failure: Failure) -> &'static str {
     }
 }
 
-/// What a request has made and what it has not. A write that it has made only some of the times is named once.
+/// Says which writes a request made and which it did not. A write that it made too few times is named only once.
 fn part_text(made: &[WriteCount], possible: &[WriteCount], missing: &[WriteCount]) -> String {
     let is_begun = |write: &&WriteCount| {
         made.iter()

@@ -13,7 +13,7 @@ pub(crate) struct EarlyAnswers {
 }
 
 impl EarlyAnswers {
-    /// `fault` is the most severe disk fault so far.
+    /// Notes the end of an operation. `fault` is the most severe disk fault so far.
     pub(crate) fn on_client<C, A>(&mut self, event: &HistoryEvent<C, A>, fault: Option<DiskFault>) {
         if let HistoryEvent::Completed { operation, .. } = event {
             let number = operation.0 as usize;

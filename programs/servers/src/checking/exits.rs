@@ -1,8 +1,9 @@
-//! Whether a process of a server may end by itself.
+//! Decides whether a server's process was allowed to end by itself.
 //!
-//! An excuse covers what its fault explains. SIGTERM and the faults of a disk explain an exit or a panic, a supervisor only an
-//! exit, and nothing explains a crash. If a role has a supervisor of its own, a fault of the network may explain a panic too.
-//! An end that these rules allow is still a suspect unless one of the program's calls has just failed.
+//! Each excuse covers only what its fault explains. SIGTERM and disk faults explain an exit or a panic, a supervisor
+//! explains only an exit, and nothing explains a crash. If a role has its own supervisor, a network fault may explain a
+//! panic too. An end that these rules allow is still reported as a suspect unless one of the program's calls has just
+//! failed.
 
 use super::circumstances::{Circumstances, REACTION_TIME};
 use super::{ServerJudge, ServerSituation};
@@ -22,23 +23,25 @@ use seaworthy_printed::stack::place_of_panic;
 use seaworthy_terms::{HostId, RestartPolicy};
 use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 
-/// Why an exit is no violation.
+/// Why an exit is not a violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Exit {
+    /// The process was asked to stop.
     Stopped,
     AfterFault(DiskFailure),
-    /// The node stays down.
+    /// The node's disk is damaged, so it stays down.
     OnDamagedDisk,
-    /// The node is started again.
+    /// A supervisor starts the node again.
     Supervised,
 }
 
-/// The exits of a run that were no violations.
+/// The exits of a run that were not violations.
 #[derive(Default)]
 pub(super) struct Exits {
-    /// `None` if each has followed a signal.
+    /// The excuse for the first exit that needed one. It is `None` if every exit followed a signal.
     pub(super) excuse: Option<Excuse>,
-    /// What the last exit under a supervisor would have been, by node, unless it was a regular one.
+    /// For each node, the violation that its last exit would have been without a supervisor, unless that was a regular
+    /// exit.
     supervised: SortedMap<NodeId, Violation>,
     pub(super) excused: ExcusedEnds,
 }
@@ -66,7 +69,7 @@ fn explain<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> Explanat
         _ if host.is_stopping => EndExcuse::Stop,
         None if faults.is_damaged => EndExcuse::DamagedDisk,
         None => return Explanation::None,
-        // Of two faults, the later one is named.
+        // If both a full disk and a failed sync are recent, the later one is named.
         Some(_) if since_met.is_some_and(|full| since_sync.is_none_or(|sync| full < sync)) => {
             EndExcuse::FullDisk
         }
@@ -98,12 +101,14 @@ fn is_forbidden_crash<R: Replica>(run: &ServerSituation<'_, R>, end: &ProcessEnd
     end.kind == EndKind::Crash && !run.declaration.unchecked.names(rule::NO_CRASH_AFTER_FAULT)
 }
 
-/// A node may go on exiting only if another one, which it may need, is down for good.
+/// Whether a node may keep exiting. That is so only if another node, which it may need, is down for good, or if the
+/// rule is switched off.
 pub(super) fn is_loop_excused<R: Replica>(run: &ServerSituation<'_, R>) -> bool {
     run.hosts.iter().any(|host| host.shut_down) || run.declaration.unchecked.names(rule::NO_EXIT_LOOP)
 }
 
-/// A worker may do some work and exit with 0 again and again. A node that clients ask must stay up.
+/// Whether this is a worker that exits with 0 after each piece of work. A node that serves clients must stay up
+/// instead.
 fn is_regular_exit<R: Replica>(run: &ServerSituation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
     let roles = run.declaration.roles;
     (end.kind, end.code) == (EndKind::Exit, Some(0))
@@ -111,8 +116,9 @@ fn is_regular_exit<R: Replica>(run: &ServerSituation<'_, R>, node: NodeId, end: 
         && !(run.declaration.has_clients && roles.has_clients_at(node))
 }
 
-/// No call fails for a process that has slept through its lease, or that finds another service's work unfinished. The top-level
-/// `supervised` says that the server exits on purpose, whereas nearly every service has a `restart`.
+/// Whether an exit with an error is plausible although no call failed. No call fails for a process that was paused past
+/// its lease, or that finds another service still starting. A top-level `supervised` counts too, because it says that
+/// the server exits on purpose. A role's `restart` does not, because nearly every service has one.
 fn may_exit_without_failed_call<R: Replica>(
     run: &ServerSituation<'_, R>,
     node: NodeId,
@@ -137,7 +143,8 @@ fn violation_by<R: Replica>(
     };
     let role = id.node().map(|node| run.declaration.roles.of(node).name).filter(|name| !name.is_empty());
     let evidence = &mut violation.evidence;
-    (evidence.exit_code, evidence.role) = (end.code, role.map(str::to_owned));
+    evidence.exit_code = end.code;
+    evidence.role = role.map(str::to_owned);
     evidence.templates.0.clone_from(&end.templates);
     evidence.former.0 =
         end.former.as_ref().map(|former| violation_by(run, former, rule, id, what).into_former());
@@ -153,12 +160,12 @@ pub(super) fn reason_of(end: &ProcessEnd) -> Reason {
     Reason::read(last_error.unwrap_or(&end.reason).trim_start())
 }
 
-/// What tells an end from others in the id of a suspect.
+/// The templates that distinguish this end from others in the id of a suspect.
 pub(super) fn templates_of(end: &ProcessEnd) -> Vec<String> {
     let mut templates = Vec::from_iter(end.code.map(|code| format!("exit code {code}")));
     match &end.templates {
-        Some(of_panic) if end.kind != EndKind::Exit => {
-            templates.extend(of_panic.iter().chain(&end.signature.functions).cloned());
+        Some(panic_templates) if end.kind != EndKind::Exit => {
+            templates.extend(panic_templates.iter().chain(&end.signature.functions).cloned());
         }
         // What a server logged before its last line differs from run to run.
         _ => templates.push(end.place.clone()),
@@ -167,7 +174,7 @@ pub(super) fn templates_of(end: &ProcessEnd) -> Vec<String> {
 }
 
 impl<R: Replica> ServerJudge<'_, R> {
-    /// The program of a host has ended.
+    /// Judges the end of a host's program.
     pub(crate) fn on_exit(
         &mut self,
         run: &ServerSituation<'_, R>,
@@ -178,7 +185,8 @@ impl<R: Replica> ServerJudge<'_, R> {
         let name = run.name_of(id);
         let violation = violation_by(run, end, None, id, &format!("{name} has ended"));
         let Some(node) = id.node().filter(|_| kind != EndKind::SetupError) else { return Err(violation) };
-        let (host, unchecked) = (&run.hosts[position(node)], &run.declaration.unchecked);
+        let host = &run.hosts[position(node)];
+        let unchecked = &run.declaration.unchecked;
         let deployment = run.declaration.roles.deployment_of(node);
         let used_limit = deployment
             .restart
@@ -244,15 +252,16 @@ impl<R: Replica> ServerJudge<'_, R> {
         Ok(exit)
     }
 
-    /// Whether this is a panic of a supervised role that has met a fault, or another service that is not there yet.
+    /// Whether this is a panic of a supervised role that a fault, or a service that is still starting, may have cut off
+    /// from a peer.
     fn may_explain_panic(&mut self, run: &ServerSituation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
         end.kind == EndKind::Panic
             && run.declaration.roles.deployment_of(node).supervised == Some(true)
             && self.circumstances(run, node).may_lack_peer
     }
 
-    /// Counts an end that is no violation. It is a suspect instead if it is a panic, or an exit with an error, that no failed call
-    /// explains.
+    /// Counts an end that is not a violation. A panic or an exit with an error is reported as a suspect instead, unless
+    /// a failed call explains it.
     fn excuse_or_suspect(
         &mut self,
         run: &ServerSituation<'_, R>,
@@ -286,7 +295,8 @@ impl<R: Replica> ServerJudge<'_, R> {
         self.common.suspect(run, suspect.with_templates(templates_of(end)))
     }
 
-    /// A process has panicked or crashed, and its node goes on. A supervisor alone is no excuse for either.
+    /// Judges a child process that panicked or crashed while its node keeps running. A supervisor alone is no excuse
+    /// for that.
     pub(crate) fn on_child_end(
         &mut self,
         run: &ServerSituation<'_, R>,
@@ -315,7 +325,7 @@ impl<R: Replica> ServerJudge<'_, R> {
         }
     }
 
-    /// Nothing can wake the threads of a program that tests itself.
+    /// Reports a program that tests itself, and whose threads can never be woken again.
     pub(crate) fn on_deadlock(
         run: &ServerSituation<'_, R>,
         id: HostId,
@@ -333,7 +343,7 @@ impl<R: Replica> ServerJudge<'_, R> {
         std::mem::take(&mut self.checks.exits.excused)
     }
 
-    /// Whether a supervisor has lately started a node again, which may not stay up.
+    /// Whether a supervisor has recently restarted a node, which may not stay up.
     pub(crate) fn has_recent_exit(&self, run: &ServerSituation<'_, R>) -> bool {
         !self.checks.exits.supervised.is_empty()
             && run.hosts.iter().any(|host| run.machine(host).supervisor.is_in_row(run.now))
@@ -347,20 +357,20 @@ impl<R: Replica> ServerJudge<'_, R> {
             && !is_loop_excused(run)
     }
 
-    /// The time to recover is over.
+    /// Once the time to recover is over, reports a node that still keeps exiting.
     pub(crate) fn check_exit_loops(&self, run: &ServerSituation<'_, R>) -> Result<(), Violation> {
         let loops = run
             .hosts
             .iter()
             .filter(|host| run.machine(host).supervisor.is_in_loop(run.now) && !is_loop_excused(run));
-        loops
-            .filter_map(|host| self.checks.exits.supervised.get(&host.id))
-            .next()
-            .map_or(Ok(()), |last| Err(exit_loop(last)))
+        match loops.filter_map(|host| self.checks.exits.supervised.get(&host.id)).next() {
+            Some(last) => Err(exit_loop(last)),
+            None => Ok(()),
+        }
     }
 }
 
-/// `last` is what the last exit would have been without a supervisor.
+/// The violation for a node that keeps exiting. `last` is what its last exit would have been without a supervisor.
 pub(super) fn exit_loop(last: &Violation) -> Violation {
     let detail = format!("a supervisor keeps starting a node again, and {}", last.detail);
     Violation { detail, ..last.clone() }

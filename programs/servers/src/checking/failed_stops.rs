@@ -11,13 +11,13 @@ use seaworthy_engine::interface::custom_property::ActiveFault;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 
-/// Success, and 128 plus the number of a signal that asks a program to stop: SIGHUP, SIGINT, SIGQUIT or SIGTERM.
+/// The exit codes of a clean stop: success, and 128 plus the number of SIGHUP, SIGINT, SIGQUIT or SIGTERM.
 const CLEAN_CODES: [i64; 5] = [0, 129, 130, 131, 143];
 
 /// The exit code for SIGABRT, which looks like a panic even if it is the stop signal.
 const ABORTED: i64 = 134;
 
-/// With a shorter grace period, the user means the node to be killed.
+/// With a shorter grace period than this, the user intends the node to be killed.
 const GRACE_PERIOD_MIN: Span = Span::seconds(1);
 
 /// Whether something other than the server's own code may have kept it from shutting down.
@@ -28,7 +28,7 @@ fn is_hindered<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> bool
 }
 
 impl<R: Replica> ServerJudge<'_, R> {
-    /// A node's program has ended after SIGTERM.
+    /// Judges a node's program that has ended after SIGTERM.
     pub(super) fn on_stopped(
         &mut self,
         run: &ServerSituation<'_, R>,
@@ -67,7 +67,7 @@ impl<R: Replica> ServerJudge<'_, R> {
             return Ok(());
         }
         let name = run.name_of(host.id.into());
-        // The rest is a stack or the end of the log, and the trace has both.
+        // Only the first line is quoted. The rest is a stack or the end of the log, which the trace already has.
         let cause = end.text.lines().next().unwrap_or_default();
         let detail = format!("{name} failed to stop cleanly after SIGTERM: {cause}");
         self.checks.logged_mistakes.note_judged_end(host.id, run.now, end);
@@ -93,7 +93,8 @@ impl<R: Replica> ServerJudge<'_, R> {
             || self.common.has_had_fault(run, within, matters)
     }
 
-    /// A node is about to be killed, because it is still running this long after SIGTERM.
+    /// Judges a node that is about to be killed, because it is still running although it has `waited` this long since
+    /// SIGTERM.
     pub(crate) fn on_stop_deadline(
         &mut self,
         run: &ServerSituation<'_, R>,

@@ -1,4 +1,5 @@
-//! What the first start of a node waits for. A node that never gets it is a standstill.
+//! Checks that every node gets to start. A node's first start can wait for other services, and waiting forever violates
+//! liveness.
 
 use super::ServerSituation;
 use seaworthy_core::types::NodeId;
@@ -8,7 +9,7 @@ use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::Milestone;
 
 impl<R: Replica> ServerSituation<'_, R> {
-    /// A host that has not reached what the role of this node demands of it.
+    /// A host that this node is still waiting for, and the milestone that the host has yet to reach.
     pub(crate) fn awaited_by(&self, node: NodeId) -> Option<(&Host<R>, Milestone)> {
         let roles = self.declaration.roles;
         roles.deployment_of(node).after.iter().find_map(|(name, milestone)| {
@@ -19,7 +20,7 @@ impl<R: Replica> ServerSituation<'_, R> {
         })
     }
 
-    /// Blames the first node in a chain of waiting ones.
+    /// Fails if a node is still waiting. It blames the node at the head of the chain, which waits for no other.
     pub(crate) fn check_first_starts(&self) -> Result<(), Violation> {
         let mut waits = self.hosts.iter().filter_map(|host| Some((host.id, self.awaited_by(host.id)?)));
         let Some((waiting, (awaited, milestone))) = waits.find(|(_, (awaited, _))| !awaited.awaits_others)

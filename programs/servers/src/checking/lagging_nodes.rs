@@ -1,8 +1,9 @@
-//! Tells a node that has fallen behind from an update that is lost.
+//! Distinguishes a node that has fallen behind from an update that is really lost.
 //!
-//! A checker sees answers but not nodes, so it calls an update lost when the last read misses it. The world then asks every node again.
-//! The verdict only changes if most nodes still return the update, and if the history is correct apart from the reads that were out of date.
-//! A node that returns a later write is not behind, but has skipped the update, so the loss stands. The run fails either way.
+//! A checker sees answers but not nodes, so it calls an update lost when the last read misses it. The simulator then
+//! asks every node again. The verdict changes only if most nodes still return the update, and if the history is correct
+//! apart from the outdated reads. A node that returns a later write is not behind but has skipped the update, so the
+//! loss stands. The run fails either way.
 
 use super::{ServerJudge, ServerSituation};
 use seaworthy_core::Application;
@@ -33,9 +34,9 @@ pub(crate) struct DoubtedLoss {
     /// The rule that was broken if the node catches up after all, or `None` if the node has already had its time.
     rule_of_delay: Option<Rule>,
     operations: Vec<PastOperation>,
-    /// Tells which answers are out of date.
+    /// A checker with the whole history, which says which answers are out of date.
     whole_history: Checker,
-    /// Knows only the answers that are not, and must find nothing wrong with them.
+    /// A checker with only the answers that are up to date, which must find nothing wrong with them.
     current_history: Checker,
     /// The name of each node.
     names: Vec<String>,
@@ -56,7 +57,7 @@ struct PastOperation {
     command: Command,
     began: Time,
     ended: Option<Time>,
-    /// The node that has answered it.
+    /// The node that answered the operation.
     node: Option<NodeId>,
     answer: Option<Answer>,
     is_behind: bool,
@@ -99,7 +100,8 @@ impl<R: Replica> ServerJudge<'_, R> {
         self.common.operations.late_answers.as_ref()?.carrier.as_ref()
     }
 
-    /// Returns `None` unless second reads could show that the violation is no loss.
+    /// Prepares the second reads for a reported `loss`. Returns `None` if they could not show that it is something
+    /// else.
     pub(crate) fn doubt_loss(&self, run: &ServerSituation<'_, R>, loss: &Violation) -> Option<DoubtedLoss> {
         let (rule_of_lag, rule_of_delay) = rules_instead_of(loss.evidence.anomaly?)?;
         let unchecked = &run.declaration.unchecked;
@@ -139,7 +141,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     }
 }
 
-/// Tells the checker the history again, as if the operations that are `left_out` had had no answer.
+/// Feeds the history to a checker again, as if the operations that are `left_out` had received no answer.
 fn replay<A: Application>(
     past: &LateAnswers<A>,
     carrier: &Carrier<A>,
@@ -205,7 +207,8 @@ fn describe<A: Application>(
     operations
 }
 
-/// Another key may really be lost, and the lagging node must not hide that.
+/// The wrong read, and every other read whose last answer was out of date. Another key may really be lost, and the
+/// lagging node must not hide that.
 fn reads_to_repeat(operations: &[PastOperation], wrong: &Command) -> Vec<Command> {
     let mut reads = vec![wrong.clone()];
     let mut seen = vec![wrong];
@@ -286,7 +289,8 @@ impl DoubtedLoss {
         Some(rule.violation(node, detail).with_evidence(evidence).formerly(self.loss))
     }
 
-    /// The later write was chosen for the node with the wrong answer, so it proves nothing about another node that acknowledged it.
+    /// Whether a node returns the later write although it lacks the update. That proves nothing about the node that
+    /// acknowledged the write.
     fn has_skipped_update(&self, node: NodeId) -> bool {
         let Some(write) = self.later_write.as_ref().filter(|write| write.node != node) else { return false };
         self.answers
@@ -301,13 +305,14 @@ impl DoubtedLoss {
         nodes
     }
 
-    /// A minority is not enough, because a deposed leader may still return an update that the cluster has dropped. In a tie, a node that has
-    /// vouched for the update counts as having lost it.
+    /// Whether most nodes still have every update. A minority is not enough, because a deposed leader may still return
+    /// an update that the cluster has dropped. A tie counts as a loss if a lagging node had once confirmed the update.
     fn do_most_nodes_keep_updates(&self) -> bool {
         let has_vouched =
             |node: &NodeId| proofs(&self.loss, &self.operations).any(|(_, proof)| proof.node == Some(*node));
         (0..self.reads.len()).all(|read| {
-            let (current, lagging) = (self.nodes(read, false), self.nodes(read, true));
+            let current = self.nodes(read, false);
+            let lagging = self.nodes(read, true);
             match lagging.len().cmp(&current.len()) {
                 Ordering::Less => true,
                 Ordering::Equal => !current.is_empty() && !lagging.iter().any(has_vouched),
@@ -322,7 +327,8 @@ impl DoubtedLoss {
 
     fn lag_text(&self, last: &SecondRead) -> String {
         let name = &self.names[position(last.node)];
-        let (read, current) = (self.reads[0].checked(), self.nodes(0, false));
+        let read = self.reads[0].checked();
+        let current = self.nodes(0, false);
         let mut sentences = vec![format!(
             "{name} is behind the other nodes: it still answered `{read}` with {} at {}",
             shown(&last.answer),

@@ -14,7 +14,7 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::{Host, position};
 use seaworthy_engine::interface::replica::Replica;
 
-/// Fewer repetitions are neither a livelock nor a suspect.
+/// Work with fewer repetitions than this is neither a livelock nor a suspect.
 const REPETITIONS_MIN: u64 = 20;
 
 /// A correct leader may resend the same entries many times while it looks for the end of a follower's log, or while the follower starts.
@@ -22,7 +22,8 @@ const REPETITIONS_MIN: u64 = 20;
 const MANY_REPETITIONS: u64 = 200;
 const LONG_TIME: Span = Span::seconds(10);
 
-/// Work that was repeated this often, and faster than heartbeats, is not worth simulating at full speed.
+/// Work that was repeated this often, and much faster than heartbeats, ends the run early, because it is costly to
+/// simulate.
 const RAGING_REPETITIONS: u64 = 500;
 
 /// The most pieces of work that a message names.
@@ -71,7 +72,7 @@ impl<R: Replica> ServerJudge<'_, R> {
             && self.checks.work.repeated(run).iter().any(is_raging)
     }
 
-    /// Adds to the violation of a stuck cluster what its nodes were doing instead of recovering.
+    /// Extends the violation of a stuck cluster with what its nodes were doing instead of recovering.
     pub(crate) fn with_repeated_work(
         &self,
         run: &ServerSituation<'_, R>,
@@ -92,7 +93,8 @@ impl<R: Replica> ServerJudge<'_, R> {
         violation
     }
 
-    /// A run can pass although one node never catches up, because the others answer for it.
+    /// Reports repeated work in a passing run as a suspect. A run can pass although one node never catches up, because
+    /// the others answer for it.
     pub(crate) fn suspect_repeated_work(&mut self, run: &ServerSituation<'_, R>) -> Result<(), Violation> {
         let all = self.checks.work.repeated(run);
         let Some(work) = all.iter().find(|work| work.is_unusual && self.is_unexplained(run, work)) else {

@@ -23,7 +23,8 @@ use seaworthy_printed::{Mistake, MistakeKind, Reason, mistakes, without_colors};
 use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 use std::collections::BTreeMap;
 
-/// Two reports on one node that are at most this far apart can be about the same event. A host keeps a process's last second of output.
+/// Two reports on one node that are at most this far apart can be about the same event. A host keeps a process's last
+/// second of output.
 const SAME_EVENT: Span = Span::millis(1_100);
 
 /// Output is parsed once this much of it has piled up.
@@ -35,7 +36,7 @@ const STACK_LINES_MAX: usize = 40;
 
 #[derive(Default)]
 pub(super) struct LoggedMistakes {
-    /// By the node, its incarnation, and the source of the excerpts.
+    /// The output that has not been parsed yet, by its node, the node's incarnation, and the source of the excerpts.
     unparsed: BTreeMap<(NodeId, u32, (u64, u64)), Output>,
     /// The first occurrence of each mistake, by its node and its templates.
     found: BTreeMap<(NodeId, Vec<String>), (Moment, Mistake)>,
@@ -92,6 +93,7 @@ impl LoggedMistakes {
         }
     }
 
+    /// Whether this mistake ended a process, in which case the rules for exits have already judged it.
     fn has_ended_process(&self, node: NodeId, logged_at: Time, mistake: &Mistake) -> bool {
         let is_reason = |end: &ProcessEnd| match mistake.kind {
             MistakeKind::Finding => false,
@@ -139,8 +141,8 @@ impl LoggedMistakes {
     }
 }
 
-/// What tells a mistake from others. The values in its message count only if nothing says where it happened, or if it
-/// is a panic, because one helper function may panic for many callers.
+/// The templates that distinguish a mistake from others. Its message counts only if its place is unknown, or if it is a
+/// panic, because one helper function may panic for many callers.
 fn templates_of(mistake: &Mistake) -> Vec<String> {
     vec![match &mistake.site {
         Some(site) if mistake.kind == MistakeKind::Panic => {
@@ -160,7 +162,7 @@ fn templates_of(mistake: &Mistake) -> Vec<String> {
 }
 
 impl<R: Replica> ServerJudge<'_, R> {
-    /// A node's program has printed something near a phrase that may report a mistake.
+    /// Collects output that a node's program printed around a phrase that may report a mistake.
     pub(crate) fn on_excerpt(&mut self, run: &ServerSituation<'_, R>, node: NodeId, excerpt: Excerpt) {
         let circumstances = self.circumstances(run, node);
         let logged = &mut self.checks.logged_mistakes;
@@ -178,19 +180,20 @@ impl<R: Replica> ServerJudge<'_, R> {
         logged.unparsed.insert(key, output);
     }
 
-    /// What a step has printed arrives before the news that one of its calls has failed.
+    /// Updates the circumstances of this step's output, which arrives before the news that one of the step's calls
+    /// failed.
     pub(crate) fn on_failed_call(&mut self, run: &ServerSituation<'_, R>, node: NodeId) {
         let current = self.circumstances(run, node);
         let outputs =
             self.checks.logged_mistakes.unparsed.iter_mut().filter(|((other, ..), _)| *other == node);
         for (_, output) in outputs {
-            let of_step =
+            let from_this_step =
                 output.arrivals.iter_mut().rev().take_while(|(_, moment, _)| moment.step == run.step);
-            of_step.for_each(|(.., circumstances)| circumstances.clone_from(&current));
+            from_this_step.for_each(|(.., circumstances)| circumstances.clone_from(&current));
         }
     }
 
-    /// A process of this node has ended. If a mistake ended it, the rules for exits judge that mistake.
+    /// Notes the end of a process. If a mistake ended it, the rules for exits judge that mistake.
     pub(crate) fn note_process_end(
         &mut self,
         run: &ServerSituation<'_, R>,

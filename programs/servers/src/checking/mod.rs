@@ -1,4 +1,4 @@
-//! The checks that need a server's processes, files or logs. The engine's judge makes all the others.
+//! The checks that need a server's processes, files or logs. The engine's judge makes all other checks.
 
 mod assertions;
 mod circumstances;
@@ -50,7 +50,7 @@ pub(crate) struct Checks {
     exits: Exits,
     logged_mistakes: LoggedMistakes,
     failures: SortedMap<NodeId, Failures>,
-    /// The services that have ended with 0 after a fault, and were down at the end.
+    /// The services that exited with code 0 after a fault, and were still down at the end.
     pub(crate) doubted_ends: Vec<NodeId>,
     pub(crate) early_answers: EarlyAnswers,
     pub(crate) work: WorkLog,
@@ -82,14 +82,15 @@ impl<R: Replica> ServerSituation<'_, R> {
         &self.machines[position(host.id)]
     }
 
-    /// A host in the text of a violation. A service has its name, as in `worker-1`.
+    /// The name of a host in the text of a violation. A service goes by its own name, such as `worker-1`.
     pub(crate) fn name_of(&self, host: HostId) -> String {
         host.node().map_or_else(|| host.to_string(), |node| self.declaration.name_of(node, self.hosts.len()))
     }
 }
 
 impl<R: Replica> ServerJudge<'_, R> {
-    /// Whether these checks were judged in a run that has ended with `stop`, after making the last checks in `made`.
+    /// Says which of these checks were really exercised in a run that ended with `stop`. `made` describes the run's
+    /// last checks.
     pub(crate) fn further_checks(
         &self,
         run: &ServerSituation<'_, R>,

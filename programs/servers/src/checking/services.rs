@@ -1,4 +1,4 @@
-//! Whether the services of an application have recovered: each runs, and its health check passes.
+//! Checks that the services of an application have recovered: each is running, and its health check passes.
 
 use super::test_commands::{TestChecks, quoted};
 use super::{ServerJudge, ServerSituation};
@@ -14,7 +14,7 @@ use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_printed::cause::templates_of_exit;
 
-/// What the last checks of a run have given their rules to judge.
+/// Which checks were really made at the end of a run.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ServiceChecks {
     pub(crate) has_checked_health: bool,
@@ -28,7 +28,8 @@ impl<R: Replica> ServerSituation<'_, R> {
 }
 
 impl Machine {
-    /// How its command `ready` fails, as the rest of a sentence; `None` if it has not failed since its last success.
+    /// How the node's `ready` command fails, as the rest of a sentence, or `None` if it has not failed since its last
+    /// success.
     pub(crate) fn failure_of_check(&self) -> Option<String> {
         let check = self.failed_check.as_ref()?;
         let end = match check.code {
@@ -40,18 +41,20 @@ impl Machine {
 }
 
 impl<R: Replica> ServerJudge<'_, R> {
-    /// Why the application need not recover. Each service may depend on any other.
+    /// The excuse for an application that doesn't recover, if it has one. It covers all services, because each may
+    /// depend on any other.
     pub(crate) fn excuse_of_services(&self, run: &ServerSituation<'_, R>) -> Option<Excuse> {
-        match () {
-            () if run.hosts.iter().any(|host| host.disk.faults.is_damaged) => Some(Excuse::LostDisk),
-            () if self.common.cannot_recover || run.hosts.iter().any(|host| host.shut_down) => {
-                Some(Excuse::NoQuorum)
-            }
-            () => None,
+        if run.hosts.iter().any(|host| host.disk.faults.is_damaged) {
+            Some(Excuse::LostDisk)
+        } else if self.common.cannot_recover || run.hosts.iter().any(|host| host.shut_down) {
+            Some(Excuse::NoQuorum)
+        } else {
+            None
         }
     }
 
-    /// Only a run without faults shows whether a service is meant to end. Until that is known, it counts as such.
+    /// Fails if a service exited after a fault and stayed down. Only a run without faults shows whether it is meant to
+    /// exit, and until then it gets the benefit of the doubt.
     pub(crate) fn check_ended_services(&mut self, run: &ServerSituation<'_, R>) -> Result<(), Violation> {
         let declaration = run.declaration;
         if !declaration.has_services() || declaration.unchecked.excuses(rule::SERVICES_RUN) {
@@ -59,7 +62,8 @@ impl<R: Replica> ServerJudge<'_, R> {
         }
         for host in run.hosts.iter().filter(|host| !declaration.roles.deployment_of(host.id).is_job) {
             let Some(end) = run.machine(host).process.ended_after_fault else { continue };
-            // No `first_` releases such a process in the run without faults.
+            // The run without faults can't judge a test that a `first_` released, or a process that lived for very
+            // long.
             if run.machine(host).process.is_released_test
                 || ONE_SHOT_TIME.0 / 2 < (end - run.machine(host).process.started_at).0
             {
@@ -82,9 +86,11 @@ impl<R: Replica> ServerJudge<'_, R> {
         Ok(())
     }
 
-    /// The command `ready` has not succeeded on these hosts within the time `limit`. The first one is blamed.
+    /// The violation for `hosts` on which the `ready` command did not succeed within the time `limit`. It blames the
+    /// first one.
     pub(crate) fn unhealthy(run: &ServerSituation<'_, R>, hosts: &[&Host<R>], limit: Span) -> Violation {
-        let (host, name) = (hosts[0], |host: &&Host<R>| run.name_of(host.id.into()));
+        let host = hosts[0];
+        let name = |host: &&Host<R>| run.name_of(host.id.into());
         let names = listed(hosts.iter().map(name));
         let place = if hosts.len() == 1 { "It".into() } else { format!("On {} it", name(&host)) };
         let failure =
@@ -99,7 +105,8 @@ impl<R: Replica> ServerJudge<'_, R> {
         violation.with_dual_templates(templates_of_exit(output))
     }
 
-    /// Empty unless the system is a system file.
+    /// The liveness rules for applications, each with whether this run exercised it. The list is empty unless the
+    /// system is a system file.
     pub(super) fn rules_of_application(
         &self,
         run: &ServerSituation<'_, R>,

@@ -1,6 +1,8 @@
-//! A Linux program that its supervisor must start again and again, but too seldom for a row of the [`Supervisor`].
+//! Detects a Linux program that its supervisor must restart again and again, but too seldom for the [`Supervisor`] to
+//! see a loop.
 //!
-//! After a failure that nothing explains, the run goes on for twice as long as the process had lived.
+//! After a failure that nothing explains, the run continues for twice as long as the process had lived, to see whether
+//! it fails again.
 
 use super::exits::{exit_loop, is_loop_excused};
 use super::{ServerJudge, ServerSituation};
@@ -23,7 +25,7 @@ pub(super) struct Failures {
 }
 
 impl<R: Replica> ServerJudge<'_, R> {
-    /// The process of this host has ended with an error, and its supervisor starts it again.
+    /// Notes that the process of this host has ended with an error, and that its supervisor restarts it.
     pub(super) fn note_failure(&mut self, run: &ServerSituation<'_, R>, host: &Host<R>, exit: &Violation) {
         let process = &run.machine(host).process;
         let end_of_faults = Time::ZERO + run.scenario.duration;
@@ -32,13 +34,13 @@ impl<R: Replica> ServerJudge<'_, R> {
             let failures = self.checks.failures.get_or_default(host.id);
             failures.last_at = run.now;
             failures.longest_life = failures.longest_life.max(run.now - process.started_at);
-            failures
-                .late
-                .extend((end_of_faults + run.scenario.time_to_recover() < run.now).then(|| exit.clone()));
+            if end_of_faults + run.scenario.time_to_recover() < run.now {
+                failures.late.push(exit.clone());
+            }
         }
     }
 
-    /// Returns whether a node may still fail again.
+    /// Fails if a node is in a slow loop. Otherwise returns whether a node may still fail again.
     pub(crate) fn check_slow_loops(&self, run: &ServerSituation<'_, R>) -> Result<bool, Violation> {
         let mut may_fail_again = false;
         for failures in self.checks.failures.values().filter(|_| !is_loop_excused(run)) {

@@ -1,4 +1,5 @@
-//! A service that needs minutes to start without faults needs them after a fault too, so they are added to the time to recover.
+//! Extends the time to recover by the time that restarted services need to start. A service that takes minutes without
+//! faults takes them after a fault too.
 
 use super::ServerSituation;
 use seaworthy_engine::base::fault::FaultKind;
@@ -7,7 +8,7 @@ use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::Host;
 use seaworthy_engine::interface::replica::Replica;
 
-/// A shorter start fits into any time to recover.
+/// A shorter start than this fits into any time to recover.
 const SLOW_START: Span = Span::seconds(5);
 
 impl<R: Replica> ServerSituation<'_, R> {
@@ -16,17 +17,19 @@ impl<R: Replica> ServerSituation<'_, R> {
         self.scenario.time_to_recover() + self.time_of_restarts()
     }
 
-    /// The replicas of a service start side by side, but one service may have to wait for another.
+    /// The time that all restarts may take. A service's replicas start in parallel, but one service may have to wait
+    /// for another.
     pub(crate) fn time_of_restarts(&self) -> Span {
-        let mut of_services = SortedMap::<&str, Span>::new();
+        let mut per_service = SortedMap::<&str, Span>::new();
         for (host, length) in self.slow_restarts() {
-            let longest = of_services.get_or_default(self.declaration.roles.of(host.id).name);
+            let longest = per_service.get_or_default(self.declaration.roles.of(host.id).name);
             *longest = length.max(*longest);
         }
-        Span(of_services.values().map(|length| length.0).sum()) + self.time_of_stops()
+        Span(per_service.values().map(|length| length.0).sum()) + self.time_of_stops()
     }
 
-    /// A node that was asked to stop may use all of its declared grace period before it starts again.
+    /// The time that stops may take. A node that was asked to stop may use all of its grace period before it starts
+    /// again.
     fn time_of_stops(&self) -> Span {
         let periods = self.hosts.iter().filter_map(|host| self.declaration.stop_grace_period(host.id));
         periods

@@ -4,12 +4,12 @@ use seaworthy_engine::base::suite_control::{SuiteControls, SuiteCourse};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::{Cutoff, RunReport, Verdict};
 
-/// A random run has so many times `election_timeout_max` to recover.
+/// A random run gets this many times `election_timeout_max` to recover.
 const TIMEOUTS_TO_RECOVER: u64 = 20;
 
-/// `failed` is the report of the run in which the suite blamed the application.
+/// Withdraws or annotates the `failed` report of a run in which the suite blamed the application.
 pub fn judge_with_controls(mut failed: RunReport, controls: &SuiteControls) -> RunReport {
-    // A scenario that expects the violation was written or kept for it.
+    // A scenario that expects the violation was written for it, so its verdict is left alone.
     if let Some(reason) = &controls.without_faults.failure_without_faults
         && failed.verdict == Verdict::Violation
     {
@@ -35,19 +35,15 @@ pub fn judge_with_controls(mut failed: RunReport, controls: &SuiteControls) -> R
     with_sentence(failed, &sentence)
 }
 
-/// `failed` is the report of a run that has missed its time to recover.
+/// Annotates the `failed` report of a run that missed its time to recover, if the system recovered with a longer wait.
 pub fn judge_with_longer_wait(mut failed: RunReport, longer_wait: &SuiteCourse) -> RunReport {
-    let sentence = match (longer_wait.recovery, longer_wait.last_failure) {
-        (Some(recovery), _) => {
-            failed.violation.iter_mut().for_each(|found| found.evidence.recovers_late = true);
-            format!(
-                "The system is only slow: in a run with a longer wait, it recovers and catches up within {}s of the last fault. {}",
-                seconds(recovery) + 1,
-                how_to_allow(recovery)
-            )
-        }
-        (None, _) => return failed,
-    };
+    let Some(recovery) = longer_wait.recovery else { return failed };
+    failed.violation.iter_mut().for_each(|found| found.evidence.recovers_late = true);
+    let sentence = format!(
+        "The system is only slow: in a run with a longer wait, it recovers and catches up within {}s of the last fault. {}",
+        seconds(recovery) + 1,
+        how_to_allow(recovery)
+    );
     with_sentence(failed, &sentence)
 }
 
@@ -73,7 +69,8 @@ fn late_recovery(last_failure: Span, recovery: Span) -> String {
 }
 
 fn how_to_allow(recovery: Span) -> String {
-    // The cause may have begun long before the faults ended in this run, and just before that in another.
+    // The suggestion has a margin, because the cause may have begun long before the faults ended in this run, and only
+    // just before in another.
     let allowed = (seconds(recovery) * 5 / 4).next_multiple_of(TIMEOUTS_TO_RECOVER);
     format!(
         "To allow that, set `election_timeout_max = \"{}s\"` in the `timeouts` of the system file, or `liveness.within` to \
@@ -82,7 +79,7 @@ fn how_to_allow(recovery: Span) -> String {
     )
 }
 
-/// The roundest number near a time that lies between these two. Leases and timeouts tend to be round.
+/// The roundest number of seconds that lies roughly between these two. Leases and timeouts tend to be round.
 fn about(earliest: u64, latest: u64) -> u64 {
     let mut rounded = [600, 300, 60, 30, 10].into_iter().map(|step| earliest.next_multiple_of(step));
     rounded.find(|time| *time <= latest + latest / 10).unwrap_or(latest)

@@ -1,4 +1,5 @@
-//! The verdicts of test commands: one that fails is an assertion of its own name, and one that hangs is a standstill.
+//! Judges test commands. One that fails counts as a failed assertion with the command's name, and one that hangs
+//! violates liveness.
 
 use super::{ServerJudge, ServerSituation};
 use seaworthy_core::types::NodeId;
@@ -23,17 +24,17 @@ const QUOTED_CHARACTERS_MAX: usize = 400;
 const KEPT_LINES_MAX: usize = 16;
 const LINE_CHARACTERS_MAX: usize = 200;
 
-/// Of the name of one test of a suite.
+/// The most characters that are shown of the name of one test in a suite.
 const NAME_CHARACTERS_MAX: usize = 200;
 /// The room for the names of all failed tests. The evidence lists those that do not fit.
 const NAMES_CHARACTERS_MAX: usize = 10_000;
 
-/// What the test commands of a run have given its rules to judge.
+/// Which rules about test commands a run has exercised.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct TestChecks {
-    /// `None` if no node has a driver or an `anytime_`.
+    /// Whether a driver ran again after the faults, or `None` if no node has a driver or an `anytime_`.
     pub(crate) has_repeated_driver: Option<bool>,
-    /// `None` if no node has a command that runs alone.
+    /// Whether a command that runs alone was run, or `None` if no node has one.
     pub(crate) has_run_check: Option<bool>,
 }
 
@@ -47,10 +48,12 @@ pub(crate) enum TestFailure {
     Short(Shortfall),
 }
 
+/// How a suite did less than before the faults.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Shortfall {
-    /// So many further tests are skipped, or have no result at all.
+    /// This many additional tests are skipped.
     Skipped(u64),
+    /// This many additional tests have no result at all.
     Absent(u64),
     /// The runner shows nothing wrong, but this kind of request is missing.
     Request(String),
@@ -116,7 +119,7 @@ impl FailedAttempts {
 }
 
 impl<R: Replica> ServerJudge<'_, R> {
-    /// A test command has ended by itself. `crash` is the sentence of one of its processes that has crashed.
+    /// Judges a test command that has ended by itself. `crash` describes one of its processes that crashed, if any.
     pub(crate) fn on_test_end(
         &mut self,
         run: &ServerSituation<'_, R>,
@@ -136,7 +139,7 @@ impl<R: Replica> ServerJudge<'_, R> {
         })
     }
 
-    /// A process of a command has crashed, but the command has not failed the run.
+    /// Reports a suspect for a command in which a process crashed, although the command did not fail the run.
     pub(crate) fn on_crash_in_test(
         &mut self,
         run: &ServerSituation<'_, R>,
@@ -152,7 +155,7 @@ impl<R: Replica> ServerJudge<'_, R> {
         self.common.suspect(run, violation.with_templates(vec![command.to_owned(), template(crash)]))
     }
 
-    /// The suite still fails when the time to recover is over, or nothing excuses its earlier failures.
+    /// Reports a suite that still fails when the time to recover is over, or whose earlier failures nothing excuses.
     pub(crate) fn on_failed_suite(
         &mut self,
         run: &ServerSituation<'_, R>,
@@ -178,7 +181,8 @@ impl<R: Replica> ServerJudge<'_, R> {
         })
     }
 
-    /// Why a run is undecided whose suite has failed without a fault. `end` is its failure, or else its time limit.
+    /// Explains why a run is undecided when its suite failed without a fault. `end` is the failure, or else the time
+    /// limit that the suite exceeded.
     pub(crate) fn failed_trial(is_first: bool, end: Result<&TestFailure, Span>, output: &str) -> String {
         let what = match is_first {
             true => "the suite fails without any fault, so it cannot judge the application",
@@ -201,7 +205,7 @@ impl<R: Replica> ServerJudge<'_, R> {
         )
     }
 
-    /// A command that has met no fault was killed at its time limit.
+    /// The violation for a command that was killed at its time limit, although no fault affected it.
     pub(crate) fn overdue_test(
         run: &ServerSituation<'_, R>,
         node: NodeId,
@@ -213,7 +217,8 @@ impl<R: Replica> ServerJudge<'_, R> {
             true => (rule::DRIVERS_END, ", although it began after the last fault"),
             false => (rule::CHECKS_END, ""),
         };
-        let (name, output_text) = (run.name_of(node.into()), quoted(output));
+        let name = run.name_of(node.into());
+        let output_text = quoted(output);
         let detail = format!(
             "the test command `{command}` did not finish within {limit} on {name}{circumstances}{output_text}"
         );
@@ -258,7 +263,8 @@ fn failures_of_suite(output: &str) -> String {
     format!("{gist}{}{lines}", list_of_tests(output))
 }
 
-/// Such as `test_runs fails: AssertionError: 409 != 200 (test_api.py:7)`. `None` if the output names no failed test.
+/// Summarizes the failed tests, as in `test_runs fails: AssertionError: 409 != 200 (test_api.py:7)`. Returns `None` if
+/// the output names none.
 fn failing_test(output: &str) -> Option<String> {
     let tests = failed_tests(output);
     let name = printable(tests.first()?, NAME_CHARACTERS_MAX);
@@ -285,7 +291,7 @@ fn list_of_tests(output: &str) -> String {
     text
 }
 
-/// The end of a sentence about a command that has printed this.
+/// The end of a sentence about a command, which quotes the gist of its `output`.
 pub(super) fn quoted(output: &str) -> String {
     let text = failed_assertion(output).unwrap_or_else(|| {
         let lines = last_lines(output, QUOTED_LINES_MAX);

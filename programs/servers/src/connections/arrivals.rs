@@ -1,4 +1,4 @@
-//! What a packet brings to its host, for a capture.
+//! Describes what a packet delivers to its host, for packet captures and for following exchanges.
 
 use super::packet::{Packet, Payload};
 use super::{Item, Streams};
@@ -6,10 +6,10 @@ use seaworthy_terms::HostId;
 
 /// One part of a packet that reaches its host in order.
 pub struct Arrival<'a> {
-    /// The host and the port.
+    /// The sender's host and port.
     pub from: (HostId, u16),
     pub to: (HostId, u16),
-    /// The number of the end of a stream that has sent it. That of its peer differs in the lowest bit. 0 for a datagram.
+    /// The number of the stream's sending end, or 0 for a datagram. The other end's number differs in the lowest bit.
     pub sender: usize,
     /// The part's position among everything that this end has sent. A part that a host refuses may arrive again.
     pub position: u64,
@@ -20,7 +20,7 @@ pub enum Content<'a> {
     Connect,
     Accept,
     Data(&'a [u8]),
-    /// The reader has made room.
+    /// The reader has made room in its receive window.
     Window,
     Close,
     Reset,
@@ -30,9 +30,11 @@ pub enum Content<'a> {
 }
 
 impl Streams {
-    /// Must come before [`Streams::arrive`].
+    /// The parts that this packet will deliver. Call it before [`Streams::arrive`].
     pub(crate) fn arrivals<'a>(&'a self, packet: &'a Packet) -> Vec<Arrival<'a>> {
-        let (from, to, sender) = (packet.from, packet.to, packet.sender().map_or(0, |id| id.0));
+        let from = packet.from;
+        let to = packet.to;
+        let sender = packet.sender().map_or(0, |id| id.0);
         let arrival = |(position, content)| Arrival { from, to, sender, position, content };
         let content = match &packet.payload {
             Payload::Items { first, .. } if self.ends[sender].delivered < *first => return Vec::new(),

@@ -1,29 +1,39 @@
-//! The order in which a process reads what has arrived during its pause.
+//! Decides the order in which a process reads the data that arrived while it was paused.
 //!
-//! Linux keeps the order within a stream, but none between streams: a program finds all its sockets readable, and gets to them one
-//! after the other. So it may handle a new request before old messages, and those before the news that makes both stale.
+//! Linux keeps the order within a stream, but not between streams: a program finds all its sockets readable, and gets
+//! to them one after another. So it may handle a new request before old messages, and those before the news that makes
+//! both stale.
 
 use seaworthy_wire::host::HostEvent;
 
-/// Takes the first events of one stream, with all that belong to none. If each draw is 0, that is all of the oldest stream.
+/// One time in this many, a random stream is read next although a client's request is waiting.
+const RANDOM_STREAM_ODDS: u64 = 3;
+
+/// Takes the first events of one stream from the `inbox`, together with all events that belong to no stream. If every
+/// draw is 0, that is the whole of the oldest stream.
 pub(crate) fn take_part(
     inbox: &mut Vec<HostEvent>,
     is_of_client: &dyn Fn(u64) -> bool,
     draw: &mut dyn FnMut(u64) -> u64,
 ) -> Vec<HostEvent> {
     let streams = streams_of(inbox);
-    // The newest request before all news is the hardest order for a node.
+    // Reading the newest request before any other news is the hardest order for a node.
     let request = inbox.iter().rev().filter_map(stream_of).find(|stream| is_of_client(*stream));
     let chosen = request
-        .filter(|_| draw(3) != 0)
+        .filter(|_| draw(RANDOM_STREAM_ODDS) != 0)
         .or_else(|| streams.get(draw(streams.len().max(1) as u64) as usize).copied());
     let mut count = inbox.iter().filter(|event| stream_of(event) == chosen).count() as u64;
+    // Half of the time, the stream may be read only in part.
     if draw(2) == 1 {
         count -= draw(count.max(1));
     }
     let is_taken = |event: &mut HostEvent| match stream_of(event) {
         None => true,
-        stream => stream == chosen && count.checked_sub(1).map(|left| count = left).is_some(),
+        stream if stream == chosen && 0 < count => {
+            count -= 1;
+            true
+        }
+        Some(_) => false,
     };
     inbox.extract_if(.., is_taken).collect()
 }
@@ -33,7 +43,7 @@ pub(crate) fn take_without_stream(inbox: &mut Vec<HostEvent>) -> Vec<HostEvent> 
     inbox.extract_if(.., |event| stream_of(event).is_none()).collect()
 }
 
-/// In the order of their first events.
+/// The streams that have events in the `inbox`, in the order of their first events.
 pub(crate) fn streams_of(inbox: &[HostEvent]) -> Vec<u64> {
     let mut streams = Vec::new();
     for stream in inbox.iter().filter_map(stream_of) {
@@ -44,7 +54,7 @@ pub(crate) fn streams_of(inbox: &[HostEvent]) -> Vec<u64> {
     streams
 }
 
-/// `None` also for a new connection, because those wait in one queue.
+/// The stream that an event belongs to. A new connection belongs to none, because those all wait in one queue.
 fn stream_of(event: &HostEvent) -> Option<u64> {
     match *event {
         HostEvent::Connected { stream }

@@ -31,13 +31,13 @@ impl Streams {
         self.limits.insert(host, limit);
     }
 
-    /// Sends all that waits.
+    /// Lifts all limits, and sends all data that is waiting.
     pub(crate) fn end_limits(&mut self, now: Time) {
         self.limits.clear();
         (0..self.ends.len()).for_each(|place| self.send_waiting(now, EndId(place)));
     }
 
-    /// The lower one of the two nodes of a connection.
+    /// The lower of the limits of a connection's two nodes. Connections with clients have no limit.
     fn limit_of(&self, now: Time, id: EndId) -> Option<Limit> {
         let hosts = [id, id.peer()].map(|id| self.ends[id.0].host);
         let limits = hosts.iter().filter_map(|host| self.limits.get(host)).filter(|limit| now < limit.until);
@@ -45,9 +45,10 @@ impl Streams {
         lowest.filter(|_| hosts.iter().all(|host| host.node().is_some()))
     }
 
-    /// Sends data or its end, as soon as the limit allows.
+    /// Sends data, or the end of the stream, as soon as the limit allows.
     pub(super) fn send_in_turn(&mut self, now: Time, id: EndId, item: Item) {
-        let (limit, waiting) = (self.limit_of(now, id), &mut self.ends[id.0].waiting);
+        let limit = self.limit_of(now, id);
+        let waiting = &mut self.ends[id.0].waiting;
         let is_first = waiting.is_empty();
         match (limit, item) {
             (None, item) if is_first => return self.send(id, item),
@@ -68,16 +69,17 @@ impl Streams {
         self.outputs.push_back(Output::Wake(limit.until.min(now + limit.time_for(bytes)), Alarm::Turn(id)));
     }
 
-    /// The time of the first item that waits has come.
+    /// Sends the first waiting item, whose turn has come, or all of them if the limit has ended.
     pub(super) fn send_waiting(&mut self, now: Time, id: EndId) {
-        let (limit, end) = (self.limit_of(now, id), &mut self.ends[id.0]);
+        let limit = self.limit_of(now, id);
+        let end = &mut self.ends[id.0];
         if end.state == State::Gone {
             return end.waiting.clear();
         }
         let Some(limit) = limit else {
             return std::mem::take(&mut end.waiting).into_iter().for_each(|item| self.send(id, item));
         };
-        // Otherwise the repetition of a lost packet would bring all that has come due since.
+        // Nothing is sent during a stall, or the retransmission of a lost packet would deliver all of it at once.
         if let Some(item) = end.waiting.pop_front_if(|_| end.stall.is_none()) {
             self.send(id, item);
         }

@@ -1,11 +1,12 @@
-//! Data that a fault keeps from its receiver.
+//! Implements the faults that hold data back from its receiver, and tells whether any data is still delayed.
 
 use super::packet::{EndId, Packet};
 use super::{Alarm, Output, Stall, State, Streams};
 use seaworthy_engine::base::time::{Span, Time};
 
 impl Streams {
-    /// The sender of a packet repeats it only at the time `until`, with all that it sends meanwhile.
+    /// Holds a packet back. Its sender retransmits it only at the time `until`, together with all that it sends
+    /// meanwhile.
     pub(crate) fn hold_back(&mut self, now: Time, packet: &Packet, until: Time) {
         let Some(sender) = packet.sender() else { return };
         self.ends[sender.0].stall = Some(Stall { since: now, retries: 0, is_waiting: true });
@@ -13,7 +14,7 @@ impl Streams {
         self.held.push(sender);
     }
 
-    /// The sender of a packet loses its connection instead, and its peer is not told.
+    /// Makes the sender of a packet lose its connection, without telling the peer.
     ///
     /// Keep-alive would reveal that, but by default only after two hours, which no run lasts. So a peer that has enabled it sends its
     /// next probe after the time `probe_after` at the latest.
@@ -23,7 +24,7 @@ impl Streams {
         self.hasten_keep_alive(now, sender.peer(), probe_after);
     }
 
-    /// Lets all that is held back be repeated at once.
+    /// Retransmits everything that is held back, at once.
     pub(crate) fn release_held(&mut self, now: Time) {
         self.outputs.extend(self.held.drain(..).map(|sender| Output::Wake(now, Alarm::Retry(sender))));
     }

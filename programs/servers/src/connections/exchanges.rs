@@ -1,4 +1,4 @@
-//! Divides what arrives on the connections between nodes into exchanges.
+//! Divides the traffic on the connections between nodes into exchanges, each of which is a request with its reply.
 
 use super::Streams;
 use super::arrivals::{Arrival, Content};
@@ -12,9 +12,10 @@ const FINISHED_MAX: usize = 50_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct Exchanges {
-    /// The last one of each connection, with the time of the last data of its request.
+    /// The latest exchange of each connection, with the time at which the last data of its request arrived.
     current: BTreeMap<usize, (Exchange, Time)>,
     finished: VecDeque<Exchange>,
+    /// The interrupted exchanges that no longer fit into `finished`.
     old_interrupted: Vec<Exchange>,
     count: u64,
     /// Whether finished exchanges keep their whole text, which only a survey needs.
@@ -29,7 +30,8 @@ pub(crate) enum Part {
 }
 
 impl Exchanges {
-    /// Takes the parts of one packet of `bytes`. Returns its connection, if a fault can aim at the packet.
+    /// Adds the parts of one packet, which has `bytes` in all. If a fault can aim at the packet, returns its connection
+    /// and what it carries.
     pub(crate) fn follow(
         &mut self,
         now: Time,
@@ -37,12 +39,16 @@ impl Exchanges {
         bytes: usize,
     ) -> Option<(usize, Part)> {
         let Arrival { from, to, sender, .. } = arrivals.first()?;
-        let (from, to, connection) = (from.0.node()?, to.0.node()?, sender / 2);
+        let from = from.0.node()?;
+        let to = to.0.node()?;
+        let connection = sender / 2;
+        // The end that accepted a connection has an odd number.
+        let is_from_callee = sender % 2 == 1;
         let data =
             arrivals.iter().flat_map(|it| if let Content::Data(data) = it.content { data } else { &[] });
         let data = Vec::from_iter(data.copied().take(KEPT_BYTES));
         let is_end = |it: &Arrival<'_>| {
-            matches!(it.content, Content::Reset) || matches!(it.content, Content::Close) && sender % 2 == 1
+            matches!(it.content, Content::Reset) || matches!(it.content, Content::Close) && is_from_callee
         };
         if let Some((exchange, _)) = self.current.get_mut(&connection).filter(|_| arrivals.iter().any(is_end))
         {
@@ -51,9 +57,9 @@ impl Exchanges {
         let append = |kept: &mut Vec<u8>| kept.extend(data.iter().take(KEPT_BYTES - kept.len()));
         match self.current.get_mut(&connection) {
             _ if data.is_empty() => None,
-            None if sender % 2 == 1 => None,
-            Some((exchange, _)) if sender % 2 == 1 => {
-                // A packet that was held back comes again.
+            None if is_from_callee => None,
+            Some((exchange, _)) if is_from_callee => {
+                // A packet that a fault held back arrives again, and must not be appended twice.
                 if exchange.interruption.is_none() {
                     append(&mut exchange.reply);
                 }
@@ -115,7 +121,7 @@ impl Exchanges {
         self.current.get(&connection).map(|(exchange, _)| exchange.number)
     }
 
-    /// In the order of their requests.
+    /// Takes all exchanges, in the order of their requests.
     pub(crate) fn take_all(&mut self) -> Vec<Exchange> {
         let Self { current, finished, old_interrupted: mut all, .. } = std::mem::take(self);
         all.extend(finished.into_iter().chain(current.into_values().map(|(exchange, _)| exchange)));

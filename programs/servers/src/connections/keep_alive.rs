@@ -1,4 +1,4 @@
-//! Keep-alive (RFC 1122 §4.2.3.6): an idle end probes its peer, and gives up if it gets no answer.
+//! TCP keep-alive (RFC 1122 §4.2.3.6): an idle end of a connection probes its peer, and gives up if it gets no answer.
 
 use super::packet::EndId;
 use super::{Alarm, Output, State, Streams};
@@ -10,7 +10,8 @@ use seaworthy_wire::host::StreamError;
 const INTERVAL: Span = Span::seconds(75);
 const PROBES: u32 = 9;
 
-/// Without `keep_alive_probes`, an end sends nine probes, each after the idle time.
+/// The keep-alive state of one end. Without the host fault `keep_alive_probes`, it simply sends nine probes, each after
+/// the idle time.
 #[derive(Debug)]
 pub(super) struct KeepAlive {
     /// The time before the first probe; 0 if keep-alive is off.
@@ -18,7 +19,7 @@ pub(super) struct KeepAlive {
     pub(super) interval: Span,
     pub(super) count: u32,
     pub(super) unanswered: u32,
-    /// The time of the alarm that counts.
+    /// The time of the current alarm. An alarm at any other time is outdated.
     due: Option<Time>,
 }
 
@@ -29,7 +30,7 @@ impl Default for KeepAlive {
 }
 
 impl Streams {
-    /// Sets the alarm for an end that is idle `since` then.
+    /// Sets the alarm for an end that has been idle `since` that time.
     pub(super) fn await_keep_alive(&mut self, id: EndId, since: Time) {
         self.await_probe(id, since + self.ends[id.0].keep_alive.idle);
     }
@@ -45,7 +46,8 @@ impl Streams {
     }
 
     fn await_probe(&mut self, id: EndId, at: Time) {
-        let (end, may_advance) = (&mut self.ends[id.0], self.faults.contains(&HostFault::KeepAliveProbes));
+        let end = &mut self.ends[id.0];
+        let may_advance = self.faults.contains(&HostFault::KeepAliveProbes);
         let is_needed = end.keep_alive.due.is_none_or(|due| may_advance && at < due);
         if is_needed && Span::ZERO < end.keep_alive.idle && end.state == State::Open {
             end.keep_alive.due = Some(at);
@@ -53,18 +55,18 @@ impl Streams {
         }
     }
 
-    /// A probe takes no time, and is never lost by chance: only many losses in a row would matter.
+    /// Handles an end's keep-alive alarm. A probe takes no time, and is never lost by chance, because only many losses
+    /// in a row would matter.
     pub(super) fn keep_alive(&mut self, now: Time, id: EndId, is_reachable: bool) {
         let is_forgotten = self.ends[id.peer().0].state == State::Gone;
         let end = &mut self.ends[id.0];
         let KeepAlive { idle, interval, count, unanswered, .. } = end.keep_alive;
-        if end.keep_alive.due.take_if(|due| *due <= now).is_none()
-            || end.state != State::Open
-            || idle == Span::ZERO
-        {
+        let is_due = end.keep_alive.due.take_if(|due| *due <= now).is_some();
+        if !is_due || end.state != State::Open || idle == Span::ZERO {
             return;
         }
-        let (heard_at, is_exact) = (end.heard_at, self.faults.contains(&HostFault::KeepAliveProbes));
+        let heard_at = end.heard_at;
+        let is_exact = self.faults.contains(&HostFault::KeepAliveProbes);
         let gives_up = match end.user_timeout {
             Span::ZERO if is_exact => count <= unanswered,
             Span::ZERO => heard_at + Span(idle.0 * u64::from(PROBES + 1)) <= now,

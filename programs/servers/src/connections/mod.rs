@@ -1,7 +1,8 @@
-//! Connections that behave like those of Linux's TCP.
+//! Simulates TCP connections that behave like Linux's.
 //!
-//! What an end sends stays in its queue until it has arrived. A packet names a range of that queue. The sender is told of a
-//! loss without an acknowledgement, waits as TCP would, and then sends all that is left in one packet.
+//! What an end sends stays in its queue until it has arrived, and a packet only names a range of that queue. There are
+//! no acknowledgements: the sender is told directly about a loss, waits as TCP would, and then retransmits all that is
+//! left in one packet.
 
 pub(crate) mod packet;
 pub(crate) mod arrivals;
@@ -25,7 +26,7 @@ use std::collections::{BTreeMap, VecDeque};
 #[cfg(test)]
 mod tests;
 
-/// Linux's timeouts before the first repetition, of data and of a request to connect. Each further one is twice as long.
+/// Linux's timeouts before the first retransmission of data, and of a request to connect. Each further one doubles.
 const FIRST_RETRY: Span = Span::millis(200);
 const FIRST_CONNECT_RETRY: Span = Span::seconds(1);
 const RETRY_MAX: Span = Span::seconds(120);
@@ -34,7 +35,7 @@ const RETRY_MAX: Span = Span::seconds(120);
 const RETRIES: u32 = 15;
 const CONNECT_RETRIES: u32 = 6;
 
-/// With `split_read`, the least time between two packets of data, in which a reader can wake.
+/// With `split_read`, the least time between two packets of data, so that a reader can wake in between.
 const PACKET_GAP: Span = Span::micros(10);
 
 /// All connections of a run.
@@ -43,7 +44,7 @@ pub(crate) struct Streams {
     /// The host faults that the scenario enables.
     faults: Vec<HostFault>,
     ends: Vec<End>,
-    /// The ends that programs have open, by their numbers there.
+    /// The ends that programs have open, by their host and their stream number on that host.
     open: BTreeMap<(HostId, u64), EndId>,
     listeners: SortedSet<(HostId, u16)>,
     limits: BTreeMap<HostId, bandwidth::Limit>,
@@ -67,7 +68,7 @@ pub(crate) enum Output {
 pub enum Alarm {
     Retry(EndId),
     KeepAlive(EndId),
-    /// The limit of the bandwidth allows the next packet.
+    /// The bandwidth limit allows the next packet.
     Turn(EndId),
 }
 
@@ -80,16 +81,16 @@ struct End {
     /// What this end has sent but its peer hasn't received. `delivered` counts the items before these.
     queue: VecDeque<Item>,
     delivered: u64,
-    /// What follows the queue, and waits for bandwidth.
+    /// The items that follow the queue, and are waiting for bandwidth.
     waiting: VecDeque<Item>,
     has_shut_down: bool,
-    /// `None` while packets get through.
+    /// The state of retransmission, or `None` while packets get through.
     stall: Option<Stall>,
-    /// No later packet of it arrives before this time.
+    /// No later packet from this end arrives before this time.
     last_arrival: Time,
     heard_at: Time,
     keep_alive: KeepAlive,
-    /// 0 for none.
+    /// The socket's `TCP_USER_TIMEOUT`, or 0 for none.
     user_timeout: Span,
     /// If this end was the first to close, it keeps its port until this time.
     lingers_until: Time,
@@ -103,7 +104,7 @@ enum State {
     Open,
     /// The program has closed it. The host still sends what is left.
     Closed,
-    /// The host does not know it any more.
+    /// The host has forgotten the connection.
     Gone,
 }
 
@@ -130,7 +131,7 @@ impl Item {
 struct Stall {
     since: Time,
     retries: u32,
-    /// Whether the time of the next repetition is set.
+    /// Whether the next retransmission is scheduled.
     is_waiting: bool,
 }
 
@@ -169,18 +170,20 @@ impl Streams {
             Call::Shutdown { .. } => self.shut_down(now, id),
             Call::Close { .. } => self.close(now, id),
             Call::SetTimeouts { keep_alive, user_timeout, .. } => {
-                (end.keep_alive.idle, end.user_timeout) = (span(keep_alive), span(user_timeout));
+                end.keep_alive.idle = span(keep_alive);
+                end.user_timeout = span(user_timeout);
                 self.await_keep_alive(id, now);
             }
             Call::SetProbes { interval, count, .. } => {
-                (end.keep_alive.interval, end.keep_alive.count) = (span(interval.max(1)), count.max(1));
+                end.keep_alive.interval = span(interval.max(1));
+                end.keep_alive.count = count.max(1);
             }
             _ => self.reset(id),
         }
         Ok(())
     }
 
-    /// The first `count` bytes of a packet that its receiver has not got.
+    /// The first `count` bytes of a packet that have not been delivered yet.
     pub(crate) fn data_of(&self, packet: &Packet, count: usize) -> Vec<u8> {
         let mut data = Vec::new();
         let mut add = |part: &[u8]| data.extend_from_slice(&part[..part.len().min(count - data.len())]);
@@ -289,7 +292,7 @@ impl Streams {
         }
     }
 
-    /// The time at which a packet arrives, if the network would deliver it `at` that time. It overtakes no earlier one.
+    /// When a packet really arrives, if the network would deliver it `at` that time. It overtakes no earlier packet.
     pub(crate) fn in_order(&mut self, packet: &Packet, at: Time) -> Time {
         let Some(sender) = packet.sender() else { return at };
         let has_gap = 0 < packet.bytes && self.faults.contains(&HostFault::SplitRead);
@@ -298,7 +301,7 @@ impl Streams {
         *last
     }
 
-    /// A packet, or its acknowledgement, is lost. A reset is not repeated.
+    /// Handles the loss of a packet or of its acknowledgement. A reset is not retransmitted.
     pub(crate) fn lose(&mut self, now: Time, packet: &Packet) {
         if let Payload::Items { sender, .. } = packet.payload {
             self.stall(now, sender);
@@ -318,7 +321,7 @@ impl Streams {
         }
     }
 
-    /// A packet of a connection reaches a host that has power.
+    /// Delivers a packet of a connection to a host that has power.
     pub(crate) fn arrive(&mut self, now: Time, packet: &Packet) {
         match packet.payload {
             Payload::Items { sender, first, end } => self.deliver(now, sender, first, end),
@@ -329,7 +332,7 @@ impl Streams {
 
     fn deliver(&mut self, now: Time, sender: EndId, first: u64, end: u64) {
         let id = sender.peer();
-        // The repetition of an earlier packet will bring these items too.
+        // If an earlier packet is missing, its retransmission will bring these items too.
         if self.ends[sender.0].delivered < first {
             return;
         }
@@ -346,10 +349,8 @@ impl Streams {
         }
         let from = &mut self.ends[sender.0];
         from.hear(now);
-        if from.stall.take_if(|stall| !stall.is_waiting).is_some()
-            && !from.queue.is_empty()
-            && from.state != State::Gone
-        {
+        let has_recovered = from.stall.take_if(|stall| !stall.is_waiting).is_some();
+        if has_recovered && !from.queue.is_empty() && from.state != State::Gone {
             self.send_from(sender, self.ends[sender.0].delivered);
         }
     }
@@ -368,7 +369,8 @@ impl Streams {
     fn take(&mut self, now: Time, id: EndId, item: Item) {
         match item {
             Item::Connect => {
-                let (from, from_port) = (self.ends[id.peer().0].host, self.ends[id.peer().0].port);
+                let from = self.ends[id.peer().0].host;
+                let from_port = self.ends[id.peer().0].port;
                 let end = &mut self.ends[id.0];
                 let port = end.port;
                 end.state = State::Open;
@@ -396,13 +398,13 @@ impl Streams {
         self.open.get(&(host, stream)).map(|id| self.ends[id.peer().0].host)
     }
 
-    /// The host of the end that an alarm is for, and that of its peer.
+    /// The host of the end that an alarm is for, and the host of its peer.
     pub(crate) fn hosts_of(&self, alarm: Alarm) -> (HostId, HostId) {
         let (Alarm::Retry(id) | Alarm::KeepAlive(id) | Alarm::Turn(id)) = alarm;
         (self.ends[id.0].host, self.ends[id.peer().0].host)
     }
 
-    /// An alarm is due. `is_reachable` says whether the peer has power, and no link between the two is cut.
+    /// Handles an alarm. `is_reachable` says whether the peer has power and no link between the two is cut.
     pub(crate) fn wake(&mut self, now: Time, alarm: Alarm, is_reachable: bool) {
         match alarm {
             Alarm::Retry(id) => self.retry(now, id, is_reachable),
@@ -414,7 +416,8 @@ impl Streams {
     fn retry(&mut self, now: Time, id: EndId, is_reachable: bool) {
         let end = &mut self.ends[id.0];
         let Some(stall) = end.stall.as_mut().filter(|_| end.state != State::Gone) else { return };
-        (stall.retries, stall.is_waiting) = (stall.retries + 1, false);
+        stall.retries += 1;
+        stall.is_waiting = false;
         let is_over = match end.user_timeout {
             Span::ZERO if end.state == State::Connecting => CONNECT_RETRIES < stall.retries,
             Span::ZERO => RETRIES < stall.retries,
@@ -432,7 +435,8 @@ impl Streams {
         }
     }
 
-    /// The process of a host has ended, and the host closes its sockets. Linux `resets` those with unread data.
+    /// Closes the sockets of a process that has ended. `resets` decides for each whether it is reset instead, as Linux
+    /// does if it has unread data.
     pub(crate) fn end_process(&mut self, now: Time, host: HostId, mut resets: impl FnMut() -> bool) {
         self.listeners.retain(|(other, _)| *other != host);
         for id in self.open_at(host) {
@@ -444,7 +448,7 @@ impl Streams {
         }
     }
 
-    /// A host forgets its connections, and tells nobody. They stay half open.
+    /// Makes a host forget its connections without telling their peers, for which they stay half open.
     pub(crate) fn lose_power(&mut self, host: HostId) {
         self.listeners.retain(|(other, _)| *other != host);
         self.open.retain(|(other, _), _| *other != host);
@@ -478,9 +482,10 @@ impl End {
         }
     }
 
-    /// A packet or an acknowledgement of its peer has arrived.
+    /// Notes that a packet or an acknowledgement from the peer has arrived.
     fn hear(&mut self, now: Time) {
-        (self.heard_at, self.keep_alive.unanswered) = (now, 0);
+        self.heard_at = now;
+        self.keep_alive.unanswered = 0;
     }
 
     fn undelivered(&self) -> impl Iterator<Item = &Item> {

@@ -1,10 +1,10 @@
-//! What travels between two hosts.
+//! The packets that travel between two hosts.
 
 use crate::requests::wording::readable;
 use seaworthy_engine::interface::replica::MessageFacts;
 use seaworthy_terms::HostId;
 
-/// The bytes that a packet, an event or the end of a connection counts besides its data.
+/// The memory in bytes that a packet, an event or the end of a connection is assumed to take besides its data.
 pub(crate) const ITEM_BYTES: usize = 100;
 
 /// The data in one packet of TCP on Ethernet. Linux splits no smaller write.
@@ -16,19 +16,19 @@ pub(crate) const TEXT_MAX: usize = 70;
 /// A part of a stream, or a datagram. Rules, faults and traces treat it as a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Packet {
-    /// The host and the port.
+    /// The sender's host and port.
     pub(crate) from: (HostId, u16),
     pub(crate) to: (HostId, u16),
-    /// The kind of the message.
+    /// The kind of message, such as `Data`, by which rules and traces name the packet.
     pub(crate) kind: &'static str,
-    /// The bytes of the program in it.
+    /// How many bytes of the program's data the packet carries.
     pub(crate) bytes: usize,
     pub(crate) payload: Payload,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Payload {
-    /// A range of the queue of an end.
+    /// A range of the items in the sending end's queue.
     Items {
         sender: EndId,
         first: u64,
@@ -42,7 +42,7 @@ pub(crate) enum Payload {
     Refusal,
 }
 
-/// The position of one end of a connection. That which has connected has an even one, and its peer the next.
+/// The index of one end of a connection. The end that connected has an even index, and its peer has the next one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EndId(pub(super) usize);
 
@@ -53,7 +53,7 @@ impl EndId {
 }
 
 impl Packet {
-    /// `None` for a datagram and its refusal.
+    /// The end that sent the packet, or `None` for a datagram or its refusal.
     pub(super) fn sender(&self) -> Option<EndId> {
         match self.payload {
             Payload::Items { sender, .. } | Payload::Reset { sender } => Some(sender),
@@ -61,17 +61,17 @@ impl Packet {
         }
     }
 
-    /// The memory that it takes. The data of a stream stays with its sender.
+    /// The memory that the packet takes. A stream's data doesn't count, because it stays with its sender.
     pub(crate) fn held_bytes(&self) -> usize {
         ITEM_BYTES + if self.sender().is_none() { self.bytes } else { 0 }
     }
 
-    /// `None` unless it goes from a node to a node.
+    /// The packet as a message between nodes, or `None` if a client is involved.
     pub(crate) fn facts(&self) -> Option<MessageFacts> {
         Some(MessageFacts::named(self.from.0.node()?, self.to.0.node()?, self.kind))
     }
 
-    /// `:40001 to :2380, 52 bytes: SET a 7`, where `data` is its beginning.
+    /// Describes the packet, as in `:40001 to :2380, 52 bytes: SET a 7`. `data` is the beginning of its content.
     pub(crate) fn text(&self, data: &[u8]) -> String {
         let ports = format!(":{} to :{}", self.from.1, self.to.1);
         match (self.bytes, readable(data, TEXT_MAX)) {

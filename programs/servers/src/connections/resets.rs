@@ -23,7 +23,8 @@ impl Streams {
         ends.len()
     }
 
-    /// Carries out the action `reset_connection`. Returns the hosts and ports of both ends, first those of `host`.
+    /// Resets one connection between `host` and its `peers`: the `nth`, or else one with the most data under way.
+    /// Returns the host and port of both ends, starting with `host`'s.
     pub(crate) fn reset_one(
         &mut self,
         host: HostId,
@@ -32,7 +33,8 @@ impl Streams {
         draw: &mut dyn FnMut(u64) -> u64,
     ) -> Option<[(HostId, u16); 2]> {
         let is_candidate = |id: &EndId| {
-            let (end, peer) = (&self.ends[id.0], &self.ends[id.peer().0]);
+            let end = &self.ends[id.0];
+            let peer = &self.ends[id.peer().0];
             // A program may close its socket long before its transfer has arrived.
             let is_alive =
                 end.is_open() || end.state == State::Closed && peer.is_open() && 0 < self.bytes_on_way(*id);
@@ -58,7 +60,7 @@ impl Streams {
         }
     }
 
-    /// In both directions.
+    /// The undelivered bytes of a connection, in both directions.
     fn bytes_on_way(&self, id: EndId) -> usize {
         [id, id.peer()].iter().flat_map(|id| self.ends[id.0].undelivered()).map(Item::bytes).sum()
     }
@@ -68,7 +70,7 @@ impl Streams {
         self.reset(id);
     }
 
-    /// A reset reaches this end.
+    /// Handles a reset that reaches this end.
     pub(super) fn take_reset(&mut self, id: EndId) {
         let is_new = self.ends[id.0].state == State::Connecting;
         self.fail(id, if is_new { StreamError::Refused } else { StreamError::Reset });

@@ -1,4 +1,5 @@
-//! TIME_WAIT: the end that closes a connection first keeps its port, also after its process has ended.
+//! TCP's TIME_WAIT state: the end that closes a connection first keeps its port for a while, even after its process has
+//! ended.
 
 use super::packet::EndId;
 use super::{Output, State, Streams};
@@ -22,11 +23,9 @@ impl Streams {
     /// The ports that a new process finds taken. A reset and a power loss free them.
     pub(crate) fn lingering_ports(&self, now: Time, host: HostId) -> Vec<LingeringPort> {
         let mut ports = BTreeMap::new();
-        for end in self
-            .ends
-            .iter()
-            .filter(|end| end.host == host && end.state != State::Gone && now < end.lingers_until)
-        {
+        let is_lingering =
+            |end: &&super::End| end.host == host && end.state != State::Gone && now < end.lingers_until;
+        for end in self.ends.iter().filter(is_lingering) {
             let until = ports.entry(end.port).or_insert(now);
             *until = end.lingers_until.max(*until);
         }

@@ -1,7 +1,8 @@
-//! Finds the requests of additions in the packets of a server.
+//! Finds the requests that add to a counter in the packets of a server.
 //!
-//! An addition has no unique value to search for. So we take the part of the client's own request that spans the key and the amount, such
-//! as `v + 3 WHERE name = 'countera`, and search for that. It only shows up between nodes if the server passes on the request as it came.
+//! An addition has no unique value to search for. So this takes the part of the client's own request that spans the key
+//! and the amount, such as `v + 3 WHERE name = 'countera`, and searches for that. It shows up between nodes only if the
+//! server passes the request on unchanged.
 
 use seaworthy_engine::base::history::{ClientId, CommandText};
 use seaworthy_engine::base::workloads::Command;
@@ -22,7 +23,7 @@ const TEXT_MIN: usize = 6;
 pub(super) struct KnownAdditions {
     /// The addition that each client is working on.
     open: BTreeMap<HostId, Addition>,
-    /// By the first bytes of their texts.
+    /// The known texts of additions, indexed by their first bytes.
     texts: BTreeMap<[u8; TEXT_MIN], BTreeMap<Vec<u8>, Addition>>,
 }
 
@@ -59,7 +60,8 @@ impl KnownAdditions {
 
 /// The shortest part of a request that contains both the key and the amount.
 fn text_of<'a>((key, amount): &Addition, request: &'a [u8]) -> Option<&'a [u8]> {
-    let (keys, amounts) = (words(request, key), words(request, &amount.to_string()));
+    let keys = words(request, key);
+    let amounts = words(request, &amount.to_string());
     // In Redis's protocol, `$1` announces a length, and may stand right before the key.
     let amounts = amounts.iter().filter(|amount| !request[..amount.start].ends_with(b"$"));
     let spans = amounts

@@ -1,11 +1,11 @@
-//! Finds the values of clients among the bytes of a server.
+//! Searches a server's packets and files for the values that clients have written.
 
 use crate::data_flow::long_values::CommandValues;
 use seaworthy_engine::base::history::CommandText;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// The fewest digits of a value.
+/// The fewest digits that a value must have to be searched for.
 const DIGITS_MIN: usize = 6;
 
 /// The long values in the commands so far.
@@ -14,7 +14,8 @@ pub(crate) struct KnownValues {
     values: BTreeSet<u64>,
     /// The numbers of digits that occur among `values`.
     lengths: BTreeSet<usize>,
-    /// The keys that have enough digits to be taken for a value, by the first of these digits and then by their place.
+    /// The keys with enough digits to be mistaken for a value. They are indexed by the first such digits, and each
+    /// comes with the offset of those digits.
     keys: BTreeMap<[u8; DIGITS_MIN], BTreeSet<(usize, String)>>,
 }
 
@@ -37,7 +38,7 @@ impl KnownValues {
         self.values.is_empty()
     }
 
-    /// The end of the longest key whose first digits end at `end`.
+    /// If a key's first digits end at the offset `end` in `data`, returns where the longest such key ends.
     fn end_of_key(&self, data: &[u8], end: usize) -> Option<usize> {
         let ends = self.keys.get(data[..end].last_chunk()?)?.iter().filter_map(|(place, key)| {
             let start = end.checked_sub(place + DIGITS_MIN)?;
@@ -46,20 +47,25 @@ impl KnownValues {
         ends.max()
     }
 
-    /// The values in `data` with their places: as digits that are no part of a key, or as 32 bits in either byte order.
+    /// Finds the known values in `data`, with their byte ranges. A value may appear as digits that are not part of a
+    /// key, or as 32 bits in either byte order.
     pub(crate) fn find(&self, data: &[u8]) -> Vec<(Range<usize>, u64)> {
         let (Some(&min), Some(&max)) = (self.values.first(), self.values.last()) else { return Vec::new() };
         let is_known = |value: &u64| (min..=max).contains(value) && self.values.contains(value);
-        let (mut found, mut digits, mut end_of_key) = (Vec::new(), 0, 0);
+        let mut found = Vec::new();
+        let mut digits = 0;
+        let mut end_of_key = 0;
         for (end, byte) in (1..).zip(data) {
             if end <= end_of_key {
                 continue;
             }
-            // In a binary format, the byte beside a value may happen to be a digit.
+            // In a binary format, the byte beside a value may happen to be a digit, so up to two extra digits are
+            // allowed.
             digits = if byte.is_ascii_digit() { digits + 1 } else { 0 };
             if DIGITS_MIN <= digits {
                 if let Some(last) = self.end_of_key(data, end) {
-                    (digits, end_of_key) = (0, last);
+                    digits = 0;
+                    end_of_key = last;
                     continue;
                 }
                 for length in self.lengths.range(..=digits).filter(|length| digits <= **length + 2) {
@@ -89,7 +95,8 @@ mod tests {
         let mut known = KnownValues::default();
         let text = r#"{"type":"cas","key":"k2343821","from":7,"to":"2343821_4096"}"#.into();
         known.add_those_of(&CommandText { key: "k2343821".into(), text });
-        let (little, big) = (2_343_821_u32.to_le_bytes(), 2_343_821_u32.to_be_bytes());
+        let little = 2_343_821_u32.to_le_bytes();
+        let big = 2_343_821_u32.to_be_bytes();
         for (data, place) in [
             (&b"SET a 2343821\r\n"[..], Some(6..13)),
             (b"823438212", Some(1..8)),

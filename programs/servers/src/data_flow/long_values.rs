@@ -1,12 +1,13 @@
-//! The values of operations that can be followed through packets and files: numbers that are too long to be there by chance.
+//! Extracts the values that can be followed through packets and files from commands and answers. Those are numbers too
+//! long to appear by chance.
 
 use seaworthy_engine::base::history::CommandText;
 use seaworthy_engine::base::workloads::{Access, Answer, Command, without_size};
 
-/// What a command has of such numbers.
+/// The long numbers in one command.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct CommandValues {
-    /// The values that it stores.
+    /// The values that the command stores.
     pub stored: Vec<u64>,
     /// The command's keys, whose digits must not be mistaken for a value.
     pub keys: Vec<String>,
@@ -39,7 +40,7 @@ impl CommandValues {
     }
 }
 
-/// The values in the answer to a command. Positions and sums are none.
+/// The long values in the answer to a command. Positions and sums don't count.
 pub fn values_of_answer(command: &str, answer: &str) -> Vec<u64> {
     let known = serde_json::from_str(command).ok().zip(serde_json::from_str(answer).ok());
     let values = match known.and_then(|(command, answer)| Answer::read(&command, &answer).ok()) {
@@ -52,7 +53,7 @@ pub fn values_of_answer(command: &str, answer: &str) -> Vec<u64> {
     values.iter().filter_map(|value| long_value(value)).collect()
 }
 
-/// The number by which a value is followed. The size in a short form such as `7_131072` is none.
+/// The number by which a value is followed. The size in a short form such as `7_131072` doesn't count.
 pub fn long_value(value: &str) -> Option<u64> {
     long_numbers(without_size(value).map_or(value, |(number, _)| number)).next()
 }

@@ -19,10 +19,10 @@ use seaworthy_wire::host::Call;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// The bytes at the end of a write that stand for it.
+/// A write is represented by this many of its last bytes, so that it can be followed even without a known value.
 const END_BYTES: usize = 16;
 
-/// The most bytes of a copy.
+/// The most bytes that one copy of a value can take.
 const COPY_BYTES_MAX: u64 = 18;
 
 /// The values that clients have sent, and their copies by node and file.
@@ -37,8 +37,9 @@ pub(crate) struct FollowedData {
 #[derive(Debug, Default)]
 struct FollowedFile {
     path: String,
+    /// Whether the file still has a name in some directory.
     is_named: bool,
-    /// The copies that are readable or synced, with their bytes, by offset and number.
+    /// The copies that are readable or synced, each with its bytes, by offset and id.
     copies: BTreeMap<(u64, u64), (FileCopy, Vec<u8>)>,
 }
 
@@ -56,8 +57,9 @@ impl FollowedFile {
 /// What may have changed on a disk.
 #[derive(Clone)]
 pub(crate) enum Scope {
+    /// This range of bytes in one file.
     Bytes(u64, Range<u64>),
-    /// What is synced of this file; of all files for 0.
+    /// Which data of this file is synced. The number 0 stands for all files.
     Sync(u64),
     Names,
     All,
@@ -74,7 +76,8 @@ impl FollowedData {
         let end = end.map(|end| (end.saturating_sub(END_BYTES)..end, None));
         let values = self.known.find(data).into_iter().map(|(place, value)| (place, Some(value)));
         for (place, value) in values.chain(end) {
-            let (start, bytes) = (offset + place.start as u64, &data[place]);
+            let start = offset + place.start as u64;
+            let bytes = &data[place];
             let mut here = followed.copies.range((start, 0)..(start + 1, 0));
             if !here.any(|(_, (copy, old))| copy.value == value && old == bytes) {
                 self.count += 1;
@@ -100,18 +103,25 @@ impl FollowedData {
             if is_named {
                 changes.extend(file.move_to(printable_path(&disk.path(*number))));
             }
-            if std::mem::replace(&mut file.is_named, is_named) == is_named && matches!(scope, Scope::Names) {
+            let was_named = std::mem::replace(&mut file.is_named, is_named);
+            if was_named == is_named && matches!(scope, Scope::Names) {
                 continue;
             }
-            let (mut copies, mut gone) = (Vec::new(), Vec::new());
+            let mut copies = Vec::new();
+            let mut gone = Vec::new();
             for (place, (copy, bytes)) in file.copies.range_mut((offsets.start, 0)..(offsets.end, 0)) {
                 if matches!(scope, Scope::Sync(_)) && copy.is_readable == copy.is_synced {
                     continue;
                 }
                 let [is_cached, is_synced] = disk.has_bytes(*number, place.0, bytes);
                 let now = FileCopy { is_readable: is_cached && is_named, is_synced, ..*copy };
-                copies.extend((std::mem::replace(copy, now) != now).then_some(now));
-                gone.extend((!is_cached && !is_synced).then_some(*place));
+                if *copy != now {
+                    *copy = now;
+                    copies.push(now);
+                }
+                if !is_cached && !is_synced {
+                    gone.push(*place);
+                }
             }
             gone.iter().for_each(|place| _ = file.copies.remove(place));
             if !copies.is_empty() {
@@ -123,7 +133,7 @@ impl FollowedData {
 }
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// Learns the values of the last event of the history, and puts its line into words.
+    /// Learns the values in the history's latest event, and rewrites that event's trace line in words.
     pub(crate) fn follow_client_event(&mut self) {
         let (Some(followed), Some(history)) = (&mut self.world.nodes.followed, &self.world.observers.history)
         else {
@@ -157,7 +167,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let data = self.world.nodes.streams.data_of(packet, usize::MAX);
         let found = followed.known.find(&data);
         let values = Vec::from_iter(found.into_iter().map(|(_, value)| value));
-        let (from, to) = (packet.from.0, packet.to.0);
+        let from = packet.from.0;
+        let to = packet.to.0;
         let additions = if to.node().is_some() { followed.additions.find(from, &data) } else { Vec::new() };
         if !additions.is_empty() {
             self.world
@@ -190,9 +201,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Notes what has changed for the values on a disk.
     pub(crate) fn follow_disk(&mut self, node: usize, scope: &Scope) {
         let Some(followed) = &mut self.world.nodes.followed else { return };
-        for change in
-            followed.review(self.world.hosts[node].id, &self.world.nodes.machines[node].files, scope)
-        {
+        let changes =
+            followed.review(self.world.hosts[node].id, &self.world.nodes.machines[node].files, scope);
+        for change in changes {
             self.world.observers.note_detail(|| Detail::Data(change));
         }
     }

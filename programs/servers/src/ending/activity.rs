@@ -1,4 +1,4 @@
-//! Collects what the clients, the operator and the faults of a server have achieved in a run.
+//! Summarizes for the report what a server's clients, operator and faults really did in a run.
 
 use crate::ServerRun;
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
@@ -26,19 +26,17 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 && !planned.contains(kind)
                 && !self.world.counts.faults.contains_key(kind)
         };
-        let of_hosts = HostFault::ALL.iter().filter(|fault| !self.world.scenario.host_faults.contains(fault));
+        let absent_host_faults =
+            HostFault::ALL.iter().filter(|fault| !self.world.scenario.host_faults.contains(fault));
         let main = FAULT_KINDS.iter().filter_map(|kind| Some((*kind, kind.facts().main_from_nodes?)));
-        let faults = main.chain(of_hosts.map(|fault| (fault.kind(), 1)));
+        let faults = main.chain(absent_host_faults.map(|fault| (fault.kind(), 1)));
         let unplanned = faults.filter(is_unplanned).map(|(kind, _)| kind.name().to_owned());
-        let unready = self
-            .world
-            .hosts
-            .iter()
-            .zip(&servers.machines)
-            .filter(|(_, it)| it.milestone < Some(Milestone::Ready));
+        let machines = self.world.hosts.iter().zip(&servers.machines);
+        let unready = machines.filter(|(_, machine)| machine.milestone < Some(Milestone::Ready));
         let unready =
             unready.filter_map(|(host, machine)| Some((host.id.to_string(), machine.failure_of_check()?)));
         let names = self.world.declaration.names_of_services(self.world.hosts.len() as u64);
+        let server = self.world.declaration.server.as_ref();
         let mut activity = Activity {
             services: tree_of(self.world.hosts.iter().map(|host| host.id.to_string()).zip(names)),
             unready_nodes: tree_of(unready),
@@ -54,15 +52,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             late_answers: self.world.observers.judge.unjudged_late_answers(),
             exchanges: self.exchange_counts(),
             uptime: self.uptime(),
-            settings: self
-                .world
-                .declaration
-                .server
-                .as_ref()
-                .and_then(|server| TriedSettings::of_run(server, &self.world.scenario.settings)),
+            settings: server.and_then(|server| TriedSettings::of_run(server, &self.world.scenario.settings)),
             ..Activity::default()
         };
-        // With clients, the answers are checked while faults last.
+        // This matters only without clients, whose answers are checked while the faults last anyway.
         if let Some(is_in_time) = counts.has_asserted_in_time
             && !self.world.declaration.has_clients
             && !planned.is_empty()
@@ -82,7 +75,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Box::new(activity)
     }
 
-    /// Only the host of Linux programs reports timers.
+    /// How long the programs ran before the first fault, and their longest timer. Only the host of Linux programs
+    /// reports timers.
     fn uptime(&self) -> Uptime {
         let scenario = &self.world.scenario;
         let faults = scenario
@@ -100,6 +94,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
+    /// The services that run tests, each with whether it also listens for connections although other nodes have no
+    /// tests.
     fn test_hosts(&self) -> BTreeMap<String, bool> {
         let mut services = BTreeMap::<String, bool>::new();
         if !self.world.declaration.has_services() {
@@ -116,6 +112,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         services
     }
 
+    /// How often each kind of fault has hit each service.
     fn faults_of_services(&self) -> BTreeMap<String, BTreeMap<String, u64>> {
         let mut services = BTreeMap::<String, BTreeMap<String, u64>>::new();
         for host in self.world.hosts.iter().filter(|_| self.world.declaration.has_services()) {

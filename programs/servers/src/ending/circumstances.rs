@@ -1,5 +1,5 @@
-//! Adds to a server's violation what tells it apart from other bugs that break the same rule: the disk fault that came before it, and
-//! the errors that the nodes were still logging.
+//! Adds the context that distinguishes a server's violation from other bugs that break the same rule: the disk fault
+//! that came before it, and the errors that the nodes were still logging.
 
 use crate::ServerRun;
 use crate::logs::FinalPeriod;
@@ -15,6 +15,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         violation.evidence.has_exact_id.0 = true;
         let (judge, run) = self.judge();
         violation = judge.with_repeated_work(&run, violation);
+        // `former` is the violation as an earlier release saw it, so that ids from that release still match.
         let mut former = violation.clone().into_former();
         if is_wrong_answer(former.property, &former.evidence) {
             // That release also counted the faults between the wrong answer and the end of the run.
@@ -58,8 +59,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Adds what the nodes have logged in the second half of the time since the last fault. Before that, they may still complain about
-    /// the faults.
+    /// Adds what the nodes logged in the second half of the time since the last fault. Before that, they may still be
+    /// complaining about the faults.
     fn add_logs_of_standstill(&mut self, property: Property, evidence: &mut Evidence, masks: Masks) {
         if property != Property::Liveness {
             return;
@@ -88,14 +89,15 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             let role = self.world.declaration.roles.of(node).name;
             LastingError { role: (!role.is_empty()).then(|| role.to_owned()), ..error }
         }));
-        // It is a matter of chance which node of a role is affected.
+        // Only the role is kept, because it is a matter of chance which of its nodes is affected.
         errors.sort_by(|one, other| (&one.role, &one.pattern).cmp(&(&other.role, &other.pattern)));
         errors.dedup_by(|one, other| (&one.role, &one.pattern) == (&other.role, &other.pattern));
         violation.evidence.lasting_errors.0 = errors;
     }
 }
 
-/// A failed test command counts as one: it is the only property of a user that has templates.
+/// Whether a violation is about a wrong answer. A failed test command counts as one, and is recognized as the only
+/// custom property with templates.
 fn is_wrong_answer(property: Property, evidence: &Evidence) -> bool {
     let is_of_test_command = property.custom_name().is_some() && evidence.templates.0.is_some();
     property == Property::Linearizability || Kind::of(property).is_some() || is_of_test_command

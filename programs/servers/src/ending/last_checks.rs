@@ -1,5 +1,5 @@
-//! The end of a run of a system file: its services must run, their health checks must pass, its drivers must end again, its suite
-//! must pass, and the checks of its properties must give a result.
+//! Makes the last checks in a run of a system file. Its services must be running, their health checks must pass, its
+//! drivers must finish again, its suite must pass, and the checks of its properties must give a result.
 //!
 //! These checks begin when the run would otherwise end, so they change nothing that another check sees.
 
@@ -19,13 +19,13 @@ use seaworthy_wire::commands::services::READY_TIMEOUT;
 use seaworthy_wire::host::HostEvent;
 use seaworthy_wire::test_commands::TestOrder;
 
-/// The time between two looks at their progress.
+/// How often the progress of the checks is polled.
 const PERIOD: Span = Span::millis(100);
 
 #[derive(Debug, Default)]
 pub(crate) struct LastChecks {
     began_at: Option<Time>,
-    /// The nodes whose command `ready` must still succeed.
+    /// The nodes whose `ready` command has yet to succeed.
     unhealthy: NodeSet,
     made: ServiceChecks,
     pub(super) repairs: Option<RepairWait>,
@@ -43,8 +43,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.nodes.last_checks.began_at.is_some()
     }
 
+    /// Begins or continues the last checks.
+    ///
     /// # Errors
-    /// Also if they have passed, and the run ends.
+    /// Returns a `Stop` if a check fails, and also once all have passed and the run ends.
     pub(crate) fn advance_last_checks(&mut self) -> Result<(), Stop> {
         let began_at = match self.servers().last_checks.began_at {
             Some(time) => time,
@@ -79,7 +81,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let checked = run.hosts.iter().filter(|host| run.has_health_check(host)).map(|host| host.id);
         for node in Vec::from_iter(checked) {
             let checks = &mut self.servers().last_checks;
-            (checks.unhealthy, checks.made.has_checked_health) = (checks.unhealthy | only(node), true);
+            checks.unhealthy |= only(node);
+            checks.made.has_checked_health = true;
             // A node that is down runs the command after its next start.
             self.tell(node.into(), HostEvent::Test { order: TestOrder::CheckHealth });
         }
@@ -99,8 +102,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// The `check` of a property may end in an error while its node recovers. If it still does afterwards, nobody knows whether the
-    /// property holds.
+    /// Whether some property's `check` still ends in an error, which it may while its node recovers. If that lasts
+    /// beyond the time to recover, the run is undecided.
     fn awaits_clear_checks(&mut self, began_at: Time) -> Result<bool, Stop> {
         let error = self.world.nodes.counts.last_checks.iter().find(|((node, property), code)| {
             let host = &self.world.hosts[position(*node)];
@@ -126,7 +129,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             .hosts
             .iter()
             .filter_map(|it| self.world.declaration.roles.deployment_of(it.id).ready_timeout);
-        // The first check may have begun too early.
+        // The time allows for two health checks, because the first may have begun too early.
         let least = Span::micros(2 * timeouts.fold(READY_TIMEOUT, u64::max));
         let run = self.situation();
         run.scenario.time_to_recover().max(least) + run.time_of_restarts()

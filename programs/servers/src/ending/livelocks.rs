@@ -10,6 +10,7 @@ use seaworthy_engine::scenarios::model::Distribution;
 
 use seaworthy_engine::engine::trace::Record;
 
+/// How often the run checks for a livelock.
 const STEPS_BETWEEN_LOOKS: u64 = 1_000;
 
 /// The state of [`ServerRun::slow_down_livelock`].
@@ -20,9 +21,9 @@ pub(crate) struct LivelockBrake {
 }
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// Raises the latency of all links to a twentieth of the heartbeat interval, if a livelock would otherwise take hundreds of thousands
-    /// of steps. The checkers then see the same stuck cluster at a fraction of the cost. Only Linux programs get this, because other runs
-    /// keep their fingerprints.
+    /// Raises the latency of all links to a twentieth of the heartbeat interval, if a livelock would otherwise take
+    /// hundreds of thousands of steps. The checkers then see the same stuck cluster at a fraction of the cost. This
+    /// applies only to Linux programs, so that other runs keep their fingerprints.
     pub(crate) fn slow_down_livelock(&mut self) {
         let steps = self.world.observers.steps;
         let brake = &mut self.servers().livelock_brake;
@@ -42,7 +43,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Turns the early end of a server's run into a violation if the judge finds a livelock. Otherwise also returns what was repeated.
+    /// Turns the early end of a run into a violation if the judge finds a livelock. Otherwise it also returns a clause
+    /// about any work that was repeated.
     pub(crate) fn with_livelock(&mut self, stop: Stop) -> (Stop, Option<String>) {
         if self.world.is_interrupted {
             return (stop, None);
@@ -69,7 +71,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// A process that is ended for using too much memory or time looks like one that has broken the protocol. Only its caller knows better.
+    /// Prepares the verdict for the case that a process was ended for using too much memory or time. Here that looks
+    /// like a violation of the protocol, and only the caller can tell the two apart.
     pub(crate) fn after_overrun(&mut self, stop: &Stop) -> Option<Box<AfterOverrun>> {
         if !matches!(stop, Stop::Violation(it) if it.property == Property::ProcessProtocol) {
             return None;

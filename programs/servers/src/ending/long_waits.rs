@@ -8,11 +8,12 @@ use seaworthy_engine::interface::replica::Replica;
 /// A database is idle if nobody has sent it anything for this long.
 const IDLE_MIN: Span = Span::seconds(2);
 
-/// For every so many seconds that a database has been idle, its timers may fire one second late.
+/// A database's timers may fire late by its idle time divided by this.
 const IDLE_PER_DELAY: u64 = 10;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// When a node's timer may fire next. Only PostgreSQL and Redis are held back, because other services may count their ticks.
+    /// The earliest time at which a node's next timer may fire. Only PostgreSQL and Redis are held back, because other
+    /// services may count their ticks.
     pub(crate) fn earliest_timer(&self, node: usize) -> Time {
         let now = self.world.now;
         let servers = &self.world.nodes;

@@ -57,20 +57,21 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
-    /// A node that keeps exiting, or that never starts, explains a standstill better than the world's checks can.
+    /// Checks that the cluster has recovered. Exit loops and blocked starts come first, because they explain a
+    /// standstill better than the general checks do.
     fn check_recovery(&mut self) -> Result<(), Violation> {
         let open_task = self.open_task_of_operator();
         let (judge, run) = self.judge();
         let within = run.time_to_recover();
-        let of_processes = judge.check_exit_loops(&run).and_then(|()| run.check_first_starts());
-        of_processes.and_then(|()| self.world.check_recovery(open_task)).map_err(|violation| {
+        let process_checks = judge.check_exit_loops(&run).and_then(|()| run.check_first_starts());
+        process_checks.and_then(|()| self.world.check_recovery(open_task)).map_err(|violation| {
             let is_calm = self.world.scenario.enabled_faults().is_empty();
             let when = if is_calm { "the end of a run without faults" } else { "the last fault" };
             Violation { detail: format!("{within} after {when}: {}", violation.detail), ..violation }
         })
     }
 
-    /// A system file gets its last checks when nothing else keeps its run going.
+    /// Decides what happens when nothing else keeps the run going. A system file then gets its last checks.
     pub(crate) fn end_or_go_on(&mut self) -> Step {
         if self.makes_last_checks() {
             return self.advance_last_checks();
@@ -83,8 +84,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Begins the final reads once all else has ended, and then the final node check. Returns whether the run must wait for these, or
-    /// for the operator.
+    /// Begins the final reads once everything else has ended, and after them the final check of each node. Returns
+    /// whether the run must wait for these, or for the operator.
     fn waits_for_server(&mut self) -> Result<bool, Stop> {
         if self.world.nodes.members.are_changing()
             || self.node_awaiting_command().is_some()
@@ -94,11 +95,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         {
             return Ok(true);
         }
-        if let Some(standstill) = self
-            .world
-            .clients
-            .take_standstill(&|node| self.world.declaration.name_of(node, self.world.hosts.len()))
-        {
+        let name_of = |node| self.world.declaration.name_of(node, self.world.hosts.len());
+        if let Some(standstill) = self.world.clients.take_standstill(&name_of) {
             let standstill = self.with_notes_of_clients(standstill);
             let (judge, run) = self.judge();
             judge.common.on_standstill(&run, standstill)?;
@@ -107,15 +105,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             && self.world.clients.open() == 0
             && !self.world.clients.are_in_final_reads()
         {
-            // Enough for a server that lags, after subscribers and slow nodes have taken their time.
-            let end = self.world.now
-                + Span(
-                    3 * self
-                        .world
-                        .declaration
-                        .final_reads_time_limit(self.world.scenario.time_to_recover())
-                        .0,
-                );
+            // Three time limits are enough for a server that lags, after subscribers and slow nodes have taken their
+            // time.
+            let time_limit =
+                self.world.declaration.final_reads_time_limit(self.world.scenario.time_to_recover());
+            let end = self.world.now + Span(3 * time_limit.0);
             if self.world.clients.await_final_reads() {
                 let (judge, run) = self.judge();
                 judge.common.on_final_reads(&run);
@@ -153,7 +147,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             && self.world.observers.judge.operations.await_read()
     }
 
-    /// None does if the operator has had a command for it, unless it may refuse its damaged disk.
+    /// The nodes that may stay silent after a disk fault, because they could be waiting for an operator. If the
+    /// operator has a command for that, only a node that may refuse its damaged disk counts.
     fn nodes_that_may_await_operator(&self) -> NodeSet {
         let hosts = self.world.hosts.iter().filter(|host| {
             !self.world.declaration.operates_after_faults()
@@ -162,7 +157,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         hosts.filter(|host| host.has_had_disk_fault).map(|host| only(host.id)).sum()
     }
 
-    /// Adds to the standstill of a server which operation waits, and which updates the final reads would have looked for.
+    /// Extends a standstill's text with the operation that is waiting, and the updates that the final reads would have
+    /// looked for.
     fn with_notes_of_clients(&self, mut standstill: Violation) -> Violation {
         if standstill.rule == Some(rule::OPERATIONS_END) {
             let name_of = |node| self.world.declaration.name_of(node, self.world.hosts.len());

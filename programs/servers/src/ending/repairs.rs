@@ -1,4 +1,4 @@
-//! Gives an application time to repair the work that its faults have disturbed, and reports what it leaves as it is.
+//! Gives an application time to repair the work that faults disturbed, and reports whatever it leaves unrepaired.
 //!
 //! A relay, a reaper or an expiring lease makes a correct application look broken for a while, so a run with such work goes on.
 
@@ -11,7 +11,8 @@ use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::world::Step;
 use seaworthy_engine::interface::replica::Replica;
 
-/// An application that polls all the time is costly to wait for. Once the wait has taken these steps, it lasts only this long.
+/// An application that polls all the time is costly to wait for. Once the wait has taken `BUSY_STEPS`, it is limited to
+/// `BUSY_REPAIR_TIME`.
 const BUSY_STEPS: u64 = 20_000;
 const BUSY_REPAIR_TIME: Span = Span::seconds(130);
 
@@ -19,7 +20,7 @@ const BUSY_REPAIR_TIME: Span = Span::seconds(130);
 pub(super) struct RepairWait {
     began_at: Time,
     first_step: u64,
-    /// Each look compares the whole run, so they become rarer.
+    /// When to check the repairs next. Each check compares the whole run, so they become rarer.
     next_look: Time,
 }
 
@@ -60,7 +61,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         judge.excuse_of_services(&run).is_none()
     }
 
-    /// Call it at the end of a run.
+    /// Reports each piece of work that is still unrepaired as a suspect. Call it at the end of a run.
     pub(super) fn suspect_deviations(&mut self) -> Step {
         if !self.judges_work() {
             return Ok(());

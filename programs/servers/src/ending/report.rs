@@ -1,4 +1,4 @@
-//! Makes the last checks of a server's run, and adds what only a server has to the world's report and recording.
+//! Finishes a server's run, and adds the server's own parts to the general report and recording.
 
 use crate::ServerRun;
 use crate::checking::Moment;
@@ -103,7 +103,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         reached.doubts_skipped_starts = servers.machines.iter().any(|it| it.supervisor.skips.are_in_doubt());
         reached.unsupported = servers.unsupported.take();
         reached.dropped_lines = servers.dropped_lines.clone();
-        // One service that ends says nothing about the others.
+        // The run counts as a passed test only if all nodes have finished. One service that ends says nothing about the
+        // others.
         let has_passed = reached.ended_nodes.len() == self.world.hosts.len()
             && servers.machines.iter().any(|it| it.has_passed);
         if let Some(nothing_checked) = &mut reached.nothing_checked {
@@ -136,7 +137,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         judge.judge_logged_mistakes(&run, stop)
     }
 
-    /// Control runs can withdraw a failure of the suite. They must not do that if the run has shown more than that failure.
+    /// What the suite did in this run, for the control runs. They can withdraw a failure of the suite, so they are
+    /// cancelled if the run has shown more than that failure.
     fn suite_course_for(&mut self, found: Option<&FoundViolation>) -> Option<Box<SuiteCourse>> {
         let mut course = self.suite_course()?;
         let is_suspect = found.is_some_and(|found| found.property == Property::SUSPECT);

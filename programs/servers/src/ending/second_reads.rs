@@ -28,7 +28,7 @@ const PAUSE: Span = Span::seconds(5);
 /// Bounds the cost of the reads if the cluster is in a livelock.
 const STEPS_MAX: u64 = 100_000;
 
-/// Above the tokens of all requests in the run.
+/// The first token of these reads, which is above those of all requests in the run.
 const FIRST_TOKEN: u64 = 1 << 40;
 
 /// Whether the hosts are in a state to take more steps.

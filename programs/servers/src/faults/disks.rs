@@ -1,4 +1,4 @@
-//! The faults of a server's files.
+//! Applies the scenario's disk faults to a server's files.
 
 use crate::ServerRun;
 use crate::data_flow::Scope;
@@ -76,7 +76,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
-    /// Replaces the fault that waits for a file operation. A host counts its own reads, so it hears of a fault that waits for one.
+    /// Replaces the fault that waits for a file operation. A host counts its own reads, so it is told about a fault
+    /// that waits for one.
     pub(crate) fn set_countdown(&mut self, id: NodeId, countdown: Option<Countdown>) {
         let machine = &mut self.world.nodes.machines[position(id)];
         let replaced = machine.failing_read();
@@ -87,7 +88,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// A read has stopped short or failed. The time in which the process may give up begins anew with each.
+    /// Notes that a read has stopped short or failed. Each such read restarts the time within which the process may
+    /// give up.
     pub(crate) fn meet_failed_read(&mut self, node: usize, file: u64, offset: u64, is_short: bool) {
         let id = self.world.hosts[node].id;
         let machine = &mut self.world.nodes.machines[node];
@@ -103,7 +105,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         });
     }
 
-    /// The program hears at once that its disk is full, or has space again.
+    /// Tells the program at once that its disk is full, or has space again.
     pub(crate) fn on_change_of_space(&mut self, id: NodeId, is_full: bool) {
         self.world.note(Record::DiskSpaceChanged { node: id, full: is_full });
         let process = &mut self.world.nodes.machines[position(id)].process;
@@ -127,7 +129,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// After the speed of a disk has changed, no sync in progress takes longer than the next one may.
+    /// After a disk's speed has changed, shortens the syncs in progress so that none takes longer than a new one could.
     pub(crate) fn shorten_syncs(&mut self, node: usize) {
         let latest = self.world.now + self.world.hosts[node].disk.sync.longest();
         let process = &mut self.world.nodes.machines[node].process;

@@ -1,4 +1,5 @@
-//! The faults of a server's host: signals, resets, bandwidth and the wall clock.
+//! Applies the faults that hit a server's host: signals, connection resets, bandwidth limits and changes of the wall
+//! clock.
 
 use crate::ServerRun;
 use crate::connections::bandwidth::Limit;
@@ -17,7 +18,7 @@ use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::HostEvent;
 
-/// The nodes that an action of this module hits; `None` for any other action.
+/// The nodes that an action targets, or `None` if this module doesn't handle it.
 pub(super) fn targets_of(action: &Action) -> Option<&[Target]> {
     Some(match action {
         Action::Kill(targets) | Action::CutClient { from: targets, .. } => &targets[..],
@@ -42,18 +43,18 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     ) -> Result<(), Stop> {
         for node in self.world.resolve_targets(owner, targets) {
             if self.apply_to_host(owner, action, node)? {
-                self.world
-                    .counts
-                    .fault_at(&[node], action.fault_kind().expect("each of these actions is counted"));
+                let kind = action.fault_kind().expect("each of these actions is counted");
+                self.world.counts.fault_at(&[node], kind);
             }
         }
         Ok(())
     }
 
-    /// Returns whether the action has had an effect.
+    /// Applies an action to one node, and returns whether it had an effect.
     fn apply_to_host(&mut self, owner: Owner, action: &Action, id: NodeId) -> Result<bool, Stop> {
         let node = position(id);
-        // Each arm gives the event for the trace and the text for the fingerprint. To reword a `plain` line, separate the two.
+        // Each arm gives the event for the trace and the text that is hashed into the fingerprint. `plain` uses one
+        // text for both, so rewording such a line requires separating the two.
         let plain = |text: String| (HostFaultEvent::Other(text.clone()), text);
         let (event, hashed) = match action {
             Action::Kill(_) if self.world.is_up(id) => {
@@ -117,7 +118,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.follow_streams().map(|()| true)
     }
 
-    /// Returns their number. A kernel without a machine keeps those that it is opening, on which its saved runs depend.
+    /// Resets a node's connections, and returns their number. Only Linux programs also lose the connections that they
+    /// are still opening, because saved runs of other servers depend on keeping them.
     fn reset_connections(&mut self, id: NodeId) -> usize {
         let has_machine = self.world.declaration.has_machine();
         let streams = &mut self.servers().streams;
@@ -145,13 +147,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Tells the judge of a fault that ends by itself, at the latest with all others.
+    /// Tells the judge about a fault that ends by itself after `duration`, or earlier when all faults end.
     pub(crate) fn note_fault_for(&mut self, id: NodeId, fault: ActiveFault, duration: Span) {
         self.world.observers.touch(id);
-        self.world
-            .observers
-            .judge
-            .note_fault(fault, (self.world.now + duration).min(Time::ZERO + self.world.scenario.duration));
+        let end = (self.world.now + duration).min(Time::ZERO + self.world.scenario.duration);
+        self.world.observers.judge.note_fault(fault, end);
     }
 
     /// Ends the limits of the bandwidth, and the faults that wait for a start or an exchange.
@@ -174,7 +174,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.tell(id.into(), HostEvent::WallClock { offset });
     }
 
-    /// Ends the cuts of clients by `owner`, or all if that is the timeline. Returns their number.
+    /// Reconnects the clients that `owner` has cut off, or all of them if the owner is the timeline. Returns the number
+    /// of cuts that ended.
     pub(crate) fn heal_clients(&mut self, owner: Owner) -> u64 {
         self.servers().client_cuts.extract_if(.., |cut| owner == Owner::Timeline || cut.0 == owner).count()
             as u64

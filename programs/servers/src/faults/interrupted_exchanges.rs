@@ -1,4 +1,5 @@
-//! The action `interrupt_exchange`. It waits for a packet, and strikes as that is about to arrive.
+//! Implements the `interrupt_exchange` action. It waits for a matching packet, and strikes just as that is about to
+//! arrive.
 
 use crate::ServerRun;
 use crate::connections::exchanges::Part;
@@ -16,16 +17,16 @@ use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::exchange::Exchange;
 use seaworthy_engine::scenarios::model::{Action, ExchangeFault};
 
-/// An action that waits.
+/// An `interrupt_exchange` action that is waiting for its exchange.
 #[derive(Debug)]
 pub(crate) struct AwaitedExchange {
     action: Action,
-    /// The numbers of the exchanges that have counted.
+    /// The numbers of the exchanges that have matched so far.
     counted: Vec<u64>,
 }
 
 impl AwaitedExchange {
-    /// Returns the fault and its length, if this is the exchange that it waits for.
+    /// Counts the exchange if it matches. Returns the fault and its duration once the awaited one has come.
     fn count(&mut self, exchange: &Exchange, part: Part) -> Option<(ExchangeFault, Span)> {
         let Action::InterruptExchange {
             callers,
@@ -69,7 +70,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.phase == Phase::Faults && !self.world.holds_faults_back()
     }
 
-    /// A packet is about to arrive. Returns whether a fault has taken its place.
+    /// Follows a packet that is about to arrive. Returns whether a fault has taken its place.
     pub(crate) fn interrupts_exchange(&mut self, packet: &Packet) -> Result<bool, Stop> {
         let is_kept = self.world.options.record || self.world.observers.trace.records.is_some();
         let is_survey = is_kept && !self.world.options.record;
@@ -87,7 +88,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         let Some((connection, part)) = followed.filter(|_| may_strike) else { return Ok(false) };
         let exchange = servers.exchanges.of(connection);
-        let (caller, callee) = (exchange.caller, exchange.callee);
+        let caller = exchange.caller;
+        let callee = exchange.callee;
         let due = servers.awaited_exchanges.iter_mut().map(|awaited| awaited.count(exchange, part));
         let due = Vec::from_iter(due.enumerate().filter_map(|(place, due)| Some((place, due?))));
         let Some((place, (fault, duration))) =
@@ -99,7 +101,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.servers().exchanges.of(connection).interruption = Some((now, fault));
         self.servers().requests.on_interruption(connection);
         self.interrupt_exchange(packet, [caller, callee], fault, duration)?;
-        // The host of a caller that was killed answers the packet with a reset.
+        // If the caller was ended, the packet still arrives, and its host answers with a reset.
         Ok(!fault.ends_caller())
     }
 

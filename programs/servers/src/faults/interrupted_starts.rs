@@ -1,4 +1,5 @@
-//! The action `interrupt_start`. The kernel counts the calls of the start, and ends its step after the one that is awaited.
+//! Implements the `interrupt_start` action. The simulated kernel counts the calls of a starting program, and ends its
+//! step after the awaited one.
 
 use crate::ServerRun;
 use crate::event::ServerEvent;
@@ -24,7 +25,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// The program of a node has made the awaited call.
+    /// Strikes, now that the node's program has made the awaited call.
     pub(crate) fn interrupt_start(&mut self, id: NodeId) -> Result<(), Stop> {
         let node = position(id);
         let Some(Interruption { fault, nth, counts_all, duration }) =
@@ -41,7 +42,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             StartFault::Pause => Action::Pause(id.into()),
         };
         let incarnation = self.world.hosts[node].incarnation;
-        // Neither it nor its end is recorded as an action, or a shrunk scenario would have them twice.
+        // Neither the fault nor its end is recorded as an action, or a shrunk scenario would contain them twice.
         self.world.observers.judge.note_change();
         self.apply_resolved_action(Owner::Timeline, &action)?;
         let pause = (fault == StartFault::Pause).then_some(self.world.hosts[node].pauses);

@@ -1,4 +1,5 @@
-//! Applies actions to servers. It adds what a process, its sockets and its files make of them, and leaves the rest to the world.
+//! Applies a scenario's actions to servers. This module handles their effects on processes, sockets and files, and
+//! leaves the rest to the engine's world.
 
 mod hosts;
 mod processes;
@@ -17,7 +18,7 @@ use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::model::Action;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// The action's targets must be node numbers.
+    /// Applies one action, whose targets must already be node numbers.
     pub(crate) fn apply_resolved_action(&mut self, owner: Owner, action: &Action) -> Step {
         match action {
             Action::Restart(targets) => {

@@ -1,4 +1,4 @@
-//! The ways in which the program of a node ends: a power loss, a kill, a signal, and its own exit.
+//! Handles each way in which a node's program ends: a power loss, a kill, a signal, and its own exit.
 
 use crate::ServerRun;
 use crate::checking::Exit;
@@ -21,7 +21,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::data_flow::Scope;
 
-/// The time from SIGTERM to a kill, unless the system declares another: the default of Kubernetes.
+/// The time from SIGTERM to a kill, unless the system declares another. This is the default of Kubernetes.
 const STOP_TIME: Span = Span::seconds(30);
 
 /// The most losses that the trace names for one power loss.
@@ -72,10 +72,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.observers.steps += 1;
         let id = self.world.hosts[node].id;
         let is_awaited = self.world.hosts[node].is_awaited;
-        self.world
-            .nodes
-            .streams
-            .end_process(self.world.now, id.into(), || self.world.random.below(Stream::Disk(id), 2) == 0);
+        // Half of the connections are reset, as if they had unread data.
+        let resets = || self.world.random.below(Stream::Disk(id), 2) == 0;
+        self.world.nodes.streams.end_process(self.world.now, id.into(), resets);
         self.go_down(node, how)?;
         self.follow_streams()?;
         if is_awaited { self.world.restart(id) } else { Ok(()) }
@@ -92,7 +91,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.lose_tests_of(id);
         self.remove_names_of(id);
         if replica.is_none() {
-            // Only the host was left to lose power.
+            // The process had already ended, and only the host was left to lose power.
             self.note_host(id, |_| TraceEvent::Ended(how));
             return Ok(());
         }
@@ -117,7 +116,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(true)
     }
 
-    /// Sends SIGTERM. Returns whether the node runs, and has not got it before.
+    /// Sends SIGTERM, unless the node is down or has already received it. Returns whether it was sent.
     pub(crate) fn terminate(&mut self, node: usize) -> bool {
         let id = self.world.hosts[node].id;
         let incarnation = self.world.hosts[node].incarnation;
@@ -146,7 +145,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.end_process(node, Ending::KilledAfterSigterm(waited))
     }
 
-    /// A program has ended by itself.
+    /// Handles a program that has ended by itself, and restarts it if it should be.
     pub(crate) fn on_exit(&mut self, host: HostId, end: &ProcessEnd) -> Result<(), Stop> {
         if let Some(node) = host.node().filter(|_| end.code == Some(0)) {
             self.note_for_survey(node, |_| SurveyEventKind::EndedWithZero);
@@ -181,11 +180,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     .hosts
                     .iter()
                     .filter(|host| !host.shut_down && host.standing != Standing::Outside);
-                if let Some(first_start) = living
-                    .map(|host| self.world.nodes.machines[position(host.id)].supervisor.skips_until())
-                    .min()
-                    .flatten()
-                {
+                let skips =
+                    living.map(|host| self.world.nodes.machines[position(host.id)].supervisor.skips_until());
+                // If every node's starts are being skipped, the clients need not try until the first real one.
+                if let Some(first_start) = skips.min().flatten() {
                     self.world.clients.rest_until(first_start);
                 }
                 Ok(())
@@ -195,7 +193,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// A supervisor starts a node again, unless that has happened, or its host has lost power.
+    /// Restarts a node as its supervisor would, unless it has already restarted or its host has lost power.
     pub(crate) fn supervise(&mut self, node: usize, incarnation: u32) -> Result<(), Stop> {
         let host = &self.world.hosts[node];
         if host.incarnation == incarnation && host.has_power { self.world.restart(host.id) } else { Ok(()) }

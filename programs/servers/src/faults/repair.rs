@@ -1,4 +1,4 @@
-//! Ends all faults: for a while, or for the rest of the run.
+//! Repairs all faults, either for a while or for the rest of the run.
 
 use crate::ServerRun;
 use crate::event::ServerEvent;
@@ -33,7 +33,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.end_faults();
         self.heal_connections()?;
         self.poll_leader_rarely();
-        // A server does not show its members, so its quorum is known only if they never change.
+        // A server does not reveal its members, so its quorum is known only if they never change.
         let may_change = self.world.declaration.changes_members() && self.world.scenario.may_change_members();
         let leaves_minority_down =
             self.world.scenario.liveness.surviving_quorum && !may_change && !self.has_test_commands();
@@ -56,7 +56,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let run = self.situation();
         let time_of_restarts = run.time_of_restarts();
         if let Some(end) = run.end_of_restarts() {
-            // The final reads wait for that moment, at which nothing else may happen.
+            // The final reads wait for that moment, and without this event nothing might happen then.
             self.world.queue.schedule_for_nodes(end.max(self.world.now), ServerEvent::Tests);
         }
         self.world.set_deadline_of_recovery(time_of_restarts);
@@ -69,7 +69,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.heal_servers()
     }
 
-    /// As an operator would, this also restarts a process that has met a fault of its disk.
+    /// Repairs a host and starts its node. As an operator would, this also restarts a process that has hit a disk
+    /// fault.
     fn heal_host(&mut self, node: usize) -> Step {
         let id = self.world.hosts[node].id;
         let was_full = self.world.repair_host(node);
@@ -80,10 +81,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             self.on_change_of_space(id, false);
         }
         let process = &self.world.nodes.machines[node].process;
-        if self.world.is_up(id)
-            && (process.has_met_full_disk
-                || matches!(process.disk_fault, Some(DiskFailure::Sync | DiskFailure::Read)))
-        {
+        let has_hit_disk_fault = process.has_met_full_disk
+            || matches!(process.disk_fault, Some(DiskFailure::Sync | DiskFailure::Read));
+        if self.world.is_up(id) && has_hit_disk_fault {
             self.end_process(node, Ending::KilledAfterDiskFault)?;
         }
         self.resume(id);

@@ -1,5 +1,5 @@
-//! Gives the start of a run the random numbers of a seed that other runs have too. Their hosts then get the same inputs, so that
-//! a system in another process can copy them instead of starting them again.
+//! Lets several runs share their start, by giving it the random numbers of a common seed. Their hosts then get the same
+//! inputs, so that a system in another process can copy them instead of starting them again.
 
 use crate::ServerRun;
 use crate::event::ServerEvent;
@@ -10,7 +10,8 @@ use seaworthy_terms::HostId;
 use seaworthy_wire::host::HostEvent;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// Comes before the timeline is scheduled, so that a fault at the very end of the start is not left out.
+    /// Switches to the shared seed. Call it before the timeline is scheduled, so that a fault at the very end of the
+    /// start is not left out.
     pub(crate) fn begin_shared_start(&mut self) {
         let Some(start) = self.world.scenario.shared_start else { return };
         self.world.faults.own_random =

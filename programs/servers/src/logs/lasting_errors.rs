@@ -14,7 +14,7 @@ const TIME_TO_SETTLE: Span = Span::seconds(10);
 /// How often an error must be logged after that.
 const REPETITIONS_MIN: usize = 3;
 
-/// An error that was logged this shortly before the end of the run counts as current, however frequent it used to be.
+/// An error that was logged this close to the end of the run counts as current, however frequent it used to be.
 const LAST_MOMENTS: Span = Span::seconds(2);
 
 /// Words that say how a connection has failed.
@@ -23,7 +23,7 @@ const CONNECTION_FAILURES: &str = "pipe reset refused aborted closed unreachable
     RemoteDisconnected EPIPE ECONNRESET ECONNREFUSED ECONNABORTED ETIMEDOUT EHOSTUNREACH ENETUNREACH BrokenPipe ConnectionReset \
     ConnectionRefused TimedOut UnexpectedEof SocketException SocketTimeoutException ConnectException EOFException IOException";
 
-/// Words that accompany them, and name no part of the application.
+/// Words that often accompany those failures, and name no part of the application.
 const CONNECTION_WORDS: &str = "broken connection connect socket network host peer remote end dial read write recv send tcp unix I O io \
     os errno error err code kind message java net context exceeded unexpected unexpectedly operation object use cannot was is by from to of \
     no out up without response the server already";

@@ -1,4 +1,4 @@
-//! Keeps the last lines that each node has logged, to tell a standstill or a wrong answer from others.
+//! Keeps the last lines that each node has logged, to distinguish one standstill or wrong answer from another.
 
 mod recent_logs;
 mod lasting_errors;

@@ -1,4 +1,5 @@
-//! The last lines of each node of a server, which tell apart failures that look the same from outside.
+//! Stores the last log lines of each node, and extracts the messages that distinguish failures which look the same from
+//! outside.
 
 use super::lasting_errors::{Alarm, FinalPeriod, alarms};
 use seaworthy_core::types::NodeId;
@@ -14,11 +15,11 @@ use std::ops::RangeInclusive;
 
 /// How many lines are kept for each node.
 const LINES_MAX: usize = 20_000;
-/// How many of them count for a standstill. Released ids depend on this number.
+/// How many of the last lines count for a standstill. The ids of earlier releases depend on this number.
 const STANDSTILL_LINES_MAX: usize = 1_000;
 const LINE_BYTES_MAX: usize = 4 << 10;
 
-/// A node keeps logging what it has printed so often.
+/// A message that a node has printed this often counts as one that it keeps logging.
 const REPETITIONS_MIN: usize = 2;
 
 /// How many passes of the suite before any fault show which errors are normal.
@@ -54,8 +55,8 @@ impl RecentLogs {
         }
     }
 
-    /// The errors that each node kept logging until the end of the `period`. If a final check failed without any, warnings count
-    /// instead. The errors have no role yet.
+    /// The errors that each node kept logging until the end of the `period`. If a final check failed and there are
+    /// none, warnings count instead. The errors' `role` is not filled in yet.
     pub(crate) fn lasting_errors(&self, period: FinalPeriod) -> Vec<(NodeId, LastingError)> {
         let mut lasting = Vec::new();
         for (node, lines) in self.lines.iter() {
@@ -76,8 +77,9 @@ impl RecentLogs {
         self.calm_passes.len() == CALM_PASSES && self.calm_passes.iter().all(appears_in)
     }
 
-    /// The warnings and errors that nodes keep logging `since` a time. Without any, the last error of each node, and all that they keep
-    /// logging. They are sorted, because it is chance which node prints which.
+    /// The templates of the warnings and errors that nodes have kept logging `since` a time. If there are none, it
+    /// returns each node's last error, and all other messages that they keep logging. They are sorted, because which
+    /// node prints which is a matter of chance.
     pub(crate) fn templates_of_standstill(&self, since: Time, masks: Masks) -> Vec<String> {
         let mut alarms = Vec::new();
         let mut others = Vec::new();

@@ -1,5 +1,5 @@
-//! Counts the file operations of a server until a fault is due. Usually a repetition does not count, so the rename of a manifest
-//! is as likely a target as the thousand appends to a log together.
+//! Counts a server's file operations until a fault is due. Repeated operations usually don't count, so the rename of a
+//! manifest is as likely a target as a thousand appends to a log together.
 
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::scenarios::model::{CrashPoint, FileFault};
@@ -18,7 +18,7 @@ pub struct Countdown {
     nth: u32,
     pub(crate) counts_all: bool,
     pub count: u32,
-    /// The paths that have counted, by the point and their series.
+    /// The paths that have been counted, by the point in the operation and by the series of files.
     counted: SortedMap<(CrashPoint, String), BTreeSet<String>>,
 }
 
@@ -50,7 +50,7 @@ impl Countdown {
         Self { tears: true, ..Self::new(FileFault::Crash, nth, counts_all) }
     }
 
-    /// An operation on the file at `path` gets to a point. Returns whether the fault is due there.
+    /// Notes that an operation on the file at `path` has reached a `point`. Returns whether the fault is due there.
     pub fn reach(&mut self, point: CrashPoint, path: &str) -> bool {
         use CrashPoint::*;
         let can_happen = match self.fault {
@@ -58,9 +58,9 @@ impl Countdown {
             FileFault::FailSync => matches!(point, AfterSync | AfterDirectorySync),
             // The simulator sees no reads, so the host counts them.
             FileFault::FailRead => false,
-            // It depends on the bytes of a write, so its caller counts.
+            // Whether a write can be torn depends on its bytes, so the caller counts those.
             FileFault::Crash if self.tears => false,
-            // At each other point, the files are as at one of these.
+            // At any other point, the files are in the same state as at one of these.
             FileFault::Crash | FileFault::Kill | FileFault::FillDisk => matches!(
                 point,
                 AfterCreate
@@ -95,7 +95,7 @@ pub fn count_file_operations(points: &[(CrashPoint, &str)], fault: FileFault) ->
     countdown.count
 }
 
-/// The path with `#` for each word that has a digit.
+/// The name of the series that a file belongs to, which is its path with `#` for each word that contains a digit.
 fn series(path: &str) -> String {
     let words = path.split(|letter: char| !letter.is_alphanumeric());
     let has_digit = |word: &str| word.bytes().any(|byte| byte.is_ascii_digit());

@@ -1,4 +1,4 @@
-//! Follows which calls of a process have failed, because only these excuse its end.
+//! Tracks which calls of a process have failed, because only those can excuse its exit.
 //!
 //! A request to another service also fails without an error from the kernel: the service may answer with an error, close the connection
 //! or stay silent.
@@ -43,7 +43,7 @@ impl CallError {
     }
 }
 
-/// Its times count how long the process has run, which leaves out its pauses.
+/// The failed calls of one process. Their times are the process's running time, which leaves out its pauses.
 #[derive(Debug, Default)]
 pub(crate) struct FailedCalls {
     latest: BTreeMap<CallError, Span>,
@@ -53,9 +53,9 @@ pub(crate) struct FailedCalls {
 #[derive(Debug)]
 struct Stream {
     peer: HostId,
-    /// Whether the process has opened it, and so sends the requests.
+    /// Whether this process opened the stream, and so sends the requests.
     is_outgoing: bool,
-    /// When the request began that has no reply yet. A pause counts here, because the process's timers go on.
+    /// When the request that has no reply yet began. A pause counts here, because the process's timers keep running.
     unanswered_since: Option<Time>,
     has_ended: bool,
 }
@@ -71,7 +71,8 @@ impl FailedCalls {
         self.latest.insert(error, running_time);
     }
 
-    /// Each error, with the time for which the process has run since. A request that still waits may have timed out just now.
+    /// Each kind of error, with how long the process has run since it last occurred. A request that is still waiting
+    /// may have timed out just now.
     pub(crate) fn ages(&self, now: Time, running_time: Span) -> Vec<(CallError, Span)> {
         let failed = self.latest.iter().map(|(error, at)| (*error, running_time.0 - at.0));
         let is_waiting = self.streams.values().any(|stream| stream.may_time_out(now));
@@ -81,7 +82,7 @@ impl FailedCalls {
             .collect()
     }
 
-    /// Returns the error if this shows that a call has failed.
+    /// Follows a call of the process. Returns an error if the call shows that something has failed.
     pub(super) fn on_call(&mut self, call: &Call, now: Time) -> Option<CallError> {
         match *call {
             Call::Connect { stream, to, .. } => {
@@ -103,7 +104,8 @@ impl FailedCalls {
         }
     }
 
-    /// Like [`Self::on_call`]. `is_gone` says whether a host is down or stopping.
+    /// Like [`Self::on_call`], for an event that the process receives. `is_gone` says whether a host is down or
+    /// stopping.
     pub(super) fn on_event(
         &mut self,
         event: &HostEvent,

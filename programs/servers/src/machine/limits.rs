@@ -1,8 +1,9 @@
-//! The limits on what the host of a server may use. They end a run undecided, and never change its events.
+//! The limits on the memory, data and output of a server's host. Exceeding one ends a run as undecided, but never
+//! changes its events.
 
 use std::sync::LazyLock;
 
-/// A number of bytes, which a variable of the environment sets in MiB.
+/// A number of bytes, which an environment variable can set in MiB.
 #[derive(Clone, Copy, Debug)]
 pub struct Limit {
     pub bytes: u64,
@@ -13,7 +14,7 @@ pub struct Limit {
 pub struct ServerLimits {
     /// The memory of the processes of a host, with their files in memory.
     pub memory: Limit,
-    /// The data in the files of a host, that of one step, and that in all sockets.
+    /// The most data in a host's files, in one step, and in all sockets. Each is limited separately.
     pub data: Limit,
     /// What one start of a host prints.
     pub log: Limit,
@@ -28,7 +29,7 @@ static OF_ENVIRONMENT: LazyLock<Result<ServerLimits, String>> = LazyLock::new(||
 });
 
 impl ServerLimits {
-    /// The error names the variable that is not valid.
+    /// Reads the limits from the environment. The error names the variable that is not valid.
     pub fn of_environment() -> Result<Self, String> {
         OF_ENVIRONMENT.clone()
     }
@@ -43,13 +44,15 @@ impl Limit {
     fn read(variable: &'static str, default_mib: u32) -> Result<Self, String> {
         let mib = match std::env::var_os(variable).filter(|value| !value.is_empty()) {
             None => default_mib,
-            Some(value) => (value.to_str().and_then(|text| text.parse().ok()).filter(|mib| 0 < *mib))
-                .ok_or_else(|| format!("{variable} must be a whole number of MiB above 0, not {value:?}"))?,
+            Some(value) => {
+                let mib = value.to_str().and_then(|text| text.parse().ok()).filter(|mib| 0 < *mib);
+                mib.ok_or_else(|| format!("{variable} must be a whole number of MiB above 0, not {value:?}"))?
+            }
         };
         Ok(Self { bytes: u64::from(mib) << 20, variable })
     }
 
-    /// `more than 128 MiB in its files (raise SEAWORTHY_MAX_DATA_MIB)`
+    /// Describes an excess, as in `more than 128 MiB in its files (raise SEAWORTHY_MAX_DATA_MIB)`.
     pub fn exceeded(self, what: &str) -> String {
         format!("more than {} MiB {what} (raise {})", self.bytes >> 20, self.variable)
     }

@@ -17,7 +17,7 @@ use seaworthy_engine::scenarios::Scenario;
 use seaworthy_terms::Milestone;
 use seaworthy_wire::test_commands::FailedCheck;
 
-/// What a server's host has besides the world's `Host`. It stays when the process ends.
+/// The state that a server's host has in addition to the engine's `Host`. It outlives the process.
 pub(crate) struct Machine {
     pub(crate) process: Process,
     pub(crate) supervisor: Supervisor,
@@ -26,12 +26,12 @@ pub(crate) struct Machine {
     pub(crate) countdown: Option<Countdown>,
     /// The microseconds by which the wall clock is ahead of the host's clock.
     pub(crate) wall_offset: i64,
-    /// The furthest that the node has come in this run.
+    /// The furthest milestone that the node has reached in this run.
     pub(crate) milestone: Option<Milestone>,
     /// Whether the node is a self-testing program that has exited with 0 at some point. The host stays up, and a fault
     /// may restart the program.
     pub(crate) has_passed: bool,
-    /// How the command `ready` has last failed, unless it has succeeded since.
+    /// How the `ready` command last failed, unless it has succeeded since.
     pub(crate) failed_check: Option<Box<FailedCheck>>,
 }
 
@@ -59,7 +59,7 @@ impl Machine {
         self.has_passed || host.has_finished
     }
 
-    /// Cancels a fault that waits for a file operation, unless it counts those of later starts too.
+    /// Cancels a fault that waits for a file operation, unless it also counts the operations of later starts.
     pub(crate) fn disarm(&mut self) {
         self.countdown.take_if(|countdown| !countdown.counts_all);
     }

@@ -1,4 +1,4 @@
-//! The process of a server, as far as its operating system keeps it.
+//! The operating system's view of a server's process, and the supervisor that restarts it.
 
 use super::failed_calls::FailedCalls;
 use seaworthy_engine::base::time::{Span, Time};
@@ -9,56 +9,60 @@ use seaworthy_wire::host::{Call, HostEvent};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// What ends with the process of a node.
+/// The state of a node that ends with its process.
 #[derive(Debug, Default)]
 pub(crate) struct Process {
     pub(crate) started_at: Time,
-    /// When a fault has last been seen to hold up its recovery, and whether it has had its time since. Only for `max_nodes_down`.
+    /// When a fault was last seen to hold up the process's recovery. Only `max_nodes_down` uses this and the next
+    /// field.
     pub(crate) held_up_at: Time,
+    /// Whether the process has run for its recovery time since then.
     pub(crate) has_recovered: bool,
-    /// The events that it has not got yet.
+    /// The events that the process has not received yet.
     pub(crate) inbox: Vec<HostEvent>,
     /// Whether the events in `inbox` were queued during a pause.
     pub(crate) has_backlog: bool,
     /// Whether the next step fires the overdue timers, and delivers no stream events.
     pub(crate) begins_with_timers: bool,
     pub(crate) syncs: Vec<PendingSync>,
-    /// For how long, after the action `hang_sync`.
+    /// For how long the next sync hangs, after a `hang_sync` action.
     pub(crate) next_sync_hangs: Option<Span>,
     /// No sync ends before this time.
     pub(crate) syncs_hang_until: Time,
-    /// A fault of its disk since its start.
+    /// A disk fault that has happened since the process started.
     pub(crate) disk_fault: Option<DiskFailure>,
-    /// Whether a call has met its full disk. A kernel without a machine does not say, so there it is assumed.
+    /// Whether a call has failed on a full disk. Only the kernel for Linux programs reports that, so for others it is
+    /// assumed.
     pub(crate) has_met_full_disk: bool,
     pub(crate) fault_times: FaultTimes,
-    /// The named pipes and the sockets in shared volumes that it has used.
+    /// The named pipes and sockets in shared volumes that the process has used.
     pub(crate) shared_endpoints: BTreeSet<u64>,
-    /// When one of its connections was last refused, reset or timed out, or it has looked up a node that does not run.
+    /// When a connection was last refused, reset or timed out, or the process looked up a node that is not running.
     pub(crate) connection_failed_at: Option<Time>,
     pub(crate) failed_calls: FailedCalls,
     /// Whether anything has arrived from another host.
     pub(crate) has_peers: bool,
-    /// When another host last connected to it or sent it data.
+    /// When another host last connected to the process or sent it data.
     pub(crate) called_at: Option<Time>,
     /// Whether the process has changed a file or used the network.
     pub(crate) has_had_effect: bool,
-    /// How many restarts in a row by its supervisor have led to it. Each other start is that of an operator.
+    /// How many consecutive restarts by the supervisor have led to this process. Any other start counts as an
+    /// operator's.
     pub(crate) restarts: u32,
-    /// When its program has exited with 0 and was not started again, if a fault had happened by then.
+    /// When the program exited with 0 and was not restarted, if a fault had happened by then.
     pub(crate) ended_after_fault: Option<Time>,
     /// Whether the process has checked an assertion without listening on a port, after the `first_` of a template
     /// without drivers.
     pub(crate) is_released_test: bool,
-    /// Whether it ends with the usual exit code for a stop signal other than SIGTERM.
+    /// Whether the process ends with the usual exit code for a stop signal other than SIGTERM.
     pub(crate) is_ended_by_stop_signal: bool,
     /// The fault that waits for one of its system calls.
     pub(crate) interruption: Option<Interruption>,
 }
 
 impl Process {
-    /// Remembers what has happened to its connections, which may later explain a failure. `is_gone` says whether a host is down or
-    /// stopping.
+    /// Remembers what has happened to the process's connections, which may later explain a failure. `is_gone` says
+    /// whether a host is down or stopping.
     pub(crate) fn note_connection_event(
         &mut self,
         event: &HostEvent,
@@ -94,7 +98,8 @@ pub(crate) struct Interruption {
     pub(crate) duration: Span,
 }
 
-/// When the faults of a disk have ended. The time stands still while the process is paused, because it cannot react then.
+/// When a process last encountered each disk fault. The times count only while it runs, because it cannot react while
+/// it is paused.
 #[derive(Debug, Default)]
 pub(crate) struct FaultTimes {
     failed_sync: Option<Span>,
@@ -152,37 +157,42 @@ impl FaultTimes {
 #[derive(Debug)]
 pub(crate) struct PendingSync {
     pub(crate) due: Time,
-    /// The number that the program has given it.
+    /// The number by which the program identifies the sync.
     pub(crate) id: u64,
     pub(crate) file: u64,
     pub(crate) last_change: u64,
-    /// `None` unless it covers only data.
+    /// The range of bytes, if the sync covers only data.
     pub(crate) bytes: Option<Range<u64>>,
 }
 
-/// Starts a process again after its exit. Like Docker, it waits twice as long after each exit that follows another soon.
+/// Restarts a process after it exits. Like Docker, it doubles its delay for each exit that soon follows another.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Supervisor {
-    /// The number of exits in a row, and the time of the last one, which may be that of a skipped start.
+    /// The number of consecutive exits.
     exits: u32,
+    /// The time of the last exit, which may belong to a skipped start.
     last_exit: Time,
-    /// When the process starts after that exit, and how long it had lived before it.
+    /// When the process starts after that exit.
     next_start: Time,
+    /// How long the process had lived before its last exit.
     last_life: Span,
     pub(crate) skips: SkippedStarts,
 }
 
-/// A start is a repetition if it has no effect, and ends like the one before. Each costs as much as any other, so a supervisor skips most of
-/// a long row. That rests on a guess, which the next start confirms by being a repetition too.
+/// Skips most starts of a program that keeps failing, because each costs as much as any other start. A start is a
+/// repetition if it has no effect and ends like the one before. Skipping is a guess, which the next real start confirms
+/// by being a repetition too.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct SkippedStarts {
     /// The time by which the node must stay up; `None` while no start may be skipped.
     pub(crate) deadline: Option<Time>,
-    /// A hash of how the last start has ended; `None` if it has had an effect.
+    /// A hash of how the last start ended, or `None` if it had an effect.
     last_end: Option<u64>,
+    /// The number of consecutive repetitions.
     in_row: u32,
     /// The number of starts that were skipped since the last exit.
     skipped: u64,
+    /// Whether a start after skipped ones turned out not to be a repetition.
     is_refuted: bool,
 }
 
@@ -195,10 +205,12 @@ impl SkippedStarts {
         self.is_refuted || 0 < self.skipped
     }
 
-    /// Returns how many of the following starts are skipped. An exit comes once per `period`, which is `None` outside a loop.
+    /// Notes an exit, and returns how many of the following starts to skip. `period` is the time between exits, or
+    /// `None` outside a loop.
     fn on_exit(&mut self, now: Time, end: Option<u64>, period: Option<Span>) -> u64 {
         let is_repetition = end.is_some() && end == self.last_end;
-        (self.last_end, self.in_row) = (end, if is_repetition { self.in_row + 1 } else { 0 });
+        self.last_end = end;
+        self.in_row = if is_repetition { self.in_row + 1 } else { 0 };
         self.is_refuted |= 0 < self.skipped && !(is_repetition && period.is_some());
         self.skipped = match self.deadline.zip(period) {
             Some((deadline, period)) if Self::ROW_MIN <= self.in_row && !self.is_refuted => {
@@ -216,20 +228,22 @@ impl Supervisor {
     const FIRST_DELAY: Span = Span::millis(100);
     pub(crate) const DELAY_MAX: Span = Span::seconds(3);
 
-    /// An exit within this time of the last one continues the row.
+    /// An exit within this time of the last one counts as consecutive.
     const ROW: Span = Span::seconds(10);
 
     /// After this many consecutive exits, a program counts as crash-looping rather than waiting for other nodes.
     const EXITS_OF_LOOP: u32 = 6;
 
-    /// The slowest loop shows within this time.
+    /// Even the slowest loop shows within this time.
     pub(crate) const LOOP_TIME: Span = Span(Self::EXITS_OF_LOOP as u64 * Self::ROW.0);
 
-    /// Returns the time of the next start. `end` is a hash of how the process has ended; `None` if it has had an effect.
+    /// Notes an exit, and returns the time of the next start. `end` is a hash of how the process ended, or `None` if it
+    /// had an effect.
     pub(crate) fn on_exit(&mut self, now: Time, end: Option<u64>) -> Time {
         let earlier = if self.is_in_row(now) { self.exits } else { 0 };
         let delay = Span(Self::FIRST_DELAY.0 << earlier.min(16)).min(Self::DELAY_MAX);
-        (self.exits, self.last_life) = (earlier + 1, now - self.next_start.min(now));
+        self.exits = earlier + 1;
+        self.last_life = now - self.next_start.min(now);
         let period = Span(delay.0 + self.last_life.0);
         let skipped = self.skips.on_exit(now, end, (Self::EXITS_OF_LOOP <= self.exits).then_some(period));
         self.last_exit = now + Span(skipped * period.0);
@@ -242,12 +256,12 @@ impl Supervisor {
         (0 < self.skips.skipped).then_some(self.next_start)
     }
 
-    /// Faults have ended, so their exits count as one.
+    /// Counts all exits so far as one. Call it when the faults have ended.
     pub(crate) fn begin_anew(&mut self) {
         self.exits = self.exits.min(1);
     }
 
-    /// Whether the process has exited lately.
+    /// Whether the process has exited so recently that another exit would be consecutive.
     pub(crate) fn is_in_row(&self, now: Time) -> bool {
         0 < self.exits && now < self.last_exit + Self::ROW
     }
@@ -273,7 +287,9 @@ mod tests {
 
     #[test]
     fn a_process_is_in_a_loop_until_it_outlives_its_earlier_starts() {
-        let (mut supervisor, mut start, life) = (Supervisor::default(), Time::ZERO, Span::seconds(2));
+        let mut supervisor = Supervisor::default();
+        let mut start = Time::ZERO;
+        let life = Span::seconds(2);
         for _ in 0..Supervisor::EXITS_OF_LOOP {
             assert!(!supervisor.is_in_loop(start));
             start = supervisor.on_exit(start + life, None);

@@ -1,4 +1,5 @@
-//! What the operator of a server does for each member once the faults have ended, such as a repair.
+//! Runs the `after_faults` command, which a server's operator gives for each member once the faults have ended, for
+//! example to repair it.
 //!
 //! The operator's host repeats the command until it succeeds. All members get it at once, because one may need another.
 
@@ -13,10 +14,10 @@ use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::HostEvent;
 
-/// The progress of that command.
+/// The progress of the `after_faults` command.
 #[derive(Debug, Default)]
 pub(crate) struct CommandAfterFaults {
-    /// The nodes for which it has not succeeded yet, ascending.
+    /// The nodes for which the command has not succeeded yet, in ascending order.
     open: Vec<NodeId>,
     /// When the command last succeeded for a node.
     done_at: Option<Time>,
@@ -37,7 +38,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
-    /// The operator's host reports a success.
+    /// Notes that the command has succeeded for `host`.
     pub(crate) fn on_command_after_faults_done(&mut self, host: HostId) {
         let now = self.world.now;
         let command = &mut self.servers().after_faults;
@@ -47,18 +48,19 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// A node that still waits for the command. None waits while it is down: whether that is allowed is judged by its exit.
+    /// A running node for which the command has yet to succeed. A node that is down doesn't count, because the rules
+    /// for exits judge it.
     pub(crate) fn node_awaiting_command(&self) -> Option<NodeId> {
         self.world.nodes.after_faults.open.iter().copied().find(|node| self.world.is_up(*node))
     }
 
-    /// When the operator of a server has last completed something: this command, or a step of a change of the members.
+    /// When the operator last completed something: this command, or a step of a change of membership.
     pub(crate) fn last_success_of_operator(&self) -> Option<Time> {
         let servers = &self.world.nodes;
         servers.after_faults.done_at.max(servers.members.changed_at)
     }
 
-    /// What the operator of a server has not completed, in words.
+    /// Describes a task that the operator has not completed, if there is one.
     pub(crate) fn open_task_of_operator(&self) -> Option<Sentence> {
         let name_of = |node| self.world.declaration.name_of(node, self.world.hosts.len());
         let command = |node| {

@@ -1,4 +1,5 @@
-//! The operator who changes the members of a server's cluster: one step at a time, each repeated until the server says that it is done.
+//! Simulates an operator who changes the members of a server's cluster. The operator takes one step at a time, and
+//! repeats it until the server says that it is done.
 
 use crate::ServerRun;
 use crate::data_flow::Scope;
@@ -26,15 +27,17 @@ const ATTEMPT_MIN: Span = Span::seconds(10);
 /// - a node loses its disk only while there are no steps, so that the others are a quorum for its replacement.
 #[derive(Debug, Default)]
 pub(crate) struct Members {
-    /// Ascending, with a node that has been added and not yet promoted.
+    /// The current members in ascending order, including a node that has been added but not yet promoted.
     pub(crate) nodes: Vec<NodeId>,
     /// The nodes that have been added during the run.
     pub(crate) joiners: Vec<NodeId>,
     steps: VecDeque<(MemberStep, NodeId)>,
-    /// The numbers of the latest attempt, and of the last one for an earlier step.
+    /// The number of the latest attempt.
     attempt: u64,
+    /// The number of the last attempt that belonged to an earlier step.
     earlier_attempt: u64,
-    /// The nodes for which an attempt may still wait in a paused member or on a blocked link, and whether that is a removal.
+    /// The nodes for which an attempt may still be stuck in a paused member or on a blocked link, each with whether it
+    /// is a removal.
     late_attempts: Vec<(NodeId, bool)>,
     /// No attempt is made before this time.
     waits_until: Time,
@@ -60,7 +63,7 @@ impl Members {
         !self.steps.is_empty()
     }
 
-    /// The members after all steps.
+    /// The members as they will be after all steps.
     fn planned(&self) -> Vec<NodeId> {
         let mut nodes = self.nodes.clone();
         for (step, node) in &self.steps {
@@ -91,7 +94,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
-    /// A member loses its disk, and is replaced by a blank node with its number. Nothing happens unless the cluster can spare it.
+    /// Makes a member lose its disk, and replaces it with a blank node that has the same number. Nothing happens unless
+    /// the cluster can spare the member.
     pub(crate) fn replace_member(&mut self, node: NodeId) -> Result<(), Stop> {
         let members = &self.servers().members;
         let can_spare = members.nodes.contains(&node) && 2 < members.nodes.len() && !members.are_changing();
@@ -106,12 +110,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     fn plan_steps(&mut self, node: NodeId, steps: &[MemberStep]) -> Result<(), Stop> {
         let members = &mut self.servers().members;
-        let (was_idle, attempt) = (!members.are_changing(), members.attempt);
+        let was_idle = !members.are_changing();
+        let attempt = members.attempt;
         members.steps.extend(steps.iter().map(|step| (*step, node)));
         if was_idle { self.attempt_step(attempt) } else { Ok(()) }
     }
 
-    /// Asks the next member for the first step, unless another attempt has followed the one with this number.
+    /// Asks the next member to perform the first pending step, unless there has been another attempt since number
+    /// `last`.
     pub(crate) fn attempt_step(&mut self, last: u64) -> Result<(), Stop> {
         if self.servers().members.attempt == last {
             self.start_over_if_stuck();
@@ -125,7 +131,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         let members = &mut self.servers().members;
         members.attempt += 1;
-        let (id, is_first) = (members.attempt, members.earlier_attempt == last);
+        let id = members.attempt;
+        let is_first = members.earlier_attempt == last;
         let others = Vec::from_iter(members.nodes.iter().copied().filter(|other| *other != node));
         let to = others[id as usize % others.len()];
         let standing = &mut self.world.hosts[position(node)].standing;
@@ -166,8 +173,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.hosts.iter().any(|host| host.paused || is_cut_off(host.id))
     }
 
-    /// A late removal would hit a node that has been added again, and a late addition one that is gone. So the opposite step waits
-    /// until each attempt has had its time.
+    /// Whether a step must wait until earlier attempts at the opposite step have had their time. A late removal would
+    /// hit a node that has been added again, and a late addition would bring back one that is gone.
     fn awaits_late_attempts(&mut self, step: MemberStep, node: NodeId, after: u64) -> bool {
         let now = self.world.now;
         let opposite = (node, step != MemberStep::Remove);
@@ -179,13 +186,15 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             next = now + self.attempt_time();
             let members = &mut self.servers().members;
             members.late_attempts.retain(|late| *late != opposite);
-            (members.waits_until, members.changed_at) = (next, Some(next));
+            members.waits_until = next;
+            members.changed_at = Some(next);
         }
         self.world.queue.schedule_for_nodes(next, ServerEvent::MemberStep { after });
         true
     }
 
-    /// A fault or a lagging member may spoil a join for good. As a real operator would, this one removes the node and tries once more.
+    /// Removes a node whose join is stuck, and tries once more, as a real operator would. A fault or a lagging member
+    /// may spoil a join for good.
     fn start_over_if_stuck(&mut self) {
         let now = self.world.now;
         let half = Span(self.world.scenario.time_to_recover().0 / 2);
@@ -211,7 +220,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.restart(node)
     }
 
-    /// The operator's host reports the result of an attempt.
+    /// Handles the result of an attempt, which the operator's host reports.
     pub(crate) fn on_attempt_result(&mut self, id: u64, is_done: bool) -> Result<(), Stop> {
         let now = self.world.now;
         let pause = Span(self.world.scenario.cluster.election_timeout_min.0 / 2);
@@ -226,8 +235,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             if is_data_delayed && members.earlier_attempt + 1 < after {
                 members.late_attempts.push((node, step == MemberStep::Remove));
             }
-            (members.earlier_attempt, members.changed_at) = (after, Some(now));
-            // The second try lets all members hear of each step.
+            members.earlier_attempt = after;
+            members.changed_at = Some(now);
+            // On the second try, a pause lets all members hear of each step.
             let pause = if members.has_started_over { Span(4 * pause.0) } else { Span::ZERO };
             self.end_step(step, node)?;
             self.world.queue.schedule_for_nodes(now + pause, ServerEvent::MemberStep { after });

@@ -30,7 +30,7 @@ use seaworthy_wire::process_end::{ProcessEnd, ProcessReport};
 /// The time in which a process handles one part of its backlog.
 const BACKLOG_STEP: Span = Span::micros(20);
 
-/// Whether the rest of the calls of a step count.
+/// Whether the remaining calls of a step are still carried out.
 #[derive(PartialEq, Eq)]
 pub(crate) enum Flow {
     GoesOn,
@@ -38,7 +38,7 @@ pub(crate) enum Flow {
 }
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// Does nothing unless the run keeps its records.
+    /// Records an event for the survey. Does nothing unless the run keeps its records.
     pub(crate) fn note_for_survey(&mut self, node: NodeId, kind: impl FnOnce(&mut Self) -> SurveyEventKind) {
         if self.world.observers.trace.records.is_some() {
             let event = SurveyEvent { at: self.world.now, node, kind: kind(self) };
@@ -50,7 +50,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.scenario.host_faults.contains(&fault)
     }
 
-    /// Queues an event for a program, which gets all those of one instant together.
+    /// Queues an event for a program. The program gets all events of one instant together.
     pub(crate) fn tell(&mut self, host: HostId, event: HostEvent) {
         let inbox = match host.node() {
             Some(node) if !self.world.is_up(node) => return,
@@ -76,9 +76,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.queue.schedule_for_nodes(self.world.now, ServerEvent::Wake(host));
     }
 
-    /// Lets the process of a server go on after its pause: with its timers, and then with its events, or the other way round.
+    /// Resumes the process of a server after a pause. It handles its timers first and then its events, or the other way
+    /// round.
     pub(crate) fn resume_process(&mut self, id: NodeId) {
-        let has_both = !self.world.nodes.machines[position(id)].process.inbox.is_empty()
+        let has_events_and_timers = !self.world.nodes.machines[position(id)].process.inbox.is_empty()
             && !self.world.hosts[position(id)].backlog.is_empty();
         let interrupts_calls = self.has_host_fault(HostFault::InterruptedCalls)
             && !self.world.is_exempt(id, FaultKind::InterruptedCalls);
@@ -86,7 +87,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             // The calls were interrupted when the pause began, so nothing may wake them first.
             self.world.nodes.machines[position(id)].process.inbox.insert(0, HostEvent::Continued);
         }
-        if has_both
+        if has_events_and_timers
             && self.has_host_fault(HostFault::LateTimers)
             && self.world.random.below(Stream::Swarm, 2) == 1
         {
@@ -95,10 +96,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             self.world.nodes.machines[position(id)].process.inbox.insert(0, HostEvent::LateTimers);
             self.wake_soon(id.into());
             self.world.queue.schedule(self.world.now, Event::Backlog { node: id });
-        } else if has_both && self.world.declaration.has_machine() {
+        } else if has_events_and_timers && self.world.declaration.has_machine() {
             // Before a call times out, the kernel must know what has arrived.
             let process = &mut self.world.nodes.machines[position(id)].process;
-            (process.has_backlog, process.begins_with_timers) = (true, true);
+            process.has_backlog = true;
+            process.begins_with_timers = true;
             self.wake_soon(id.into());
             self.world.queue.schedule(self.world.now, Event::Backlog { node: id });
         } else if interrupts_calls {
@@ -110,7 +112,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// A pause stops only the process. Its host still accepts connections and data.
+    /// Gives a node its queued events, unless it is paused. A pause stops only the process: its host still accepts
+    /// connections and data.
     pub(crate) fn wake_node(&mut self, id: NodeId) -> Result<(), Stop> {
         let process = &mut self.world.nodes.machines[position(id)].process;
         if process.inbox.is_empty() {
@@ -145,7 +148,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.follow_marks();
     }
 
-    /// The events for the next step of a node: all, or a part of its backlog.
+    /// Takes the events for the next step of a node: all of them, or one part if it has a backlog.
     fn take_events(&mut self, id: NodeId) -> Vec<HostEvent> {
         let servers = &mut self.world.nodes;
         let random = &mut *self.world.random;
@@ -153,13 +156,13 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if !process.has_backlog {
             return std::mem::take(&mut process.inbox);
         }
-        let is_of_client =
+        let is_client_stream =
             |stream| servers.streams.peer(id.into(), stream).is_some_and(|peer| peer.node().is_none());
         let draw = &mut |bound| random.below(Stream::Disk(id), bound);
         let mut events = if std::mem::take(&mut process.begins_with_timers) {
             backlog::take_without_stream(&mut process.inbox)
         } else {
-            backlog::take_part(&mut process.inbox, &is_of_client, draw)
+            backlog::take_part(&mut process.inbox, &is_client_stream, draw)
         };
         if self.world.declaration.has_machine() {
             events.push(HostEvent::Withheld { streams: backlog::streams_of(&process.inbox) });
@@ -177,7 +180,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let id = self.world.hosts[node].id;
         self.note_features(id);
         let mut calls = std::mem::take(&mut ServerEffects::of(&mut self.world.effects).calls);
-        // An install is whole or missing: a program would take a part of one for an installed disk.
+        // An installation is all or nothing, because a program would mistake a partial one for an installed disk.
         if let Some(last) = calls.iter().rposition(|call| matches!(call, Call::Install)) {
             let faults = std::mem::take(&mut self.world.hosts[node].disk.faults);
             let countdown = self.world.nodes.machines[node].countdown.take();
@@ -227,13 +230,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if is_interrupted { self.interrupt_start(id) } else { Ok(()) }
     }
 
-    /// Carries out the calls of a program. The trace has those of a client's host `at` the node that it asks.
+    /// Carries out the calls of a program. The trace shows the calls of a client's host `at` the node that it asks.
     pub(crate) fn carry_out(&mut self, host: HostId, at: NodeId, calls: Vec<Call>) -> Result<Flow, Stop> {
         let effects = &self.world.effects;
         if !effects.writes.is_empty() || !effects.sends.is_empty() {
             return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
         }
-        let (mut calls, mut whole_length) = (calls.into_iter(), None);
+        let mut calls = calls.into_iter();
+        let mut whole_length = None;
         let mut position_in_stores = Stores::Outside;
         while let Some(call) = calls.next() {
             let stores = position_in_stores.pass(&call);
@@ -341,14 +345,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(judge.on_assertion(&run, host, name, failure)?)
     }
 
-    /// Ends the run undecided, because a host needs `what`.
+    /// Ends the run without a verdict, because a host needs `what`, which cannot be simulated.
     pub(crate) fn unsupported(&mut self, host: HostId, what: &str) -> Stop {
         let host = self.situation().name_of(host);
         self.servers().unsupported = Some(format!("{host} needs what cannot be simulated: {what}"));
         Stop::Cutoff(Cutoff::Unsupported)
     }
 
-    /// Adds a line of a program's log to a recorded trace. That of a client is `at` the node that it asks.
+    /// Adds a line of a program's log to a recorded trace. A client's line appears `at` the node that it asks.
     fn note_print(&mut self, host: HostId, at: NodeId, line: &str) {
         if !self.world.options.record {
             return;
@@ -364,7 +368,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Adds an event of a host to the trace. It is only made if the run is recorded.
+    /// Adds an event of a host to the trace. The event is built only if the run is recorded.
     pub(crate) fn note_host(&mut self, node: NodeId, event: impl FnOnce(&mut Self) -> TraceEvent) {
         if self.world.options.record {
             let event = event(self);
@@ -377,6 +381,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 }
 
+/// The violation for a call that breaks the protocol between a program and the simulator.
 pub(crate) fn mistake(host: HostId, text: String) -> Stop {
     let violation =
         Violation::new(Property::ProcessProtocol, format!("a call of {host} is not valid: {text}"));

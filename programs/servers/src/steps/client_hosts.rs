@@ -20,15 +20,16 @@ use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::{Call, HostEvent};
 
-/// No fault reaches it but those of its links, and its clock is right.
+/// The host of one client. Only network faults reach it, and its clock is always right.
 pub(crate) struct ClientHost<R: Replica> {
     /// `None` until its start has returned.
     replica: Option<R>,
     pub(super) inbox: Vec<HostEvent>,
     timer: Timer,
-    /// The node that it has last heard from, or was told to ask. Its facts and its lines of the trace count for that node.
+    /// The node that the host last heard from, or was told to ask. The host's facts and trace lines are attributed to
+    /// that node.
     pub(crate) peer: NodeId,
-    /// The requests without a reply, each with the node that is asked.
+    /// The requests that still await a reply, each with the node that was asked.
     requests: SortedMap<Token, (NodeId, PendingRequest)>,
 }
 
@@ -76,7 +77,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             known.peer = peer;
             return Ok(());
         }
-        let (inbox, timer, requests) = (Vec::new(), Timer::default(), SortedMap::new());
+        let inbox = Vec::new();
+        let timer = Timer::default();
+        let requests = SortedMap::new();
         self.servers().clients.insert(host, ClientHost { replica: None, inbox, timer, peer, requests });
         let seed = self.world.random.word(Stream::ClientLink(host.client().expect("it is no node")))
             ^ host.number() << 32;
@@ -136,8 +139,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let has_ended = std::mem::replace(&mut points.ended, true);
         points.node = NodeId::new(HostId::OPERATOR.number());
         run(self, Instant(now.0));
-        (self.world.effects.fault_points.ended, self.world.effects.fault_points.node) = (has_ended, peer);
-        // Its notes are about single operations, and must not hide those of the nodes.
+        self.world.effects.fault_points.ended = has_ended;
+        self.world.effects.fault_points.node = peer;
+        // The client's notes are about single operations. They become log lines, so that they don't hide the notes of
+        // the nodes.
         let mut calls = Vec::from_iter(self.world.effects.logged.drain(..).map(|line| Call::Print { line }));
         calls.append(&mut ServerEffects::of(&mut self.world.effects).calls);
         self.observe_marks_and_firings();
@@ -152,7 +157,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             if request.is_write && result.is_ok() {
                 self.world.answered_last_write = Some(from);
             }
-            let (client, writes) = (request.client, request.is_write.then_some(request.id));
+            let client = request.client;
+            let writes = request.is_write.then_some(request.id);
             self.world.queue.schedule(now, Event::Reply { client, from, token, writes, result });
         }
         self.arm_client_timer(host);
@@ -170,8 +176,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// The version of the clients of a server and of its operator. An old client must work with both versions, but a new one
-    /// may need what only a new node has.
+    /// The version that the clients and the operator run. An old client must work with both versions, but a new one may
+    /// need features that only a new node has.
     fn version_of_clients(&self) -> Version {
         if self.world.has_old_version { Version::Old } else { Version::New }
     }

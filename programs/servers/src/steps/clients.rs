@@ -26,7 +26,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// An operation begins or ends.
+    /// Handles the beginning or the end of an operation.
     fn on_operation(
         &mut self,
         event: &HistoryEvent<
@@ -65,13 +65,13 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
-    /// Tells the judge of the takes without an answer that can get no message any more.
+    /// Tells the judge which unanswered takes from a queue can no longer get a message.
     #[cold]
     fn expire_takes(&mut self) {
         let now = self.world.now;
         let soon = self.world.now + self.world.scenario.cluster.heartbeat_interval;
         let servers = &self.world.nodes;
-        let is_any = self.are_requests_held_up()
+        let has_delays = self.are_requests_held_up()
             || servers
                 .machines
                 .iter()
@@ -82,12 +82,12 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let running =
             self.world.hosts.iter().zip(&servers.machines).filter(|(host, _)| host.replica.is_some());
         let oldest_process = running.map(|(_, machine)| machine.process.started_at).min().unwrap_or(now);
-        for take in self.world.clients.expire_takes(now, Delays { is_any, oldest_process }) {
+        for take in self.world.clients.expire_takes(now, Delays { is_any: has_delays, oldest_process }) {
             self.world.observers.judge.operations.on_expired(take);
         }
     }
 
-    /// Tells the judge how wrong the clocks of a server are, since they end its leases.
+    /// Tells the judge how far off the clocks of a server are, because those clocks decide when its leases end.
     pub(crate) fn show_clocks(&mut self) {
         for (host, machine) in self.world.hosts.iter().zip(&self.world.nodes.machines) {
             let ahead = host.clock.read(self.world.now).0.wrapping_sub(self.world.now.0).cast_signed();

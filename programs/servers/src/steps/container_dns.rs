@@ -17,7 +17,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.has_host_fault(HostFault::ContainerDns) && self.world.declaration.has_services()
     }
 
-    /// Comes before several nodes start at one instant. Each must find the others, although one boots after the other.
+    /// Adds the names of all nodes that are about to start at one instant. Each must find the others, although they
+    /// boot one after the other.
     pub(crate) fn add_names_before_starts(&mut self, is_started: impl Fn(&Self, NodeId) -> bool) {
         if !self.has_container_dns() {
             return;

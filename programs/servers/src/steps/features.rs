@@ -8,7 +8,7 @@ use seaworthy_engine::base::counted_faults::CountedAs;
 use seaworthy_engine::interface::replica::Replica;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// Takes those of the step that `node` has just made.
+    /// Collects the features of the step that `node` has just made.
     pub(crate) fn note_features(&mut self, node: NodeId) {
         let Some(mut shown) = ServerEffects::of(&mut self.world.effects).features.take() else { return };
         let (mut judge, run) = self.judge();
@@ -20,7 +20,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// A fault point that has fired counts too.
+    /// Whether the run has had a fault. A fault point that has fired counts too.
     pub(crate) fn is_after_fault(&self) -> bool {
         self.world.counts.faults.iter().any(|(kind, _)| kind.facts().counted_as == CountedAs::Fault)
             || self.world.effects.fault_points.points.iter().any(|point| 0 < point.fired)

@@ -24,12 +24,13 @@ use seaworthy_terms::HostId;
 use seaworthy_wire::host::machine::file_of;
 use seaworthy_wire::host::{Call, HostEvent};
 
-/// The end of a sync that hangs.
+/// The due time of a sync that hangs forever.
 const HUNG: Time = Time(u64::MAX);
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// The files of a client's host live in its program alone, because that is never stopped. `whole_length` is that of a
-    /// [`Call::PartOfWrite`] before the call.
+    /// Carries out a call on a file. The files of a client's host live only in its program, which is never stopped.
+    ///
+    /// `whole_length` comes from a preceding [`Call::PartOfWrite`], if there was one.
     pub(crate) fn file_call(
         &mut self,
         host: HostId,
@@ -134,7 +135,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// When a sync of this file ends that begins now.
+    /// Returns when a sync of this file ends if it begins now.
     fn end_of_sync(&mut self, node: usize, file: u64) -> Time {
         let id = self.world.hosts[node].id;
         if let Some(length) = self.world.nodes.machines[node].process.next_sync_hangs.take() {
@@ -225,7 +226,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         &mut self.world.nodes.machines[node].files
     }
 
-    /// Counts the points of one operation for a `file_fault`. If that is due, it is set for this operation, and returned.
+    /// Counts the crash points of one operation towards a pending `file_fault`. If the fault is now due, arms it for
+    /// this operation and returns it.
     fn count_down<'a>(
         &mut self,
         node: usize,
@@ -241,7 +243,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         let awaits_growth = self.world.nodes.machines[node].countdown.as_ref()?.awaits_growth;
         let files = self.files_with(node, file);
-        let (path, follows_growth) = (path(files), awaits_growth && follows_growth(files));
+        let path = path(files);
+        let follows_growth = awaits_growth && follows_growth(files);
         let countdown = self.world.nodes.machines[node].countdown.as_mut()?;
         let due = points.find(|point| match countdown.awaits_growth {
             true => follows_growth && countdown.count(**point, &path),
@@ -249,7 +252,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         });
         self.world.nodes.counts.file_operations =
             self.world.nodes.counts.file_operations.max(countdown.count);
-        let (point, fault) = (*due?, countdown.fault);
+        let point = *due?;
+        let fault = countdown.fault;
         self.world.nodes.machines[node].countdown = None;
         let disk = &mut self.world.hosts[node].disk;
         match fault {
@@ -294,7 +298,7 @@ fn points(call: &Call, files: &ServerFiles) -> (&'static [CrashPoint], &'static 
     }
 }
 
-/// The file of a call that has crash points.
+/// The path of the file that a call with crash points works on.
 fn path(call: &Call, files: &ServerFiles) -> String {
     match call {
         Call::Create { directory, name, .. }
@@ -305,7 +309,8 @@ fn path(call: &Call, files: &ServerFiles) -> String {
     }
 }
 
-/// Whether both calls make one file larger. A server may preallocate it in thousands of steps, of which the trace has the last.
+/// Whether both calls make the same file larger. A server may preallocate a file in thousands of steps, and the trace
+/// shows only the last.
 fn grows_further(call: &Call, next: Option<&Call>, files: &ServerFiles) -> bool {
     let (Call::Resize { file, size }, Some(Call::Resize { file: next_file, size: next_size })) = (call, next)
     else {
@@ -314,7 +319,7 @@ fn grows_further(call: &Call, next: Option<&Call>, files: &ServerFiles) -> bool 
     file == next_file && files.size(*file) < *size && size < next_size
 }
 
-/// A call as the trace has it, before it is carried out.
+/// Converts a call to its form in the trace, which has paths. This must happen before the call is carried out.
 fn with_paths(call: &Call, whole_length: Option<u64>, files: &ServerFiles) -> FileCall {
     let path = |file: &u64| printable_path(&files.path(*file));
     let path_in = |directory: &u64, name: &str| printable_path(&files.path_in(*directory, name));
@@ -347,7 +352,7 @@ fn sync_target(file: u64, files: &ServerFiles) -> SyncTarget {
     if file == 0 { SyncTarget::All } else { SyncTarget::Path(printable_path(&files.path(file))) }
 }
 
-/// What the `path` of a `file_fault` is compared with for a sync.
+/// The text that the `path` of a `file_fault` is compared with when this file is synced.
 fn synced(file: u64, files: &ServerFiles) -> String {
     if file == 0 { "all files".into() } else { files.path(file) }
 }

@@ -39,7 +39,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// A node has become ready for the first time, or listens on a socket. Its start lasts until the last of these before any fault.
+    /// Records how long a node has taken to start. This is called when it first becomes ready, and whenever it listens
+    /// on a socket. The last such moment before any fault ends its start.
     pub(crate) fn measure_start(&mut self, node: NodeId) {
         let is_measured = self.world.nodes.counts.start_times.get(&node).is_some() && self.has_had_fault();
         if self.world.declaration.has_machine() && !is_measured {
@@ -48,7 +49,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// A program that tests itself has exited with 0.
+    /// Notes that a program that tests itself has exited with 0.
     pub(crate) fn on_passed(&mut self, node: NodeId) {
         if let Some(machine) = self.world.nodes.machines.get_mut(position(node)) {
             machine.has_passed = true;
@@ -56,7 +57,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// The program of a node has exited with 0, and never starts again.
+    /// Notes that the program of a node has exited with 0, and will never start again.
     pub(crate) fn on_finished(&mut self, node: NodeId) {
         let roles = self.world.declaration.roles;
         let deployment = self.world.declaration.roles.deployment_of(node);

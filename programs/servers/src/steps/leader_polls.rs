@@ -13,7 +13,8 @@ use seaworthy_wire::host::HostEvent;
 const LEAD_TIME: Span = Span::millis(100);
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// The faults begin. Only those of a plain timeline are known in advance.
+    /// Schedules a poll before each action that needs the leader. This is called when the faults begin, and works only
+    /// for a plain timeline, whose faults are known in advance.
     pub(crate) fn poll_leader_on_demand(&mut self) {
         let scenario = &self.world.scenario;
         if !scenario.nemesis.is_empty() || scenario.waits().next().is_some() || !self.may_poll_rarely() {
@@ -28,7 +29,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.poll_leader_rarely();
     }
 
-    /// Nothing but the timeline will need the leader from now on.
+    /// Tells the nodes to poll rarely, because only the timeline will need the leader from now on.
     pub(crate) fn poll_leader_rarely(&mut self) {
         if !self.world.nodes.polls_leader_rarely && self.may_poll_rarely() {
             self.world.nodes.polls_leader_rarely = true;
@@ -36,9 +37,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Expectations, the excuse for a damaged leader and the operator of the members can ask for the leader at any time.
+    /// Rare polls are ruled out by anything that can ask for the leader at any time: expectations, the excuse for a
+    /// damaged leader, and membership changes.
     fn may_poll_rarely(&self) -> bool {
-        let (scenario, declaration) = (&self.world.scenario, &self.world.declaration);
+        let scenario = &self.world.scenario;
+        let declaration = &self.world.declaration;
         scenario.host_shortcuts
             && declaration.server.as_ref().is_some_and(|server| server.has_leads_command)
             && scenario.expect.iter().all(|expectation| expectation.is_violation())

@@ -57,7 +57,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             MachineChange::FailedLookup => {
                 if let Some(node) = host.node() {
                     let process = &mut self.world.nodes.machines[position(node)].process;
-                    (process.connection_failed_at, process.has_had_effect) = (Some(self.world.now), true);
+                    process.connection_failed_at = Some(self.world.now);
+                    process.has_had_effect = true;
                     self.note_failed_call(node, CallError::FailedLookup);
                 }
             }
@@ -84,9 +85,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
             MachineChange::SyncErrorReported => self.meet_sync_error(host, node()?)?,
             MachineChange::LongTimer(seconds) => self.note_long_timer(node()?, seconds),
-            // Its fault follows the whole step.
+            // The fault that waits for this call strikes after the whole step.
             MachineChange::MadeAwaitedCall => {}
-            // They only affect the calls between them.
+            // These two affect only the calls between them.
             MachineChange::StartOfStores | MachineChange::EndOfStores => {}
             _ => unreachable!("the lint demands an arm for each variant"),
         }

@@ -9,7 +9,7 @@ use seaworthy_wire::commands::services::JOB_FINISHED;
 use seaworthy_wire::process_end::FINISHED;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// Comes after each step, before the world moves its marks into the trace.
+    /// Handles the marks of a step. This runs after each step, before the world moves the marks into the trace.
     pub(crate) fn follow_marks(&mut self) {
         if self.world.effects.marks_and_firings.is_empty() {
             return;
@@ -35,15 +35,15 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// For marks that don't come from the step of a node.
+    /// Handles and records marks that don't come from the step of a node.
     pub(crate) fn observe_marks_and_firings(&mut self) {
         self.follow_marks();
         self.world.observe_marks_and_firings();
     }
 
     fn has_just_marked(&self, name: &str) -> bool {
-        let is_it =
+        let is_that_mark =
             |event: &_| matches!(event, MarkOrFiring::Mark(it) if self.world.effects.marks.name(*it) == name);
-        self.world.effects.marks_and_firings.iter().any(is_it)
+        self.world.effects.marks_and_firings.iter().any(is_that_mark)
     }
 }

@@ -10,11 +10,12 @@ use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::{Call, HostEvent};
 
-/// The bytes that a call counts besides its data.
+/// The bytes that are charged for each call, in addition to its data.
 const CALL_BYTES: u64 = 512;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// Counts a call before it is carried out. What is held is measured only after calls with an eighth of the limit.
+    /// Counts a call before it is carried out. To save time, the memory in use is measured only whenever the calls add
+    /// up to an eighth of the limit.
     pub(crate) fn count_data(&mut self, host: HostId, call: &Call) -> Result<(), Stop> {
         let (written, sent) = match call {
             Call::Write { data, .. } => (data.len() as u64, 0),
@@ -28,13 +29,13 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             return Ok(());
         }
         servers.unmeasured = 0;
-        // The program is the first to notice most excesses, because it can name their place.
+        // This margin lets the program notice most excesses first, because it can say where they are.
         let max = limit.bytes + limit.bytes / 4;
-        let mut held = self.world.nodes.machines.iter().map(|machine| &machine.files).enumerate().map(
-            |(node, files)| {
-                files.held_bytes() + if host.node().map(position) == Some(node) { written } else { 0 }
-            },
-        );
+        let writer = host.node().map(position);
+        let mut held = self.world.nodes.machines.iter().enumerate().map(|(node, machine)| {
+            let new_bytes = if writer == Some(node) { written } else { 0 };
+            machine.files.held_bytes() + new_bytes
+        });
         if let Some(node) = held.position(|bytes| max < bytes) {
             let what = limit.exceeded("in its files, with unsynced and removed data");
             return Err(self.unsupported(self.world.hosts[node].id.into(), &what));
@@ -49,7 +50,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
-    /// What has been sent, and has not reached a program.
+    /// The bytes that have been sent, but have not reached a program yet.
     fn bytes_in_sockets(&self) -> u64 {
         let servers = &self.world.nodes;
         let in_flight = self.world.queue.events().filter_map(|event| {

@@ -1,4 +1,4 @@
-//! Takes the calls with which a program says how a command of the operator has ended.
+//! Handles the calls with which a program reports how a command of the operator has ended.
 
 use super::calls::mistake;
 use crate::ServerRun;

@@ -19,7 +19,7 @@ use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::{Call, HostEvent, SEND_BUFFER};
 
-/// The first bytes of a packet, whose text its line shows.
+/// How many bytes of a packet are shown in its line of the trace.
 const SHOWN_BYTES: usize = 256;
 
 /// How many bytes of a packet are kept, so that an application's page can show their text.
@@ -48,7 +48,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.follow_socket_call(host, &call);
         let rest = match call {
             Call::Datagram { to, port, from_port, data } => {
-                let (from, to, bytes) = ((host, from_port), (to, port), data.len());
+                let from = (host, from_port);
+                let to = (to, port);
+                let bytes = data.len();
                 return self.send_packet(Packet {
                     from,
                     to,
@@ -72,7 +74,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.follow_streams()
     }
 
-    /// With `split_read`, mostly cuts a write between two segments, and returns its rest.
+    /// With the host fault `split_read`, cuts three in four long writes at a segment boundary. Returns the part after
+    /// the cut.
     fn split_write(&mut self, data: &mut Vec<u8>) -> Option<Vec<u8>> {
         self.world.count_fault_if(
             FaultKind::ShortWrite,
@@ -98,13 +101,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     pub(crate) fn wake_stream(&mut self, alarm: Alarm) -> Result<(), Stop> {
-        let (now, (host, peer)) = (self.world.now, self.servers().streams.hosts_of(alarm));
+        let now = self.world.now;
+        let (host, peer) = self.servers().streams.hosts_of(alarm);
         let is_reachable = self.has_power(peer) && !self.is_cut(host, peer) && !self.is_cut(peer, host);
         self.servers().streams.wake(now, alarm, is_reachable);
         self.follow_streams()
     }
 
-    /// Does what the streams ask for.
+    /// Carries out the pending outputs of the streams.
     pub(crate) fn follow_streams(&mut self) -> Result<(), Stop> {
         while let Some(output) = self.servers().streams.outputs.pop_front() {
             match output {
@@ -163,7 +167,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     pub(crate) fn receive_packet(&mut self, packet: Packet) -> Result<(), Stop> {
-        let (now, (from, from_port), (to, port)) = (self.world.now, packet.from, packet.to);
+        let now = self.world.now;
+        let (from, from_port) = packet.from;
+        let (to, port) = packet.to;
         let facts = packet.facts();
         if let Some(facts) = facts {
             if self.world.network.is_clogged(facts.from, facts.to) {
@@ -222,15 +228,18 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     fn lose_packet(&mut self, packet: &Packet, cause: LossCause) {
-        let (now, record) = (self.world.now, packet.facts().map(|message| Record::Lost { message, cause }));
+        let now = self.world.now;
+        let record = packet.facts().map(|message| Record::Lost { message, cause });
         self.world.counts.messages.dropped += u64::from(record.is_some());
         self.note_packet(packet, record, Some(cause.name()));
         self.servers().streams.lose(now, packet);
     }
 
-    /// Only a packet between nodes has a record. Any other one gets a line at its node, with the cause of its loss.
+    /// Adds a packet to the trace. Only a packet between nodes has a `record`. A client's packet gets a line at its
+    /// node instead, which shows the cause of any `loss`.
     fn note_packet(&mut self, packet: &Packet, record: Option<Record>, loss: Option<&'static str>) {
-        let (from, to) = (packet.from.0, packet.to.0);
+        let from = packet.from.0;
+        let to = packet.to.0;
         if let Some(record) = record {
             self.world.observers.note(record);
             if self.world.options.record {
@@ -242,7 +251,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
         } else if let Some(node) = from.node().or(to.node()) {
             let is_to_client = from.node().is_some();
-            let (client, kind) = (if is_to_client { to } else { from }, packet.kind);
+            let client = if is_to_client { to } else { from };
+            let kind = packet.kind;
             self.note_host(node, |server| TraceEvent::ClientPacket {
                 client,
                 is_to_client,
@@ -257,7 +267,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         packet.text(&self.servers().streams.data_of(packet, SHOWN_BYTES))
     }
 
-    /// `None` if the line of the packet has all of it.
+    /// The longer text of a packet, or `None` if its line in the trace already shows all of it.
     fn whole_text(&mut self, packet: &Packet) -> Option<String> {
         if !self.world.declaration.has_services() {
             return None;
@@ -267,7 +277,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         (text != readable(&data[..data.len().min(SHOWN_BYTES)], TEXT_MAX)).then_some(text)
     }
 
-    /// Lets the packets arrive that were held back. Those of links that are still clogged are held again.
+    /// Delivers the packets that were held back. A packet whose link is still clogged is held again.
     pub(crate) fn release_clogged_packets(&mut self) {
         for packet in std::mem::take(&mut self.servers().clogged) {
             self.world.queue.schedule_for_nodes(self.world.now, ServerEvent::Arrival(packet));

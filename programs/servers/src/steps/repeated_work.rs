@@ -11,7 +11,7 @@ use seaworthy_wire::host::Call;
 const DATAGRAMS: u64 = u64::MAX;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// Comes before the call is carried out.
+    /// Shows a call to the livelock check, before the call is carried out.
     pub(crate) fn show_work(&mut self, host: HostId, call: &Call) {
         let Some(node) = host.node() else {
             if matches!(call, Call::Send { .. } | Call::Datagram { .. }) {

@@ -14,7 +14,7 @@ use seaworthy_terms::HostId;
 use seaworthy_wire::host::{Call, HostEvent};
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// Comes before the step in which a node handles these events.
+    /// Shows the events that a node is about to handle.
     pub(crate) fn follow_events(&mut self, node: NodeId, events: &[HostEvent]) {
         if !self.world.declaration.has_services() {
             return;
@@ -30,7 +30,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Comes before the calls of a node's step are carried out.
+    /// Announces the sends of a node's step, before its calls are carried out.
     pub(crate) fn announce_sends(&mut self, node: NodeId, calls: &[Call]) {
         if !self.world.declaration.has_services() {
             return;
@@ -47,7 +47,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         servers.requests.expect_sends(node.into(), streams);
     }
 
-    /// Comes before a call about a socket is carried out.
+    /// Shows a call on a socket, before the call is carried out.
     pub(crate) fn follow_socket_call(&mut self, host: HostId, call: &Call) {
         if !self.world.declaration.has_services() {
             return;
@@ -70,7 +70,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Comes before a node changes, syncs or first reads `file`. Only the work that tests cause has files among its effects.
+    /// Shows that a node is about to change, sync or first read `file`. Files count as effects only for work that tests
+    /// cause.
     pub(crate) fn show_file_call_to_requests(&mut self, node: NodeId, file: u64, call: &Call) {
         if !self.world.declaration.has_services() || !self.world.nodes.tests.are_used() {
             return;
@@ -98,7 +99,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// Whether a fault has hit the application. One that waits for its moment has not.
+    /// Whether a fault has hit the application. A fault that still waits for its moment does not count.
     fn has_struck(&self) -> bool {
         !self.world.holds_faults_back() && self.has_had_fault()
     }

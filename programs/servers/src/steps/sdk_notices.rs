@@ -17,7 +17,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 sdk.assertions.entry(name).or_default();
             }
             SdkNotice::Mark(name) => _ = sdk.marks.entry(name).or_default(),
-            // The SDKs have no limit on the number of names. Further ones are counted, and have no line in the trace.
+            // The SDKs don't limit the number of names. Once the table is half full, marks are only counted, and get no
+            // line in the trace.
             SdkNotice::MarkReached(name) if self.world.effects.marks.is_half_full() => {
                 *sdk.marks.entry(name).or_default() += 1;
             }

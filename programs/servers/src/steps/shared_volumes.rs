@@ -29,7 +29,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             .filter(|volume| self.volumes().get(*volume).is_some_and(|it| it.nodes.contains(&node)))
     }
 
-    /// The shared volume in which a node has this file, or else its own disk. Either has the paths that this node sees.
+    /// The files of the shared volume that holds this file, or else those of the node's own disk. Their paths are as
+    /// this node sees them.
     pub(crate) fn files_with(&mut self, node: usize, file: u64) -> &mut ServerFiles {
         let Some(volume) = self.volume_with(node, file) else { return self.files(node) };
         let mounted = self.files(node).mounted.clone();
@@ -48,9 +49,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.volumes()[volume].nodes.iter().copied().filter(is_user).collect()
     }
 
-    /// What a node that starts finds in its shared volumes. Call it after its disk is listed.
+    /// Mounts the shared volumes of a starting node, and returns what it finds in them. Call this after its disk is
+    /// listed.
     pub(crate) fn mount_volumes(&mut self, id: NodeId, shares: bool) -> BTreeMap<String, VolumeStart> {
-        let (node, mut starts) = (position(id), BTreeMap::new());
+        let node = position(id);
+        let mut starts = BTreeMap::new();
         let servers = &mut self.world.nodes;
         let disk = &mut servers.machines[node].files;
         for name in &self.world.declaration.roles.deployment_of(id).shared_volumes {
@@ -151,7 +154,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
-    /// The programs of a node have ended.
+    /// Releases the file locks of a node whose programs have ended.
     pub(crate) fn release_locks_of(&mut self, node: usize) {
         let id = self.world.hosts[node].id.get();
         for volume in self.volumes_of(node) {
@@ -170,7 +173,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// A node loses power. A volume keeps its cache while any of its nodes has power, because their programs have seen it.
+    /// Applies a node's power loss to its volumes. A volume keeps its cache while any of its nodes has power, because
+    /// their programs have seen the cached data.
     pub(crate) fn cut_power_of_volumes(&mut self, node: usize, losses: &mut Losses) {
         let id = self.world.hosts[node].id;
         let now = self.world.now;
@@ -181,7 +185,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             if !self.other_users(volume, node).is_empty() {
                 continue;
             }
-            // The losses then have the paths of this node.
+            // This gives the volume, and so its losses, the paths that this node sees.
             self.files_with(node, first_file_of(volume));
             let files = &mut self.world.nodes.volumes[volume].files;
             let lost = files.lose_power(now, &mut |bound| self.world.random.below(Stream::Disk(id), bound));
@@ -193,7 +197,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// The name of a shared volume that takes more than so many bytes of memory.
+    /// The name of a shared volume that takes more than `bytes` of memory.
     pub(crate) fn volume_larger_than(&self, bytes: u64) -> Option<&'static str> {
         self.volumes().iter().find(|volume| bytes < volume.files.held_bytes()).map(|volume| volume.name)
     }

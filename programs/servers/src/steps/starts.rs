@@ -61,14 +61,15 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.declaration.server.as_ref().expect("the system is a server")
     }
 
-    /// What a new process finds.
+    /// Describes what a new process finds on its host.
     pub(crate) fn host_start(&mut self, id: HostId, seed: u64, local: Instant) -> HostStart {
         let node = id.node().filter(|_| self.world.declaration.has_machine());
         let mut machine = node.map(|node| self.machine_start(node, seed, local));
         let shares = self.design().has_shared_extents;
         let mut blank = ServerFiles::new(false, &[]);
         let files = id.node().map_or(&mut blank, |node| self.files(position(node)));
-        let (next_file, listed) = (files.next_file(), files.list(shares));
+        let next_file = files.next_file();
+        let listed = files.list(shares);
         if let Some((node, machine)) = node.zip(machine.as_mut()) {
             machine.volumes = self.mount_volumes(node, shares);
         }
@@ -85,10 +86,12 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         start.is_blank = listed.iter().all(|stored| stored.entries.is_empty());
         start.keeps_log = self.world.options.record;
         start.disk_size = design.disk_size;
-        (start.max_data, start.max_log) = (limits.data.bytes, limits.log.bytes);
+        start.max_data = limits.data.bytes;
+        start.max_log = limits.log.bytes;
         start.is_full = host.is_some_and(|host| host.disk.faults.is_full);
         start.window = WINDOW;
-        (start.next_file, start.files) = (next_file, listed);
+        start.next_file = next_file;
+        start.files = listed;
         start.faults = faults.map(|fault| fault.kind().name()).collect();
         start.wall_offset = host.map_or(0, |host| machines[position(host.id)].wall_offset);
         start.lingering = streams.lingering_ports(self.world.now, id);
@@ -108,8 +111,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let mut start = self.files(position(node)).machine.start_program(seed, local.0 / 1_000);
         let interruption = self.servers().interruptions.remove(&node);
         self.world.nodes.machines[position(node)].process.interruption = interruption;
-        start.awaited_call = interruption
-            .map(|it| if it.counts_all { AwaitedCall::Any(it.nth) } else { AwaitedCall::OnDisk(it.nth) });
+        start.awaited_call = interruption.map(|interruption| match interruption.counts_all {
+            true => AwaitedCall::Any(interruption.nth),
+            false => AwaitedCall::OnDisk(interruption.nth),
+        });
         start.failing_read = self.world.nodes.machines[position(node)].failing_read();
         start
     }

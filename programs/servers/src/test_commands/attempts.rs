@@ -6,17 +6,19 @@
 
 use seaworthy_engine::base::time::{Span, Time};
 
-/// The passes in a row that must follow a failure. Round robin over five workers shows a broken one within so many.
+/// How many passes in a row must follow a failure. Round robin over five workers reveals a broken one within five
+/// attempts.
 const PASSES_AFTER_FAILURE: u32 = 5;
 
-/// Each failure that follows a pass adds so many, because a lasting error that hits few requests has long lucky streaks.
+/// Each failure that follows a pass demands this many more passes, because a lasting error that hits few requests
+/// allows long lucky streaks.
 const PASSES_PER_RELAPSE: u32 = 4;
 const PASSES_MAX: u32 = 40;
 
-/// A slow suite may fail so often, and once more for each replica, even if the time to recover is over.
+/// A slow suite may fail this many times, plus once for each replica, even if the time to recover is over.
 const FAILURES_MIN: u32 = 2;
 
-/// The least time between a failure and the next attempt.
+/// The shortest time between a failure and the next attempt.
 const GAP_MIN: Span = Span::seconds(1);
 
 #[derive(Clone, Copy, Debug)]
@@ -34,7 +36,8 @@ pub(super) struct Attempts {
     passes_min: u32,
 }
 
-/// How soon a failure is retried. A longer wait first asks whether the application ever recovers, and only then when.
+/// How soon a failure is retried. A control run with a longer wait first retries slowly, to learn whether the
+/// application ever recovers, and then fast, to learn when.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Pace {
     Usual,
@@ -75,7 +78,8 @@ impl Attempts {
         needed <= self.streak
     }
 
-    /// Whether dead connections no longer explain the failures, if the largest service has so many replicas.
+    /// Whether there are more failures than dead connections can explain. `replicas` is the size of the largest
+    /// service.
     pub(super) fn have_failed_enough(&self, replicas: u32) -> bool {
         let least = FAILURES_MIN + replicas;
         self.failures >= if self.relapses == 0 { least } else { 2 * least }

@@ -9,14 +9,14 @@ use seaworthy_terms::HostId;
 use seaworthy_wire::host::{Call, HostEvent, StreamError};
 use std::collections::BTreeMap;
 
-/// A peer that closes a connection so soon after it has sent data has just finished its answer.
+/// A peer that closes a connection this soon after sending data has simply finished its answer.
 const CLOSING_TIME: Span = Span::millis(100);
 
 #[derive(Debug, Default)]
 pub(super) struct DeadConnections {
-    /// By node and stream.
+    /// The open connections, keyed by node and stream.
     open: BTreeMap<(NodeId, u64), Connection>,
-    /// By node and incarnation, how many of its outgoing connections a program has lost and not yet replaced.
+    /// How many outgoing connections each program has lost and not yet replaced, keyed by node and incarnation.
     unreplaced: BTreeMap<(NodeId, u64), u32>,
     /// When a program last used or lost a broken connection, or failed to connect to a node that was not back yet.
     last_met: Option<Time>,
@@ -84,7 +84,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// The peer has closed a connection, or it has failed with an `error`.
+    /// Handles the end of a connection: the peer has closed it, or it has failed with an `error`.
     fn on_end_of_connection(&mut self, node: NodeId, stream: u64, error: Option<StreamError>) {
         let now = self.world.now;
         let Some(&Connection { opened_at, received_at, peer, is_dead }) =
@@ -108,8 +108,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             return;
         }
         let is_usual_end = error.is_none() && now < received_at + CLOSING_TIME && self.world.is_up(peer_node);
-        let is_lost =
-            !is_dead && !is_usual_end && !stream.is_multiple_of(2) && error != Some(StreamError::Refused);
+        let is_outgoing = !stream.is_multiple_of(2);
+        let is_lost = !is_dead && !is_usual_end && is_outgoing && error != Some(StreamError::Refused);
         let program = self.program_at(node);
         let connections = &mut self.tests().connections;
         connections.last_met = Some(now);

@@ -34,25 +34,25 @@ use seaworthy_wire::test_commands::{TestOrder, TestReport};
 use suite::SuiteRuns;
 use time_limits::Repetition;
 
-/// A run goes on for so many election timeouts after its faults, in which a restart can fail.
+/// A run goes on for this many election timeouts after its faults, so that a restart has time to fail.
 const CALM_TIMEOUTS: u64 = 2;
 
 #[derive(Debug, Default)]
 pub(crate) struct Tests {
     stage: Stage,
     allows_faults_in_setup: bool,
-    /// The commands of all nodes that have started.
+    /// The test commands that were found on the nodes that have started.
     found: Vec<Start>,
     has_ready_line: bool,
     pub(crate) end_of_setup: Option<Time>,
-    /// The starts of the timeline that are not in the queue yet.
+    /// The commands that the timeline has asked to start, and that are not in the queue yet.
     requests: Vec<(String, Option<Target>)>,
     queue: Queue,
     pub(super) last_start: Time,
     repetition: Repetition,
     suite: SuiteRuns,
     connections: DeadConnections,
-    /// A node that asks to stop the faults, and for how long.
+    /// The pending requests to stop the faults: which node asks, and for how long.
     quiet_requests: Vec<(NodeId, Span)>,
     quiet_until: Time,
     counts: TestCounts,
@@ -113,7 +113,7 @@ impl Tests {
         }
     }
 
-    /// Fails with the reason if a request names no command.
+    /// Moves the requested commands into the queue. Fails with the reason if a request names no known command.
     fn enqueue_requests(&mut self) -> Result<(), String> {
         for (command, node) in std::mem::take(&mut self.requests) {
             let is_meant =
@@ -138,7 +138,7 @@ impl Tests {
         self.queue.template_has_first = own.any(|it| it.kind == TestKind::First);
     }
 
-    /// A scenario that names no `first_` gets one before its other commands.
+    /// If the scenario names no `first_` command, queues the one of its template before its other commands.
     fn add_missing_first(&mut self, scenario: &Scenario) {
         let is_named = scenario.test_commands().any(|name| TestKind::of(name) == Some(TestKind::First));
         let is_due = !is_named && !self.queue.has_begun(TestKind::First) && !self.queue.waiting.is_empty();
@@ -150,7 +150,7 @@ impl Tests {
     }
 }
 
-/// `None` if the scenario starts no command.
+/// The template of the scenario's commands, or `None` if it starts no command.
 fn template_of_run(scenario: &Scenario) -> Option<&str> {
     scenario.test_commands().min_by_key(|name| *name == SUITE).map(template_of)
 }
@@ -164,19 +164,19 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.nodes.tests.exist()
     }
 
-    /// Tells the world for how long the tests need calm. Call it whenever that may have changed.
+    /// Tells the world how long the tests need the faults to wait. Call it whenever that may have changed.
     pub(crate) fn hold_faults_for_tests(&mut self) {
         self.world.faults.held_until = self.world.nodes.tests.hold_faults_until();
     }
 
-    /// Lets the commands go on after the current event, which may be in the middle of a step.
+    /// Advances the tests after the current event, because the caller may be in the middle of a step.
     pub(crate) fn wake_tests(&mut self) {
         if self.tests().stage != Stage::Unused {
             self.world.queue.schedule_for_nodes(self.world.now, ServerEvent::Tests);
         }
     }
 
-    /// A node's program makes a call on a socket.
+    /// Shows the tests a call that a node's program makes on a socket.
     pub(crate) fn show_call_to_tests(&mut self, node: NodeId, call: &Call) {
         if self.tests().stage != Stage::Unused {
             self.show_call_to_connections(node, call);
@@ -184,7 +184,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    /// A node's program is about to get an event.
+    /// Shows the tests an event that a node's program is about to get.
     pub(crate) fn show_event_to_tests(&mut self, node: NodeId, event: &HostEvent) {
         if self.tests().stage != Stage::Unused {
             self.show_event_to_connections(node, event);
@@ -222,7 +222,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
             TestReport::Ended { id, code, output } => self.on_test_end(node, id, code, &output)?,
             TestReport::Crashed { id, text } => {
-                let (tests, text) = (self.tests(), printable(&text, 300));
+                let tests = self.tests();
+                let text = printable(&text, 300);
                 if let Some(running) = tests.queue.running.iter_mut().find(|it| it.id == id) {
                     running.crash.get_or_insert(text);
                 }
@@ -283,7 +284,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if ended.is_killed { Ok(()) } else { self.on_command_exit(ended, failure, output) }
     }
 
-    /// A command other than the suite has ended by itself.
+    /// Handles a command, other than the suite, that has ended by itself.
     fn on_command_exit(
         &mut self,
         ended: Running,
@@ -320,7 +321,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             || self.tests().connections.were_met_since(time)
     }
 
-    /// A program has checked an assertion. If no command of the run drives, a main process does, and this stands for a command.
+    /// Notes that a program has checked an assertion. If no command of the run creates load, a main process does, and
+    /// its assertion counts in place of a command.
     pub(crate) fn on_assertion_for_tests(&mut self, node: NodeId) {
         let tests = self.tests();
         if tests.stage == Stage::Drivers && tests.queue.template_has_first && !tests.queue.template_has_load {
@@ -393,7 +395,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
-    /// A last command may rely on it that all nodes return.
+    /// Whether the `eventually_` and `finally_` commands may run. They may rely on all nodes coming back.
     fn may_end_tests(&self) -> bool {
         self.world.phase == Phase::Healed
             && self.world.scenario.liveness.check
@@ -448,7 +450,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Stop::Cutoff(Cutoff::Unsupported)
     }
 
-    /// `None` if the verdict rests on no setup and no test command.
+    /// The counts of the tests, or `None` if the verdict rests on no setup and no test command.
     pub(crate) fn test_counts(&self) -> Option<TestCounts> {
         let tests = &self.world.nodes.tests;
         // A shrunk or kept failure may need no fault.

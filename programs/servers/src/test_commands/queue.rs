@@ -1,4 +1,5 @@
-//! The rules of the kinds of test commands. A start waits here until they allow it, so no scenario can break them.
+//! The queue of test commands. A command waits here until the rules of its kind allow it to start, so no scenario can
+//! break those rules.
 
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::{Span, Time};
@@ -22,7 +23,7 @@ pub(crate) struct Running {
     pub(super) is_killed: bool,
     /// The time limit at which it was killed, if it had to end by itself.
     pub(super) missed_limit: Option<Span>,
-    /// The sentence of the first of its processes that has crashed.
+    /// The description of the first crash among its processes.
     pub(super) crash: Option<String>,
 }
 
@@ -30,7 +31,7 @@ pub(crate) struct Running {
 pub(super) struct Queue {
     pub(super) waiting: Vec<Start>,
     pub(super) running: Vec<Running>,
-    /// The kind of each command that has begun. Its position is the id.
+    /// The kind of each command that has begun, indexed by the command's id.
     begun: Vec<TestKind>,
     /// The commands that have not ended by themselves.
     lost: Vec<Start>,
@@ -62,7 +63,8 @@ impl Queue {
         self.begun.iter().any(|it| it.is_last())
     }
 
-    /// In a template without drivers, `anytime_` takes their place. Without that too, `first_` releases a main process that drives.
+    /// Whether a command that creates load has begun. In a template without drivers, `anytime_` commands take their
+    /// place. Without those too, the `first_` command releases a main process that creates the load.
     pub(super) fn has_driven(&self) -> bool {
         self.begun
             .iter()
@@ -108,7 +110,7 @@ impl Queue {
         Some((self.begin(start.clone()), start))
     }
 
-    /// Returns the id of the command.
+    /// Marks a command as running, and returns its id.
     pub(super) fn begin(&mut self, start: Start) -> u64 {
         let id = self.begun.len() as u64;
         self.begun.push(start.kind);
@@ -139,7 +141,8 @@ impl Queue {
             }
     }
 
-    /// Whether a lost command may have left work half done on which this one trips. Beside drivers, an `anytime_` command only checks.
+    /// Whether a lost command may have left half-done work that makes this one fail. If the template has drivers, an
+    /// `anytime_` command only checks, and so leaves no work.
     pub(super) fn may_have_left_work_for(&self, command: &str) -> bool {
         self.lost.iter().any(|it| it.kind.is_driver() || !self.template_has_driver || it.command == command)
     }
@@ -149,7 +152,8 @@ impl Queue {
         self.has_driven() && last.is_some_and(|start| start.kind == TestKind::Eventually)
     }
 
-    /// Lets only the last commands wait, and the trial of a suite. Returns the node and the id of each command to kill.
+    /// Drops all waiting commands except the last ones and a trial of the suite. Returns the node and the id of each
+    /// running command to kill.
     pub(super) fn end_drivers(&mut self, may_kill: fn(TestKind) -> bool) -> Vec<(NodeId, u64)> {
         self.waiting
             .retain(|start| start.kind.is_last() || start.kind == TestKind::Suite && 0 < self.suite_trials);
@@ -162,7 +166,8 @@ impl Queue {
         killed
     }
 
-    /// Forgets the commands of a node whose main process has ended. A `first_` or a trial begins anew, since the others wait for it.
+    /// Forgets the commands of a node whose main process has ended. A `first_` command or a trial starts over, since
+    /// the others wait for it.
     pub(super) fn lose_node(&mut self, node: NodeId) {
         for Running { start, .. } in self.running.extract_if(.., |it| it.start.node == node) {
             if start.kind == TestKind::First {

@@ -3,25 +3,27 @@
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::node_sets::{NodeSet, members, only};
 
-/// Random balancing misses a replica in about 2 % of the runs that make so many passes for each one.
+/// With this many passes per replica, random balancing misses a replica in about 2 % of the runs.
 const PASSES_PER_REPLICA: u32 = 4;
 
-/// If so many passes in a row reach the same replicas, nothing seems to spread the requests.
+/// If this many passes in a row reach the same replicas, nothing seems to spread the requests.
 const STICKY_PASSES: u32 = 5;
 
 #[derive(Debug, Default)]
 pub(super) struct Replicas {
-    /// The name and the nodes of each service that has several.
+    /// The name and the nodes of each service that has several replicas.
     services: Vec<(&'static str, NodeSet)>,
-    /// The nodes that received data since the suite last began, and during any of its executions.
+    /// The nodes that have received data since the suite last began.
     current: NodeSet,
+    /// The replicas that have received data during any execution of the suite.
     ever: NodeSet,
     /// The nodes that took part in a failed execution, and in no passing one since.
     doubted: NodeSet,
     /// The nodes that took part in a passing attempt after the faults.
     verified: NodeSet,
-    /// The nodes of the last passing attempt, and how many attempts in a row reached just these.
+    /// The nodes of the last passing attempt.
     last_passed: NodeSet,
+    /// How many passing attempts in a row have reached exactly those nodes.
     repetitions: u32,
 }
 

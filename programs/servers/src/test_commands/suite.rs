@@ -1,4 +1,4 @@
-//! An ordinary test suite, which expects each request to succeed. `docs/suites.md` is the guide.
+//! Runs an ordinary test suite, which expects each request to succeed. `docs/suites.md` is the guide.
 //!
 //! Its first start in a run is a trial without faults. Each later start is load, whose result is only counted. Last, when the
 //! application has recovered, the suite must pass, and [`Attempts`] decides how often.
@@ -24,38 +24,39 @@ use seaworthy_terms::{HostId, SUITE, TestKind};
 use seaworthy_wire::host::{Call, HostEvent};
 use seaworthy_wire::test_commands::is_whole_output;
 
-/// A suite that trips over its own data fails only at its second run, which must not look like the effect of a fault.
+/// How many times the suite runs before the faults. A suite that trips over its own data fails only the second time,
+/// and that must not look like the effect of a fault.
 pub(super) const TRIALS: u32 = 2;
 
-/// One random run in so many is thorough: its suite must reach every replica, and pass several times if it failed under the faults.
-/// More would cost a correct application over a tenth of its CPU time.
+/// One in this many random runs is thorough: its suite must reach every replica, and pass several times if it failed
+/// under the faults. More such runs would add over a tenth to the CPU time for a correct application.
 const THOROUGH_ODDS: u64 = 16;
 const THOROUGH_PASSES: u32 = 4;
 
 #[derive(Debug, Default)]
 pub(super) struct SuiteRuns {
-    /// The time of its last start.
+    /// When the suite last started.
     began_at: Time,
-    /// How long its last trial has taken; `None` before that.
+    /// How long the last trial took, or `None` until the trials are over.
     pub(super) usual_length: Option<Span>,
     /// How many times the suite has started, including as a trial and as load.
     executions: u32,
-    /// The suite's node, once the suite has started. `has_sent` says whether that node has sent anything since the last
-    /// start.
+    /// The suite's node, once the suite has started.
     node: Option<NodeId>,
+    /// Whether that node has sent anything since the last start.
     has_sent: bool,
     replicas: Replicas,
     attempts: Option<Attempts>,
     /// The number and the start of the execution that first failed after the faults.
     first_failure: Option<(u32, Time)>,
     trials: Trials,
-    /// Whether a process crashed in a trial, in which case the tests mean it to.
+    /// Whether a process crashed in a trial, which means that the tests crash it on purpose.
     expects_crash: bool,
     /// Whether a service had yet to replace a broken connection when the suite last started.
     lacked_connection: bool,
     /// The first failed attempt that met no broken connection, with its output.
     unexplained: Option<(TestFailure, String)>,
-    /// Whether one of those attempts began although no service lacked a connection.
+    /// Whether an unexplained failure began although no service lacked a connection.
     needs_time: bool,
     pub(super) course: SuiteCourse,
 }
@@ -313,7 +314,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(judge.on_assertion(&run, node.into(), SUITE.to_owned(), None)?)
     }
 
-    /// The suite has passed in the end. Unless broken connections explain its failures, control runs must decide on them.
+    /// Handles the earlier failures of a suite that has passed in the end. Unless broken connections explain them,
+    /// control runs must decide.
     fn doubt_recovery(&mut self, attempts: Attempts, node: NodeId) -> Result<(), Stop> {
         let is_blamed = self.world.declaration.suite_control == Some(SuiteControl::NoExcuse);
         let tests = self.tests();
@@ -343,7 +345,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(judge.on_failed_suite(&run, node, &failed, (&failure, &output))?)
     }
 
-    /// `None` if the execution that has just passed has tested the application.
+    /// Why the execution that has just passed proves nothing, or `None` if it has really tested the application.
     fn why_pass_is_empty(&mut self, node: NodeId, tally: TestTally) -> Option<EmptyPass> {
         if self.world.declaration.unchecked.names(rule::SUITE_RUNS_TESTS) {
             return None;
@@ -378,13 +380,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         suite.course.recovery = None;
         suite.course.last_failure = Some(suite.began_at.max(end_of_faults) - end_of_faults);
-        let first_failure = *suite.first_failure.get_or_insert((suite.executions, suite.began_at));
+        let (first_failed_execution, first_failed_at) =
+            *suite.first_failure.get_or_insert((suite.executions, suite.began_at));
         if suite.began_at < end || !attempts.have_failed_enough(suite.replicas.most()) {
             return Ok(());
         }
         // A suite that fails by chance needs as many executions without faults to show that.
-        let executions = if attempts.relapses == 0 { first_failure.0 } else { suite.executions };
-        suite.course.control = Some(SuiteControl::WithoutFaults { executions, until: first_failure.1 });
+        let executions = if attempts.relapses == 0 { first_failed_execution } else { suite.executions };
+        suite.course.control = Some(SuiteControl::WithoutFaults { executions, until: first_failed_at });
         attempts.next_at = None;
         suite.attempts = Some(attempts);
         tests.counts.ended += 1;
@@ -400,7 +403,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(judge.on_failed_suite(&run, node, &failed, (failure, output))?)
     }
 
-    /// Until when attempts that began at this time may fail, and how soon the last one is retried.
+    /// For attempts that began at `began_at`: until when they may fail, and how soon the latest failure is retried.
     fn limit_and_pace(&mut self, began_at: Time) -> (Time, Pace) {
         let usual_end = began_at + self.situation().time_to_recover();
         let Some(SuiteControl::LongerWait { wait, watch_from }) = self.world.declaration.suite_control else {

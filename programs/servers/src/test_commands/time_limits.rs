@@ -14,22 +14,24 @@ use seaworthy_terms::{TestKind, template_of};
 use seaworthy_wire::host::HostEvent;
 use seaworthy_wire::test_commands::TestOrder;
 
-/// A command that meets no fault gets at least so long. The last ones wait for the recovery by themselves, often for minutes.
+/// The shortest time limit of a command that meets no fault. The last commands wait for the recovery by themselves,
+/// often for minutes.
 const TIME_LIMIT: Span = Span::seconds(600);
 
-/// The least time between two rounds of a [`Repetition`].
+/// The shortest time between two rounds of a [`Repetition`].
 const ROUND_TIME_MIN: Span = Span::seconds(10);
 
-/// The last runs of the drivers. While one of them has not ended, all parallel drivers run in further rounds, because it may wait for their work.
+/// The repetition of the drivers at the end of a run. While one of them has not ended, all parallel drivers run in
+/// further rounds, because it may be waiting for their work.
 #[derive(Debug, Default)]
 pub(super) struct Repetition {
-    /// The commands that have ended by themselves. Others may be meant to run for good.
+    /// The commands to repeat: those that have ended by themselves. The others may be meant to run forever.
     commands: Vec<Start>,
     /// The commands that haven't finished again yet.
     open: Vec<String>,
     began_at: Option<Time>,
     next_round: Time,
-    /// Whether one has failed, perhaps because a command that was killed has left half of its work.
+    /// Whether a repeated command has failed, perhaps because a killed command left its work half done.
     pub(super) is_excused: bool,
 }
 
@@ -44,7 +46,7 @@ impl Repetition {
         self.began_at.is_some()
     }
 
-    /// A command has ended by itself.
+    /// Notes that a command has ended by itself.
     pub(super) fn on_end(&mut self, start: Start) {
         self.open.retain(|command| *command != start.command);
         if start.can_be_repeated() && self.commands.iter().all(|it| it.command != start.command) {
@@ -58,27 +60,30 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.scenario.time_to_recover().max(TIME_LIMIT) + self.situation().time_of_restarts()
     }
 
-    /// The time to recover is over. Returns whether the commands get more.
+    /// Returns whether the running commands get more time, now that the time to recover is over. Kills those that are
+    /// overdue.
     pub(crate) fn extend_time_of_tests(&mut self) -> Result<bool, Stop> {
         let Some(Running { start, is_killed, .. }) = self.tests().queue.running.first() else {
             return Ok(false);
         };
-        let (command, kind, is_killed) = (start.command.clone(), start.kind, *is_killed);
+        let command = start.command.clone();
+        let kind = start.kind;
+        let is_killed = *is_killed;
         let is_alone = !kind.meets_faults() || 0 < self.tests().queue.suite_trials;
-        let of_suite = self.tests().suite.usual_length.unwrap_or_default();
+        let suite_length = self.tests().suite.usual_length.unwrap_or_default();
         let limit = match is_alone || is_killed {
             true => self.time_without_faults(),
-            false => self.situation().time_to_recover() + of_suite,
+            false => self.situation().time_to_recover() + suite_length,
         };
         if self.tests().last_start + limit <= self.world.now {
-            match () {
-                () if is_killed => {
-                    return Err(self.undecided(format!(
-                        "the test command `{command}` did not exit even after it was killed"
-                    )));
-                }
-                () if is_alone => self.kill_overdue_test(0),
-                () => self.end_overdue_drivers(),
+            if is_killed {
+                return Err(self.undecided(format!(
+                    "the test command `{command}` did not exit even after it was killed"
+                )));
+            } else if is_alone {
+                self.kill_overdue_test(0);
+            } else {
+                self.end_overdue_drivers();
             }
         }
         self.world.queue.schedule_last(self.world.now + Span::seconds(1), Event::LivenessDeadline);
@@ -101,8 +106,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let now = self.world.now;
         let tests = self.tests();
         let running = &mut tests.queue.running[position];
-        (running.is_killed, running.missed_limit, tests.last_start) = (true, Some(limit), now);
-        let (node, id) = (running.start.node, running.id);
+        running.is_killed = true;
+        running.missed_limit = Some(limit);
+        tests.last_start = now;
+        let node = running.start.node;
+        let id = running.id;
         self.tell(node.into(), HostEvent::Test { order: TestOrder::Kill { id } });
     }
 
@@ -112,7 +120,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let limit = self.time_without_faults();
         let is_off = self.world.declaration.unchecked.excuses(rule::DRIVERS_END);
         let tests = self.tests();
-        let (repetition, queue) = (&mut tests.repetition, &mut tests.queue);
+        let repetition = &mut tests.repetition;
+        let queue = &mut tests.queue;
         if is_off || queue.has_begun_last() || repetition.commands.is_empty() {
             return false;
         }

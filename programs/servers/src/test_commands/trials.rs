@@ -1,4 +1,4 @@
-//! Compares an attempt with the suite's trials. A test that ran before the faults must not stay away after them.
+//! Compares an attempt with the suite's trials. A test that ran before the faults must not be skipped after them.
 
 use crate::checking::Shortfall;
 use seaworthy_printed::TestTally;
@@ -6,21 +6,22 @@ use seaworthy_printed::cause::failed_tests;
 use seaworthy_printed::log_template::template;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most kinds of requests that one execution records, and the most bytes of the line that names one.
+/// The most kinds of requests that one execution records.
 const KINDS_MAX: usize = 1_000;
+/// The most bytes of the line that names a kind of request.
 const LINE_BYTES_MAX: usize = 200;
 
 #[derive(Debug, Default)]
 pub(super) struct Trials {
     tallies: Vec<TestTally>,
-    /// Whether a trial has named a failed test, although it passed. The names then mean nothing.
+    /// Whether a trial has named a failed test, although it passed. Such names then prove nothing.
     names_failures: bool,
-    /// The kinds of requests that each trial has made, and no attempt so far. Polling or chance can change how often a suite makes a
-    /// request, so only one that never comes again shows a skipped test.
+    /// The kinds of requests that every trial has made, but no attempt so far. Polling or chance can change how often a
+    /// suite makes a request, so only a request that never comes again shows a skipped test.
     missing_requests: BTreeSet<String>,
-    /// The kinds of the current execution.
+    /// The kinds of requests in the current execution.
     requests: BTreeSet<String>,
-    /// By stream, the kind of the request that awaits its answer.
+    /// For each stream, the kind of the request that awaits its answer.
     unanswered: BTreeMap<u64, String>,
 }
 
@@ -30,7 +31,7 @@ impl Trials {
         self.unanswered.clear();
     }
 
-    /// The suite's node sends data. The first line of a request is its kind.
+    /// Notes data that the suite's node sends. The first line of a request is its kind.
     pub(super) fn on_send(&mut self, stream: u64, data: &[u8]) {
         if let Some(line) = first_line(data).filter(|_| self.requests.len() < KINDS_MAX) {
             let kind = self.unanswered.entry(stream).or_insert_with(|| template(line));
@@ -80,7 +81,7 @@ impl Trials {
     }
 }
 
-/// `None` unless the data begins with text.
+/// The first line of the data, or `None` unless the data begins with text.
 fn first_line(data: &[u8]) -> Option<&str> {
     let line = data[..data.len().min(LINE_BYTES_MAX)].split(|byte| b"\r\n".contains(byte)).next()?;
     str::from_utf8(line).ok().filter(|line| !line.is_empty() && !line.contains(char::is_control))

@@ -19,10 +19,12 @@ use std::collections::VecDeque;
 /// For how long a missing update is looked for, unless the server may lag. This only tells "stale" from "lost".
 const SHORT_TIME_LIMIT: Span = Span::seconds(2);
 
-/// After so many operations in a row without an answer, a task is left to the other nodes. The last one for a key goes on.
+/// After this many operations in a row without an answer, a task leaves its key to the other nodes. The last task for a
+/// key goes on.
 const FAILURES_MAX: u32 = 4;
 
-/// Above all values that are drawn.
+/// The base for the values of nudges, which are appends that reveal a dead connection. It is above all values that are
+/// drawn.
 const FIRST_NUDGE: u64 = 20_000_000;
 
 pub(super) struct FinalReads {
@@ -31,7 +33,7 @@ pub(super) struct FinalReads {
     time_limit: Option<Span>,
     lagging: SortedSet<Kind>,
     copies: Copies,
-    /// The keys that have had an acknowledged update. That of a log or a queue is empty.
+    /// The keys that have had an acknowledged update. A log or a queue has the empty key.
     updated: SortedSet<(Kind, String)>,
     /// The updated keys that no final read has shown completely, or `None` before the final reads begin.
     unread: Option<SortedSet<(Kind, String)>>,
@@ -49,14 +51,14 @@ pub(super) struct FinalReads {
     nudges: u64,
 }
 
-/// One key at one node.
+/// The task of reading one key back at one node.
 struct Task {
     kind: Kind,
     key: String,
     node: NodeId,
     /// Whether the task repeats a read whose answer differed from another node's.
     is_compared: bool,
-    /// Whether the subscription of its client is the one to follow.
+    /// Whether the client's current subscription is the one that this task follows.
     has_subscribed: bool,
     /// Whether the subscription predates the final reads, and so may have started anywhere.
     is_inherited: bool,
@@ -72,7 +74,7 @@ struct Task {
     /// Whether the last operation went unanswered, although no other task is left for this key.
     insists: bool,
     insists_since: Option<Time>,
-    /// `None` unless a pause is due.
+    /// The pause that is due before the next operation, if any.
     pause: Option<Span>,
     backoff: Backoff,
 }
@@ -142,14 +144,16 @@ impl FinalReads {
         }
     }
 
-    /// Each of the `subscribers` first follows its own subscription to the end.
+    /// Begins the final reads. Each of the `subscribers` first follows its own subscription to the end.
     pub(super) fn begin(
         &mut self,
         now: Time,
         nodes: &[NodeId],
         subscribers: impl Iterator<Item = (ClientId, NodeId, bool)>,
     ) {
-        (self.began, self.nodes, self.unread) = (now, nodes.to_vec(), Some(self.updated.clone()));
+        self.began = now;
+        self.nodes = nodes.to_vec();
+        self.unread = Some(self.updated.clone());
         self.copies.forget_answers();
         for (client, node, is_trusted) in subscribers.filter(|(_, node, _)| nodes.contains(node)) {
             let task = Task { has_subscribed: true, is_inherited: true, ..Task::new(Kind::Log, "", node) };
@@ -164,7 +168,7 @@ impl FinalReads {
         }
     }
 
-    /// `None` if no node is left.
+    /// The first node that is asked, or `None` if no node is left.
     pub(super) fn first_node(&self) -> Option<NodeId> {
         self.nodes.first().copied()
     }
@@ -200,13 +204,15 @@ impl FinalReads {
             }
             // A subscription can wait on a connection from before a fault, as long as its client sends nothing on it.
             (_, Some(since)) if needs_nudge && since + SHORT_TIME_LIMIT <= now => {
-                (task.has_nudged, self.nudges) = (true, self.nudges + 1);
+                task.has_nudged = true;
+                self.nudges += 1;
                 let value = (FIRST_NUDGE + self.nudges).to_string();
                 NextFinalRead::Ask(Command::Append { key: format!("ek{value}"), value }, task.node)
             }
             (Some(time_limit), Some(since)) if since + time_limit <= now && !self.is_settled => {
-                // No other task has had its time.
-                (self.is_settled, task.pause) = (true, None);
+                // The other tasks are dropped, because they have not waited for the whole time limit.
+                self.is_settled = true;
+                task.pause = None;
                 self.waiting.clear();
                 self.current.clear();
                 NextFinalRead::Ask(Command::Settle {}, task.node)
@@ -228,7 +234,7 @@ impl FinalReads {
         next
     }
 
-    /// The violation, if a task has had its time without getting any further.
+    /// The violation, if a task has made no progress within the time limit.
     fn standstill_of(&mut self, now: Time, task: &mut Task) -> Option<Violation> {
         let time_limit = self.time_limit?;
         if task.insists_since.is_some_and(|since| since + time_limit <= now) {
@@ -262,7 +268,7 @@ impl FinalReads {
         }
     }
 
-    /// Notes how any operation has ended, of which the `checker` knows by this number.
+    /// Notes how an operation has ended. The `checker` knows the operation by this number.
     pub(super) fn ended(
         &mut self,
         (client, number): (ClientId, usize),
@@ -270,7 +276,8 @@ impl FinalReads {
         completion: &Completion<Answer>,
         checker: &Checker,
     ) {
-        let (operation, mut is_behind) = (OperationId(number as u64), checker.is_behind(number));
+        let operation = OperationId(number as u64);
+        let mut is_behind = checker.is_behind(number);
         if matches!(completion, Completion::Ok(_)) && !command.is_read() {
             self.note_update(command);
         }
@@ -338,7 +345,7 @@ impl FinalReads {
         self.current.insert(client, task);
     }
 
-    /// Whether the key of a task is unread, and has no other task.
+    /// Whether the key of a task is still unread, and no other task reads it.
     fn is_last_chance(&self, task: &Task) -> bool {
         let mut others = self.current.values().chain(&self.waiting);
         self.unread.as_ref().is_some_and(|unread| unread.contains(&(task.kind, task.key.clone())))

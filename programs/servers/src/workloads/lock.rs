@@ -19,7 +19,7 @@ pub(super) const CLIENTS: Clients = Clients {
     drains: false,
 };
 
-/// Above all values. The number of its acquire makes each owner unique.
+/// The base for the ids of owners, which is above all values. Adding the number of its acquire makes each owner unique.
 const FIRST_OWNER: u64 = 40_000_000;
 
 #[derive(Default)]
@@ -29,10 +29,10 @@ pub(super) struct Holders {
     resources: SortedMap<String, u64>,
 }
 
-/// A lock that a client believes to hold.
+/// A lock that a client believes it holds.
 struct Grant {
     owner: u64,
-    /// 0 if the server gives none.
+    /// The fencing token, or 0 if the server gives none.
     token: u64,
     lease_ms: NonZeroU32,
     /// Whether the client has used the resource since its last answer from the server.
@@ -44,9 +44,11 @@ impl Holders {
         self.grants.iter().find(|((holder, _), _)| *holder == client).map(|((_, key), grant)| (key, grant))
     }
 
-    /// What a holder does next; `None` if the client holds no lock, or abandons it, as if it had crashed.
+    /// What a holder does next. Returns `None` if the client holds no lock, or abandons it as if it had crashed.
     pub(super) fn next(&mut self, client: ClientId, can_renew: bool, dice: &mut Dice<'_>) -> Option<Command> {
         let (key, has_used) = self.first_of(client).map(|(key, grant)| (key.clone(), grant.has_used))?;
+        // After a use, the holder abandons the lock 1 time in 16, renews it 6 times in 16 if it can, and otherwise
+        // releases it.
         match dice.below(16) {
             _ if !has_used => Some(Command::Use { key }),
             0 => self.grants.remove(&(client, key)).and(None),
@@ -55,24 +57,25 @@ impl Holders {
         }
     }
 
-    /// `None` if the client holds no lock.
+    /// The command that releases a lock of the client, or `None` if it holds none.
     pub(super) fn release(&self, client: ClientId) -> Option<Command> {
         self.first_of(client).map(|(key, _)| Command::Release { key: key.clone(), owner: None, token: None })
     }
 
-    /// The time until the next operation of a holder. Before a use, it may be paused past its lease. After one, it may work for much of
-    /// its lease, so that an earlier holder and faults meet a lock that is held.
+    /// The time until the next operation of a holder. Before using the resource, it may be paused until its lease is
+    /// over. After that, it may work for much of its lease, so that earlier holders and faults meet a lock that is
+    /// held.
     pub(super) fn pause(&self, client: ClientId, dice: &mut Dice<'_>) -> Option<Span> {
         let (_, grant) = self.first_of(client)?;
-        let percent = match (grant.has_used, dice.below(4)) {
+        let percent_of_lease = match (grant.has_used, dice.below(4)) {
             (false, 0) => 110 + dice.below(60),
             (true, 0 | 1) => dice.below(80),
             _ => 1,
         };
-        Some(Span::micros(u64::from(grant.lease_ms.get()) * 10 * percent))
+        Some(Span::micros(u64::from(grant.lease_ms.get()) * 10 * percent_of_lease))
     }
 
-    /// Completes the command of the operation with this number from what its client holds.
+    /// Fills in the command of the operation with this number, from the grant that its client holds.
     pub(super) fn began(
         &mut self,
         (client, number): (ClientId, usize),
@@ -83,14 +86,16 @@ impl Holders {
         }
         let name = (client, command.key().to_owned());
         let Some(grant) = self.grants.get_mut(&name) else { return Sending::Never(Completion::Failed) };
-        let (owner, token) = (Some(grant.owner), Some(grant.token));
+        let owner = Some(grant.owner);
+        let token = Some(grant.token);
         match command {
             Command::Renew { key, .. } => {
                 Sending::As(Command::Renew { key, owner, token, lease_ms: Some(grant.lease_ms) })
             }
             Command::Use { key } => {
                 let highest = self.resources.get_or_default(key);
-                (*highest, grant.has_used) = (grant.token.max(*highest), true);
+                *highest = grant.token.max(*highest);
+                grant.has_used = true;
                 Sending::Never(Completion::Ok(Answer::Accepted(grant.token == *highest)))
             }
             _ => {
@@ -100,7 +105,7 @@ impl Holders {
         }
     }
 
-    /// Notes how any operation has ended.
+    /// Notes how an operation of any workload has ended.
     pub(super) fn ended(
         &mut self,
         (client, number): (ClientId, usize),

@@ -17,8 +17,8 @@ pub(super) const CLIENTS: Clients = Clients {
     drains: false,
 };
 
-/// The most answers of a short subscription. Clients with odd numbers have these, which test the start. Those of the others last
-/// until they end, and so meet faults.
+/// The most answers of a short subscription. Clients with odd numbers have short subscriptions, which test how one
+/// starts. The other clients keep theirs until they end, so that these meet faults.
 const SHORT_LIFE: u64 = 3;
 
 #[derive(Default)]
@@ -26,7 +26,8 @@ pub(super) struct Subscriptions {
     open: SortedMap<ClientId, Subscription>,
     /// The node that has told a client of a trim, until the client subscribes again.
     trimmed_at: SortedMap<ClientId, NodeId>,
-    /// The lowest position that is left, and the one after the highest; `None` until an append is answered.
+    /// The lowest position that is left, and the position after the highest. This is `None` until an append is
+    /// answered.
     known: Option<(u64, u64)>,
     has_trim: bool,
 }
@@ -35,12 +36,13 @@ struct Subscription {
     node: NodeId,
     from: u64,
     answers_left: u64,
-    /// False if a fault may have cut its connection without a word, which a client need not notice.
+    /// False if a fault may have cut its connection silently, which a client need not notice.
     is_trusted: bool,
 }
 
 impl Subscriptions {
-    /// Replaces the subscription of a client. Returns the position at which it begins; `None` if that is not known.
+    /// Replaces the subscription of a client. Returns the position at which the new one begins, or `None` if that is
+    /// not known.
     pub(super) fn begin(
         &mut self,
         client: ClientId,
@@ -60,7 +62,8 @@ impl Subscriptions {
         Some(Start::Position(from))
     }
 
-    /// Notes how any operation has ended, and adds its start to the first answer of a subscription.
+    /// Notes how an operation of any workload has ended. The first answer of a subscription also gets its start
+    /// position.
     pub(super) fn ended(&mut self, client: ClientId, command: &Command, completion: &mut Completion<Answer>) {
         if let Completion::Ok(Answer::Position(Some(position))) = completion {
             let (first, end) = self.known.get_or_insert((*position, 0));
@@ -79,14 +82,15 @@ impl Subscriptions {
         open.answers_left = open.answers_left.saturating_sub(1);
         if let Some(left) = part.trimmed {
             let (first, _) = self.known.get_or_insert((left, left));
-            (*first, self.has_trim) = (left.max(*first), true);
+            *first = left.max(*first);
+            self.has_trim = true;
             self.trimmed_at.insert(client, open.node);
         } else if !part.has_ended {
             self.open.insert(client, open);
         }
     }
 
-    /// `None` if the client has no subscription.
+    /// The node of the client's subscription, if it has one.
     pub(super) fn node_of(&self, client: ClientId) -> Option<NodeId> {
         self.open.get(&client).map(|open| open.node)
     }
@@ -95,7 +99,7 @@ impl Subscriptions {
         self.trimmed_at.get(&client).copied()
     }
 
-    /// A client that was told of a trim goes on with what is left, as real ones do.
+    /// A client that was told of a trim subscribes again to what is left, as real clients do.
     pub(super) fn after_trim(&self, client: ClientId) -> Option<Command> {
         self.trimmed_at(client).map(|_| Command::Subscribe { from: Start::First, wait_ms: WAIT_MS })
     }
@@ -105,7 +109,7 @@ impl Subscriptions {
         self.open.get(&client).is_some_and(|open| 0 < open.answers_left)
     }
 
-    /// The log may have become shorter.
+    /// Forgets the known end, because the log may have become shorter.
     pub(super) fn forget_end(&mut self) {
         self.known = self.known.map(|(first, _)| (first, first));
     }

@@ -1,4 +1,5 @@
-//! The commands of a server's workloads. Unlike others, they depend on what each client holds: a subscription, messages, or locks.
+//! Chooses the commands of a server's workloads. Unlike other commands, they depend on what each client holds: a
+//! subscription, messages, or locks.
 //!
 //! Each workload has a module with its [`Clients`], and with whatever they hold.
 
@@ -43,11 +44,14 @@ use std::collections::BTreeMap;
 /// The pauses before a final read is repeated.
 const BACKOFF: Backoff = Backoff::up_to(Span::seconds(5));
 
-/// Above all values that are drawn, and those of the final reads.
+/// The base for the values that the final node check writes. It is above all values that are drawn, and those of the
+/// final reads.
 const FIRST_REQUEST: u64 = 30_000_000;
 
 /// How long a subscriber or a consumer waits for the next entry in the final reads.
 const FINAL_WAIT_MS: u32 = 500;
+/// This many in 20 free choices are updates. With more updates than reads, a queue has a backlog.
+const UPDATES_IN_20: u64 = 11;
 
 /// How the clients of one workload check a cluster after its faults. The functions get all declared workloads.
 struct Clients {
@@ -57,7 +61,7 @@ struct Clients {
     final_read: fn(&[Workload], String) -> Command,
     /// Whether one client reads a key back, instead of one for each node.
     has_one_reader: bool,
-    /// Whether the server gets its time to catch up again after a final read has failed.
+    /// Whether the server's time to catch up starts over after a final read has failed.
     restarts_wait_on_failure: bool,
     /// Whether a final read removes what it returns, so that the reads go on until nothing is left.
     drains: bool,
@@ -103,7 +107,7 @@ pub(crate) struct WorkloadCommands<A: Application> {
     state: State,
 }
 
-/// All that does not depend on the application, so that it is compiled once.
+/// The state that does not depend on the application. It is separate so that its code is compiled only once.
 struct State {
     declared: Vec<Workload>,
     operations: RandomOperations,
@@ -112,9 +116,10 @@ struct State {
     /// Detects whether an answer misses an update. The judge has its own checker, so that a run is the same without a
     /// judge.
     checker: Checker,
-    /// Whether a power loss may take updates, and whether one has happened. `checker` still misses them, so that the final reads look
-    /// for each.
+    /// Whether a power loss may take acknowledged updates with it.
     loses_last_updates: bool,
+    /// Whether such a power loss has happened. `checker` still reports the lost updates, so that the final reads look
+    /// for each.
     may_have_lost_updates: bool,
     open: SortedMap<ClientId, OpenOperation>,
     subscriptions: Subscriptions,
@@ -125,21 +130,22 @@ struct State {
     lost_takes: LostTakes,
     /// The number of requests that the final node check has asked for.
     requests: u64,
-    /// By the type of the operation.
+    /// How often each type of operation was tried, and how often it succeeded.
     tries: SortedMap<&'static str, Tries>,
 }
 
 struct OpenOperation {
     number: usize,
-    /// `None` unless it was chosen here.
+    /// The node that is asked, if it was chosen here.
     node: Option<NodeId>,
-    /// False if it has failed because its client holds nothing, or if it is for no server.
+    /// False if the operation was never sent: its client holds nothing to work on, or it is not meant for a server.
     is_tried: bool,
 }
 
 impl<A: Application> WorkloadCommands<A> {
     pub(crate) fn new(carrier: Carrier<A>, scenario: &Scenario, declaration: &Declaration) -> Self {
-        let (declared, unchecked) = (declaration.workloads(), &declaration.unchecked);
+        let declared = declaration.workloads();
+        let unchecked = &declaration.unchecked;
         // A run that looks past a violation for the expected one must stay the same run.
         let is_off = |rule: &PropertyRule| {
             unchecked.names(rule)
@@ -370,8 +376,9 @@ impl State {
         }
         match self.subscriptions.after_trim(client) {
             Some(command) => command,
-            // With more updates than reads, a queue has a backlog.
-            None if wanted == Wanted::Any && dice.below(20) < 11 => self.operations.update(&workload, dice),
+            None if wanted == Wanted::Any && dice.below(20) < UPDATES_IN_20 => {
+                self.operations.update(&workload, dice)
+            }
             None if workload.kind == Kind::Log && self.subscriptions.goes_on(client) => {
                 RandomOperations::receive(dice)
             }
@@ -429,7 +436,7 @@ impl State {
         Sending::Once { command, node, wait: Span::millis(wait.into()) }
     }
 
-    /// Returns the completion for the history.
+    /// Notes how an operation has ended, and returns its completion for the history.
     fn ended(
         &mut self,
         client: ClientId,

@@ -1,4 +1,5 @@
-//! What last happened to each key: which keys to update again at the end, and which updates were last seen missing.
+//! Remembers what last happened to each key: which keys to update again at the end, and which updates were last seen
+//! missing.
 
 use seaworthy_engine::base::history::Completion;
 use seaworthy_engine::base::shared_sort::SharedSort;
@@ -12,10 +13,10 @@ use std::cmp::Reverse;
 /// The most keys that are updated again, for each way in which their last update has ended.
 const KEYS_PER_ENDING: usize = 8;
 
-/// The updates of a key that a server may lack.
+/// The kinds of updates that a server need not support.
 const OPTIONAL: [OperationType; 3] = [OperationType::Cas, OperationType::Delete, OperationType::Tombstone];
 
-/// About the most characters of the missing updates in a violation.
+/// Roughly the most characters that the missing updates take in a violation.
 const UPDATES_WIDTH: usize = 120;
 
 #[derive(Default)]
@@ -29,11 +30,12 @@ struct Key {
     last_update: (Ending, Reverse<usize>),
     /// The key's last acknowledged update, and the number of power losses before its answer.
     acknowledged: Option<(Command, u64)>,
-    /// `None` unless its final read has missed an update.
+    /// The update that the key's last read has missed, if any.
     miss: Option<Miss>,
 }
 
-/// An update that a fault has interrupted is the most likely to have left a lock behind.
+/// How an update has ended. `Unknown` sorts first, because an update that a fault has interrupted is the most likely to
+/// have left a lock behind.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Ending {
     Unknown,
@@ -52,7 +54,7 @@ impl OldKeys {
         self.power_losses += 1;
     }
 
-    /// An operation has ended. Its answer `is_behind` if it misses something that was acknowledged.
+    /// Notes how an operation has ended. Its answer `is_behind` if it misses something that was acknowledged.
     pub(super) fn ended(
         &mut self,
         number: usize,
@@ -92,7 +94,8 @@ impl OldKeys {
         }
     }
 
-    /// Some of the keys that may have had an update. The first of a workload also gets each optional operation that `has_worked`.
+    /// Chooses some of the keys that may have had an update. The first key of a workload also gets each optional
+    /// operation that `has_worked`.
     pub(super) fn to_update(&self, has_worked: &dyn Fn(OperationType) -> bool) -> Vec<OldKey> {
         let names = Vec::from_iter(self.keys.keys());
         let mut order = Vec::from_iter(self.keys.values().map(|key| key.last_update).zip(0..names.len()));
@@ -112,7 +115,7 @@ impl OldKeys {
         updates
     }
 
-    /// A sentence about the keys whose final read has missed an update; `None` without any.
+    /// A sentence about the keys whose final read has missed an update, or `None` if there are none.
     pub(super) fn missing_text(&self) -> Option<String> {
         let misses = Vec::from_iter(self.keys.values().filter_map(|key| key.miss.as_ref()));
         let updates = Vec::from_iter(misses.iter().map(|miss| format!("`{}`", miss.update.checked())));
@@ -140,7 +143,8 @@ fn keys_of(command: &Command) -> (Vec<&str>, Vec<&str>) {
         | Command::Append { key, .. }
         | Command::Tombstone { key } => (Vec::new(), vec![key]),
         Command::Transaction { accesses } => {
-            let (mut read, mut updated) = (Vec::new(), Vec::new());
+            let mut read = Vec::new();
+            let mut updated = Vec::new();
             for access in accesses {
                 #[deny(clippy::wildcard_enum_match_arm)]
                 match access {

@@ -5,12 +5,13 @@
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-/// Anything shorter is taken for a heartbeat, a probe or an acknowledgement.
+/// A shorter chunk is ignored, because it is probably a heartbeat, a probe or an acknowledgement.
 const CHUNK_MIN: usize = 200;
 const CHUNK_MAX: usize = 1_024;
 
 /// A chunk ends where this many top bits of the rolling hash are zero, which happens about every 512 bytes.
 const BOUNDARY_BITS: u32 = 9;
+/// The multiplier of the rolling hash.
 const GEAR: u64 = 0x9E37_79B9_7F4A_7C15;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,7 +20,7 @@ pub(super) struct Chunk {
     pub(super) bytes: u64,
 }
 
-/// Follows one stream or file.
+/// Cuts up the data of one stream or file.
 #[derive(Default)]
 pub(super) struct Chunker {
     /// The hash of the last data that was not filler, and the bytes of filler since then.
@@ -41,7 +42,8 @@ impl Chunker {
         chunks
     }
 
-    /// Filler, such as the zeros in a database's pages, is identified by its place. Otherwise one large transfer would seem to repeat itself.
+    /// Hashes a chunk. Filler, such as the zeros in a database's pages, is identified by its position instead, because
+    /// otherwise one large transfer would seem to repeat itself.
     fn hash(&mut self, chunk: &[u8]) -> u64 {
         if chunk.iter().any(|byte| *byte != chunk[0]) {
             *self = Self { anchor: xxh3_64(chunk), filler: 0 };

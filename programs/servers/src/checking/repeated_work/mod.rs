@@ -35,10 +35,11 @@ pub(super) enum Channel {
 }
 
 #[derive(Default)]
+/// Records what nodes send and write, before the first fault and after the last.
 pub(crate) struct WorkLog {
     before_faults: BTreeMap<Channel, Tally>,
-    /// When a node wrote a file from its beginning before the first fault, by the file's path without digits. This also shows a job
-    /// that saves a state which was still small or changing at that time.
+    /// When nodes wrote files from their beginning before the first fault, by node and by path without digits. This
+    /// also reveals a periodic job that saves a state which was still small or changing at that time.
     rewrites: BTreeMap<(NodeId, String), Rhythm>,
     /// The time of the last call before the first fault.
     calm_until: Time,
@@ -55,7 +56,8 @@ pub(super) struct RepeatedWork {
     repetition: Repetition,
     /// Whether it looks like a periodic job: nodes did it before the first fault too, or it is the same for all nodes.
     pub(super) is_routine: bool,
-    /// Whether a periodic job would have been recognized: the time before the first fault was long enough, and another node is not involved.
+    /// Whether it is clearly not a periodic job: the time before the first fault was long enough to reveal one, and
+    /// some other node is not involved.
     pub(super) is_unusual: bool,
 }
 
@@ -71,7 +73,7 @@ impl WorkLog {
         }
     }
 
-    /// The host of a client or of the operator sends something.
+    /// Notes that the host of a client or of the operator sends something.
     pub(crate) fn on_request(&mut self, host: HostId) {
         self.prompts += u64::from(host == HostId::OPERATOR || self.updating.contains(&host));
     }
@@ -88,7 +90,7 @@ impl WorkLog {
         is_calm
     }
 
-    /// A node sends data to another running node, on the stream with the number `flow`.
+    /// Notes that a node sends data to another running node, on the stream with the number `flow`.
     pub(crate) fn on_send<R: Replica>(
         &mut self,
         run: &ServerSituation<'_, R>,
@@ -159,15 +161,16 @@ impl WorkLog {
         found
     }
 
-    /// Any node counts, because a job may move with the leader.
+    /// Whether similar work was going on before the first fault. Any node counts, because a job may move with the
+    /// leader.
     fn was_done_before_faults(&self, channel: Channel, repetition: &Repetition) -> bool {
-        let of_kind = self.before_faults.iter().filter(|(other, _)| other.kind() == channel.kind());
-        let of_data = of_kind.filter_map(|(_, tally)| Some(tally.repetition(self.calm_until)?.rhythm));
+        let same_kind = self.before_faults.iter().filter(|(other, _)| other.kind() == channel.kind());
+        let data_rhythms = same_kind.filter_map(|(_, tally)| Some(tally.repetition(self.calm_until)?.rhythm));
         let path = repetition.path.as_deref().map(without_digits);
-        let of_path = self.rewrites.iter().filter(|((_, other), _)| Some(other) == path.as_ref());
+        let same_path = self.rewrites.iter().filter(|((_, other), _)| Some(other) == path.as_ref());
         let longest_period = repetition.rhythm.period() * ROUTINE_SLOWDOWN;
-        of_data
-            .chain(of_path.map(|(_, rhythm)| *rhythm))
+        data_rhythms
+            .chain(same_path.map(|(_, rhythm)| *rhythm))
             .any(|rhythm| rhythm.goes_on_at(self.calm_until) && rhythm.period() <= longest_period)
     }
 }
@@ -190,7 +193,7 @@ impl Channel {
         }
     }
 
-    /// The ids of suspects contain these words.
+    /// What the channel's node does. The ids of suspects contain these words, so they must not change.
     pub(super) fn kind(self) -> &'static str {
         match self {
             Self::Link { .. } => "sends the same data again and again",
@@ -231,7 +234,7 @@ impl RepeatedWork {
         self.count() * self.repetition.bytes
     }
 
-    /// `n1 sent n3 the same 264 KiB 593 times in 12.4s`
+    /// Describes the work, such as `n1 sent n3 the same 264 KiB 593 times in 12.4s`.
     pub(super) fn text<R: Replica>(&self, run: &ServerSituation<'_, R>) -> String {
         let name = |node: NodeId| run.name_of(node.into());
         let data = format!("the same {} KiB", grouped((self.repetition.bytes + 512) >> 10));

@@ -16,7 +16,7 @@ const CHUNKS_MAX: usize = 1 << 16;
 /// Work that was done this recently is still going on, however frequent it used to be.
 const LAST_MOMENTS: Span = Span::millis(500);
 
-/// The moments at which one thing happened.
+/// How often and when one thing has happened.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Rhythm {
     pub(super) count: u64,
@@ -36,7 +36,7 @@ pub(super) struct Output<'a> {
     pub(super) data: &'a [u8],
 }
 
-/// Data that keeps coming again.
+/// Data that keeps being sent or written.
 #[derive(Clone, Debug)]
 pub(super) struct Repetition {
     pub(super) rhythm: Rhythm,
@@ -46,7 +46,8 @@ pub(super) struct Repetition {
     pub(super) bytes: u64,
     /// One of the files that the data last went to.
     pub(super) path: Option<Rc<str>>,
-    /// Whether little else has gone the same way. A transfer that resends some data but advances has a good share of new data.
+    /// Whether little other data went the same way. A transfer that resends some data but makes progress has a good
+    /// share of new data.
     pub(super) is_dominant: bool,
 }
 
@@ -61,7 +62,7 @@ pub(super) struct Tally {
 struct KnownChunk {
     rhythm: Rhythm,
     unprompted: u64,
-    /// The run's number of prompts when the chunk last came.
+    /// The run's count of prompts when the chunk was last seen.
     prompts: u64,
     bytes: u64,
     path: Option<Rc<str>>,
@@ -72,7 +73,7 @@ impl Rhythm {
         Self { count: 1, first: at, last: at, longest_gap: Span::ZERO }
     }
 
-    /// Several occurrences at one instant count as one. Returns whether this one has counted.
+    /// Adds an occurrence, and returns whether it counted. Several at one instant count as one.
     pub(super) fn add(&mut self, at: Time) -> bool {
         if at == self.last {
             return false;
@@ -94,7 +95,7 @@ impl Rhythm {
 }
 
 impl Tally {
-    /// `prompts` counts the events of the run so far that give a node a reason to work.
+    /// Counts the chunks of one output. `prompts` is the number of events so far that gave a node a reason to work.
     pub(super) fn add(&mut self, output: &Output<'_>, prompts: u64) {
         let chunker = self.chunkers.entry(output.flow).or_default();
         if output.starts_over {
@@ -127,7 +128,7 @@ impl Tally {
         }
     }
 
-    /// The substantial data that has come most often, among that which is still coming at the time `now`.
+    /// The most frequently repeated data of substantial size that is still being repeated at the time `now`.
     pub(super) fn repetition(&self, now: Time) -> Option<Repetition> {
         let mut current = Vec::from_iter(self.chunks.values().filter(|chunk| chunk.rhythm.goes_on_at(now)));
         current.sort_by_key(|chunk| Reverse(chunk.rhythm.count));

@@ -1,4 +1,4 @@
-//! The bytes of a file, as sparse sectors.
+//! Stores the bytes of a file as a sparse map of sectors.
 
 use super::PAGE;
 use super::extent_store::Slot;
@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
-/// The bytes that a disk writes whole or not at all.
+/// The number of bytes that a disk writes atomically.
 pub(super) const SECTOR: u64 = 512;
 
-/// `None` stands for zeros. The cache, the disk and the writes between them share sectors.
+/// The content of a sector, where `None` stands for zeros. The cache, the disk and the pending writes share sectors.
 pub(super) type Sector = Option<Rc<[u8; SECTOR as usize]>>;
 
 /// A *part* of a file is as large as a slot of the store.
@@ -20,7 +20,7 @@ const SECTORS_PER_PART: u64 = SLOT_SIZE / SECTOR;
 /// The extents of a part, in the store.
 pub(super) type SharedPart = Rc<[(SharedExtent, Slot)]>;
 
-/// Invariant: all bytes from `size` on are zeros.
+/// The content of one file. All bytes from `size` on are zeros.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Content {
     pub(super) size: u64,
@@ -30,7 +30,8 @@ pub(super) struct Content {
 }
 
 impl Content {
-    /// Writes `data`, and calls `changed` for each sector: with the bytes that were written, its new content, and the size up to there.
+    /// Writes `data`, and calls `changed` for each sector with the range that was written, the sector's new content,
+    /// and the file's size up to there.
     pub(super) fn write(
         &mut self,
         mut offset: u64,
@@ -38,11 +39,13 @@ impl Content {
         mut changed: impl FnMut(Range<u64>, Sector, u64),
     ) {
         while !data.is_empty() {
-            let (number, start) = (offset / SECTOR, (offset % SECTOR) as usize);
+            let number = offset / SECTOR;
+            let start = (offset % SECTOR) as usize;
             let (part, rest) = data.split_at(data.len().min(SECTOR as usize - start));
             let mut bytes = self.sectors.get(&number).map_or([0; SECTOR as usize], |old| **old);
             bytes[start..start + part.len()].copy_from_slice(part);
-            (offset, data) = (offset + part.len() as u64, rest);
+            offset += part.len() as u64;
+            data = rest;
             let sector = (bytes != [0; SECTOR as usize]).then(|| Rc::new(bytes));
             let end = self.size.clamp(offset, (number + 1) * SECTOR);
             self.put(number, sector.clone(), end);
@@ -69,7 +72,7 @@ impl Content {
         self.size = size;
     }
 
-    /// Becomes equal to `other`. The parts that are equal already stay shared.
+    /// Makes this content equal to `other`. Parts that are already equal stay shared.
     pub(super) fn revert_to(&mut self, other: &Self) {
         let is_same = |numbers: Range<u64>| {
             let [own, others] = [&self.sectors, &other.sectors].map(|sectors| {
@@ -84,7 +87,8 @@ impl Content {
         self.size = other.size;
     }
 
-    /// Puts the parts that have changed into the store, and returns all. An extent may end with zeros beyond the size.
+    /// Puts the parts that have changed into the extent store, and returns all parts. An extent may end with zeros
+    /// beyond the file's size.
     pub(super) fn share(&mut self) -> Option<impl Iterator<Item = &SharedPart>> {
         let mut next = 0;
         while let Some((number, _)) = self.sectors.range(next..).next() {
@@ -97,7 +101,8 @@ impl Content {
         Some(self.shared.values())
     }
 
-    /// Only a whole page of zeros ends an extent, so that there are few, and a host still sees the holes.
+    /// Stores one part as extents. Only a whole page of zeros ends an extent, so that there are few of them, and a host
+    /// still sees the holes.
     fn store_part(&self, part: u64) -> Option<SharedPart> {
         let sectors = Vec::from_iter(self.sectors.range(sectors_of(part)));
         let extents =
@@ -108,9 +113,11 @@ impl Content {
                 bytes.resize(((*number - sectors[0].0) * SECTOR) as usize, 0);
                 bytes.extend_from_slice(&sector[..]);
             }
-            let (slot, mut extent) = (Slot::with(&bytes)?, SharedExtent::default());
-            (extent.offset, extent.length, extent.slot) =
-                (sectors[0].0 * SECTOR, bytes.len() as u64, slot.number());
+            let slot = Slot::with(&bytes)?;
+            let mut extent = SharedExtent::default();
+            extent.offset = sectors[0].0 * SECTOR;
+            extent.length = bytes.len() as u64;
+            extent.slot = slot.number();
             Some((extent, slot))
         });
         stored.collect()

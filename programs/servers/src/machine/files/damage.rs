@@ -1,4 +1,4 @@
-//! The fault `corrupt_disk` on the files of a server.
+//! Implements the `corrupt_disk` fault, which damages one of a server's files.
 
 use super::content::SECTOR;
 use super::{Inode, ServerFiles};
@@ -7,21 +7,31 @@ use seaworthy_engine::engine::host::storage::file_system::Draw;
 use seaworthy_wire::host::FileKind;
 use std::ops::Range;
 
-/// Returns the places in some bytes that have a value of a client.
+// The kinds of damage, as they are drawn. The fourth deletes the file.
+const FLIP_BIT: u64 = 0;
+const ZERO_SECTOR: u64 = 1;
+const CUT_END: u64 = 2;
+const KINDS_OF_DAMAGE: u64 = 4;
+/// One time in this many, damage that aims at a value zeroes its sector. Otherwise it flips a bit, because only that
+/// leaves a record that looks whole.
+const ZEROED_VALUE_ODDS: u64 = 8;
+
+/// A function that finds the byte ranges of clients' values in some data.
 pub(crate) type FindValues<'a> = &'a dyn Fn(&[u8]) -> Vec<Range<usize>>;
 
 impl ServerFiles {
-    /// After a power loss, flips a bit or zeroes a sector of a file that the server has written, cuts its end, or deletes it.
-    /// `None` if there is no such file.
+    /// Damages a file that the server has written, by flipping a bit, zeroing a sector, cutting its end or deleting it.
+    /// Call it after a power loss. Returns `None` if there is no such file.
     ///
-    /// Most bytes of a file matter to no client, so it often aims at one of the `values`.
+    /// Most bytes of a file matter to no client, so the damage often aims at one of the `values`.
     pub(crate) fn damage(
         &mut self,
         values: Option<FindValues<'_>>,
         draw: Draw<'_>,
     ) -> Option<Damage<String>> {
         let files = self.damageable_files();
-        // A disk is as likely to damage any sector as any other, but small files need their share of the runs, too.
+        // A disk damages every sector with equal probability, but small files need their share of the runs too. So half
+        // of the time, every file is equally likely.
         let is_by_size = draw(2) == 1;
         let chances =
             |inode: &Inode| if is_by_size { inode.durable.content.written_sectors().len() } else { 1 };
@@ -32,10 +42,10 @@ impl ServerFiles {
         let sectors = Vec::from_iter(content.written_sectors());
         let start = sectors[draw(sectors.len() as u64) as usize] * SECTOR;
         let mut at = start + draw(content.size.min(start + SECTOR) - start);
-        let mut choice = draw(4);
+        let mut choice = draw(KINDS_OF_DAMAGE);
         if let Some(place) = values.and_then(|find| self.aim_at_a_value(find, draw)) {
-            // Only a flip leaves a record that looks whole.
-            ((file, at), choice) = (place, u64::from(draw(8) == 0));
+            (file, at) = place;
+            choice = if draw(ZEROED_VALUE_ODDS) == 0 { ZERO_SECTOR } else { FLIP_BIT };
         }
         let path = self.path(file);
         let inode = self.known(file);
@@ -43,16 +53,16 @@ impl ServerFiles {
         let start = at / SECTOR * SECTOR;
         let end = content.size.min(start + SECTOR);
         let kind = match choice {
-            0 => {
+            FLIP_BIT => {
                 let bit = draw(8);
                 content.write(at, &[content.byte(at) ^ 1 << bit], |_, _, _| {});
                 DamageKind::Flipped { byte: at as usize, bit }
             }
-            1 => {
+            ZERO_SECTOR => {
                 content.put(start / SECTOR, None, end);
                 DamageKind::Zeroed { start: start as usize, end: end as usize }
             }
-            2 => {
+            CUT_END => {
                 let from = content.size as usize;
                 content.resize(at);
                 DamageKind::Cut { from, to: at as usize }
@@ -77,7 +87,8 @@ impl ServerFiles {
         })
     }
 
-    /// A file and the offset of a byte of a value in it. `None` in half of the cases, and if no file has a value.
+    /// Picks a file and the offset of a byte of a value in it. Returns `None` in half of the cases, and if no file
+    /// contains a value.
     fn aim_at_a_value(&self, find: FindValues<'_>, draw: Draw<'_>) -> Option<(u64, u64)> {
         if draw(2) == 0 {
             return None;
@@ -92,7 +103,7 @@ impl ServerFiles {
             files.extend((!copies.is_empty()).then_some((*file, copies)));
         }
         let (file, copies) = files.get(draw(files.len().max(1) as u64) as usize)?;
-        // The early values of a log are mostly overwritten, so its end is hit more often.
+        // The early values in a log are mostly obsolete, so its end is hit more often.
         let last = copies.len().min(2 << draw(u64::from(copies.len().ilog2()) + 1));
         let (start, length) = copies[copies.len() - 1 - draw(last as u64) as usize];
         Some((*file, start + draw(length)))

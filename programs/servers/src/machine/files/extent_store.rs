@@ -1,6 +1,7 @@
-//! One sparse file in memory, from which the hosts of all runs read the bytes of their disks.
+//! The extent store is one sparse file in memory, from which the hosts of all runs read the bytes of their disks.
 //!
-//! The slot of an extent follows from the hash of its bytes. So equal disks give equal inputs in every run, and take memory once.
+//! An extent's slot is derived from the hash of its bytes. So equal disks give equal inputs in every run, and take
+//! memory only once.
 
 use seaworthy_wire::host::HostStart;
 use seaworthy_wire::host::shared_extents::SLOT_SIZE;
@@ -13,12 +14,13 @@ use std::sync::{LazyLock, Mutex, MutexGuard};
 #[cfg(unix)]
 pub const NAME: &str = "seaworthy-extents";
 
-/// The last slot still begins at a position that a file can have.
+/// The width of a slot's number. With more bits, the last slot would lie beyond the largest offset that a file can
+/// have.
 const SLOT_BITS: u32 = 44;
 
 const KEPT_BYTES_MAX: u64 = 256 << 20;
 
-/// `None` on a machine that has no such files.
+/// The store, or `None` on a machine that has no in-memory files.
 static STORE: LazyLock<Option<Mutex<Store>>> = LazyLock::new(|| {
     system::create().map(|(file, path)| Mutex::new(Store { file, path, slots: BTreeMap::new() }))
 });
@@ -26,16 +28,16 @@ static STORE: LazyLock<Option<Mutex<Store>>> = LazyLock::new(|| {
 struct Store {
     file: File,
     path: String,
-    /// The hash of the bytes in each, and the number of its users.
+    /// For each slot in use, the hash of its bytes and the number of its users.
     slots: BTreeMap<u64, (u128, usize)>,
 }
 
-/// The bytes stay in the store while this exists.
+/// A reference to a slot. Its bytes stay in the store while this exists.
 #[derive(Debug)]
 pub(super) struct Slot(u64);
 
-/// The extents of a run's earlier starts. If a host keeps its process over restarts, then a process that catches up on cached steps
-/// reads them again. Beyond the limit it may fail to, and the run is repeated without the cache.
+/// Keeps the extents of a run's earlier starts alive. A host process that outlives restarts reads them again when it
+/// catches up on cached steps. Beyond `KEPT_BYTES_MAX` that may fail, and the run is then repeated without the cache.
 #[derive(Default)]
 pub(crate) struct KeptExtents {
     slots: BTreeMap<u64, Slot>,
@@ -65,7 +67,7 @@ pub fn path() -> Option<String> {
 }
 
 impl Slot {
-    /// `None` if the store cannot take the bytes.
+    /// Stores the bytes, or returns `None` if the store cannot take them.
     pub(super) fn with(bytes: &[u8]) -> Option<Self> {
         let hash = xxhash_rust::xxh3::xxh3_128(bytes);
         let Store { file, slots, .. } = &mut *store()?;
@@ -119,7 +121,7 @@ mod system {
     }
 
     pub(super) fn free(file: &File, slot: u64) {
-        // If it fails, the bytes only take memory.
+        // If this fails, the bytes merely keep taking memory.
         let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
         let _ = rustix::fs::fallocate(file, flags, slot * SLOT_SIZE, SLOT_SIZE);
     }

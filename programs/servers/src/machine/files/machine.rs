@@ -1,4 +1,5 @@
-//! What the machine of a node keeps in memory between two starts of its program. A node with a blank disk has a new machine.
+//! The state that a node's machine keeps in memory between two starts of its program. A node with a blank disk has a
+//! new machine.
 
 use super::{ROOT, ServerFiles};
 use seaworthy_engine::base::time::Time;
@@ -10,19 +11,20 @@ use std::collections::BTreeMap;
 pub(crate) struct Machine {
     /// The seed from the machine's first start.
     seed: Option<u64>,
-    /// `None` while it has no power.
+    /// The seed of the current boot, or `None` while the machine has no power.
     boot_seed: Option<u64>,
     rebooted_at: Option<u64>,
     pub(crate) last_process_id: Option<i32>,
     pub(crate) has_run_post_start: bool,
-    /// By the place at which each is mounted.
+    /// The in-memory file systems, by their mount points.
     memory: BTreeMap<String, ServerFiles>,
     /// See [`MachineStart::origins`]. They outlast a power loss.
     pub(crate) origins: BTreeMap<String, u64>,
 }
 
 impl Machine {
-    /// Boots it unless it runs. `seed` is that of a start, at which the clock of the host reads `microseconds`.
+    /// Starts a program, and boots the machine first if it isn't running. `seed` belongs to this start, and
+    /// `microseconds` is the host's clock.
     pub(crate) fn start_program(&mut self, seed: u64, microseconds: u64) -> MachineStart {
         // The protocol's numbers are below 2^53.
         let seed = seed % (1 << 53);
@@ -30,8 +32,10 @@ impl Machine {
             self.rebooted_at = Some(microseconds);
         }
         let mut start = MachineStart::default();
-        (start.seed, start.boot_seed) = (*self.seed.get_or_insert(seed), *self.boot_seed.get_or_insert(seed));
-        (start.rebooted_at, start.last_process_id) = (self.rebooted_at, self.last_process_id);
+        start.seed = *self.seed.get_or_insert(seed);
+        start.boot_seed = *self.boot_seed.get_or_insert(seed);
+        start.rebooted_at = self.rebooted_at;
+        start.last_process_id = self.last_process_id;
         start.has_run_post_start = self.has_run_post_start;
         start.origins.clone_from(&self.origins);
         for (mount, files) in &mut self.memory {
@@ -59,7 +63,7 @@ impl Machine {
     pub(crate) fn change(&mut self, mount: String, call: &Call) -> Result<(), String> {
         let files = self.files_at(mount);
         files.change(Time::ZERO, call)?;
-        // Nothing of it ever becomes durable.
+        // Nothing in memory ever becomes durable, so no pending changes are kept.
         files.journal.clear();
         if let Call::Write { file, .. } = call {
             files.known(*file).dirty.clear();

@@ -1,7 +1,8 @@
-//! The files and directories of a server: what its process sees, and what is durable.
+//! Simulates the files and directories of a server. It keeps both what the process sees and what is durable.
 //!
-//! Each change gets a number. Data waits in its file, sector by sector. Names, sizes and modes wait in one journal. A sync covers the
-//! changes before its start, and each sync ends separately. `power_loss` decides about the rest.
+//! Each change gets a number. Unsynced data waits in its file, sector by sector, while unsynced names, sizes and modes
+//! wait in one journal. A sync covers the changes made before it started, and each sync ends separately. `power_loss`
+//! decides which of the remaining changes survive.
 
 mod content;
 pub mod extent_store;
@@ -29,10 +30,10 @@ use seaworthy_wire::host::{Call, FileKind, ROOT, StoredFile};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 
-/// The bytes that Linux copies and writes back together.
+/// The number of bytes that Linux copies and writes back together.
 pub(crate) const PAGE: u64 = 4_096;
 
-/// The largest file: that of ext4.
+/// The size of the largest file, as on ext4.
 const SIZE_MAX: u64 = 16 << 40;
 
 /// A file, and the number of one of its changes.
@@ -43,32 +44,32 @@ pub(crate) type FileChange = (u64, u64);
 pub(crate) struct ServerFiles {
     inodes: BTreeMap<u64, Inode>,
     next_file: u64,
-    /// What comes before each path in a report.
+    /// The prefix of each path in a report.
     mount: String,
     /// Overrides `mount` for everything below one of these files.
     pub(crate) mounted: BTreeMap<u64, String>,
-    /// The changes of names, sizes and modes that are not durable, in order.
+    /// The changes of names, sizes and modes that are not durable yet, in order.
     journal: VecDeque<Entry>,
     /// The number of the last change.
     changes: u64,
-    /// Whether a name needs a sync of its directory. Otherwise the journal becomes durable in order, as that of ext4.
+    /// Whether a name needs a sync of its directory. Otherwise the journal becomes durable in order, as on ext4.
     posix_names: bool,
     /// Whether the disk belongs to a Linux program. Only those see every state that a real file system can produce,
     /// because runs on the other kernels must keep their fingerprints.
     is_for_linux: bool,
     /// The host faults that the scenario enables.
     faults: Vec<HostFault>,
-    /// The faults that have had an effect, until the caller takes them.
+    /// The host faults that have had an effect. The caller takes them from here.
     pub(crate) effects: Vec<HostFault>,
-    /// Durable renamings whose files may still lack their data.
+    /// The durable renames whose files may still lack their data.
     early_renames: Vec<Entry>,
-    /// What the power loss that follows does to the last write.
+    /// How the coming power loss tears the last write, if it does.
     pub(crate) tear: Option<Tear>,
-    /// By the number of a file, which need not exist yet.
+    /// The attributes of each file, by its number. The file need not exist yet.
     pub(crate) attributes: BTreeMap<u64, FileAttributes>,
     /// The machine that has this disk.
     pub(crate) machine: Machine,
-    /// What its process may read from the store, whatever it has written since its start.
+    /// The parts in the extent store that the running process may read, whatever it has written since its start.
     lent: Vec<SharedPart>,
 }
 
@@ -76,7 +77,7 @@ pub(crate) struct ServerFiles {
 struct Inode {
     kind: FileKind,
     mode: u32,
-    /// The directory and the name that it got last.
+    /// The directory and the name that the file got most recently.
     place: (u64, String),
     cached: Version,
     durable: Version,
@@ -84,16 +85,18 @@ struct Inode {
     dirty: VecDeque<DirtySector>,
     /// The pages that have a place on the disk, so that a write to them changes no metadata.
     allocated: BTreeSet<u64>,
-    /// Whether an administrator has put it there, and the server has not changed it.
+    /// Whether the file was put there at installation, and the server has not changed it.
     is_installed: bool,
 }
 
+/// The content of a file or the entries of a directory, either in the cache or on the disk.
 #[derive(Clone, Debug, Default)]
 struct Version {
     content: Content,
     entries: BTreeMap<String, u64>,
 }
 
+/// A write to one sector that is not durable yet.
 #[derive(Clone, Debug)]
 struct DirtySector {
     change: u64,
@@ -106,6 +109,7 @@ struct DirtySector {
     end: u64,
 }
 
+/// An entry of the journal.
 #[derive(Clone, Debug)]
 struct Entry {
     change: u64,
@@ -119,7 +123,7 @@ enum Change {
     Size(u64),
     /// The mode that the file had before.
     Mode(u32),
-    /// Both are a directory and a name. A rename has both.
+    /// A name is added or removed, or both in a rename. Each is a directory and a name in it.
     Name {
         removed: Option<(u64, String)>,
         added: Option<(u64, String)>,
@@ -246,7 +250,7 @@ impl ServerFiles {
         self.inodes.get(&file).is_some_and(|inode| inode.kind == FileKind::Directory)
     }
 
-    /// As its process sees it; 0 if there is no such file.
+    /// The size of a file as its process sees it, or 0 if there is no such file.
     pub(crate) fn size(&self, file: u64) -> u64 {
         self.inodes.get(&file).map_or(0, |inode| inode.cached.content.size)
     }
@@ -259,7 +263,8 @@ impl ServerFiles {
             .any(|it| it.file == file && matches!(it.what, Change::Size(size) if is_larger(size)))
     }
 
-    /// The memory that it takes: a sector for each version of one, for each file and name, and for each entry of the journal.
+    /// Estimates the disk's memory use. Each version of a sector, each file, each name and each journal entry counts as
+    /// one sector.
     pub(crate) fn held_bytes(&self) -> u64 {
         let sectors = |Inode { durable, dirty, .. }: &Inode| {
             1 + durable.content.written_sectors().len() + durable.entries.len() + dirty.len()
@@ -277,12 +282,12 @@ impl ServerFiles {
         self.find(directory, name).ok().filter(|file| self.inodes[file].kind == FileKind::File)
     }
 
-    /// The directory and the name that a file got last.
+    /// The directory and the name that a file got most recently.
     pub(crate) fn place(&self, file: u64) -> Option<(u64, &str)> {
         self.inodes.get(&file).map(|inode| (inode.place.0, inode.place.1.as_str()))
     }
 
-    /// As many of these bytes of a file as exist, as its process sees them.
+    /// Reads a range of a file as its process sees it, stopping at the file's end.
     pub(crate) fn read(&self, file: u64, offset: u64, length: u64) -> Vec<u8> {
         self.inodes.get(&file).map_or_else(Vec::new, |inode| inode.cached.content.read(offset, length))
     }
@@ -291,14 +296,18 @@ impl ServerFiles {
         self.next_file
     }
 
-    /// What a new process sees. With `shares`, it gets the bytes of regular files by reference, until the next call.
+    /// Lists the files as a new process sees them. With `shares`, the bytes of regular files are references into the
+    /// extent store, which stay valid until the next call.
     pub(crate) fn list(&mut self, shares: bool) -> Vec<StoredFile> {
-        let (named, mut lent) = (self.named_files(), Vec::new());
+        let named = self.named_files();
+        let mut lent = Vec::new();
         let stored = |file: u64| {
             let attributes = self.attributes.get(&file).copied();
             let Inode { kind, mode, cached: Version { content, entries }, .. } = self.known(file);
             let mut stored = StoredFile::empty(file, *kind, *mode);
-            (stored.size, stored.entries, stored.attributes) = (content.size, entries.clone(), attributes);
+            stored.size = content.size;
+            stored.entries = entries.clone();
+            stored.attributes = attributes;
             if shares
                 && *kind == FileKind::File
                 && let Some(parts) = content.share()
@@ -338,7 +347,7 @@ impl ServerFiles {
         format!("{}/{name}", self.path(directory).trim_end_matches('/'))
     }
 
-    /// Whether a file has these bytes at an offset: for its process, and on the disk.
+    /// Whether a file has these bytes at an offset. The first answer is for the cache, and the second for the disk.
     pub(crate) fn has_bytes(&self, file: u64, offset: u64, bytes: &[u8]) -> [bool; 2] {
         let has = |Version { content, .. }: &Version| {
             offset + bytes.len() as u64 <= content.size
@@ -348,7 +357,8 @@ impl ServerFiles {
     }
 
     pub(crate) fn named_files(&self) -> BTreeSet<u64> {
-        let (mut named, mut next) = (BTreeSet::new(), vec![ROOT]);
+        let mut named = BTreeSet::new();
+        let mut next = vec![ROOT];
         while let Some(file) = next.pop() {
             if named.insert(file) {
                 next.extend(self.inodes[&file].cached.entries.values());
@@ -357,7 +367,7 @@ impl ServerFiles {
         named
     }
 
-    /// No process runs, so nothing reaches a file without a name.
+    /// Drops the files without a name, which nothing can reach while no process runs.
     fn forget_unnamed(&mut self) {
         let named = self.named_files();
         self.inodes.retain(|file, _| named.contains(file));

@@ -1,4 +1,4 @@
-//! What a power loss keeps of the changes that were not synced.
+//! Decides which of the unsynced changes to a server's files survive a power loss.
 
 use super::content::{self, SECTOR};
 use super::{Change, DirtySector, Entry, FileChange, Inode, PAGE, ServerFiles};
@@ -21,6 +21,12 @@ const COMMIT: Span = Span::seconds(5);
 /// The time within which XFS and btrfs commit their journals.
 const LATE_COMMIT: Span = Span::seconds(30);
 
+// What survives of a file's recent writes. The four ways are equally likely, and the unnamed one keeps nothing.
+const KEEP_ALL: u64 = 0;
+const KEEP_PREFIX: u64 = 2;
+const KEEP_RANDOM_SECTORS: u64 = 3;
+const WAYS_TO_SURVIVE: u64 = 4;
+
 /// What a power loss has destroyed.
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
@@ -41,8 +47,8 @@ pub(crate) struct Tear {
 /// The entries of the journal that a power loss undoes.
 #[derive(Default)]
 struct LostEntries {
-    /// The number of the first one, if the journal is ordered. A later write survives only in place, since its new blocks or its new
-    /// size come later in the journal.
+    /// The number of the first lost entry, if the journal is ordered. A later write can survive only in place, because
+    /// its new blocks or its new size come later in the journal.
     first: Option<u64>,
     sizes: BTreeMap<u64, LostSizes>,
 }
@@ -61,14 +67,16 @@ struct Survival {
 /// The changes of the size of one file that a power loss undoes.
 #[derive(Clone, Copy)]
 struct LostSizes {
-    /// The number of the first one.
+    /// The number of the first lost change.
     first: u64,
-    /// A later write can survive only below this offset. Beyond the smallest size it goes to new blocks, which no file has yet.
+    /// A later write can survive only below this offset. Beyond the smallest lost size it goes to new blocks, which
+    /// belong to no file yet.
     in_place_below: u64,
 }
 
 impl ServerFiles {
-    /// The sectors before which a write can tear, so that the file has neither its old nor its new bytes. `None` if there are none.
+    /// The sectors at which a write can tear, so that the file has neither its old nor its new bytes. Each is a choice
+    /// for the first lost sector. Returns `None` if the write can't tear.
     pub(crate) fn sectors_after_tears(
         &self,
         file: u64,
@@ -78,7 +86,8 @@ impl ServerFiles {
         let content = &self.inodes.get(&file).filter(|inode| inode.kind == FileKind::File)?.cached.content;
         let bytes = data.iter().enumerate().map(|(index, byte)| (offset.saturating_add(index as u64), *byte));
         let mut changed = bytes.filter(|(at, byte)| content.size <= *at || content.byte(*at) != *byte);
-        let (first, last) = (changed.next()?.0 / SECTOR, changed.next_back()?.0 / SECTOR);
+        let first = changed.next()?.0 / SECTOR;
+        let last = changed.next_back()?.0 / SECTOR;
         (first < last).then_some(first + 1..=last)
     }
 
@@ -117,9 +126,10 @@ impl ServerFiles {
         losses
     }
 
-    /// Decides about the data and the size of one file. `renamed` is the number of a renaming that has not waited for its data.
+    /// Decides what survives of one file's data and size. `renamed` is the number of a rename that did not wait for the
+    /// file's data.
     ///
-    /// Returns its lost writes, whose numbers it adds to `undone`, and the host faults that have had a part in that.
+    /// Returns the lost writes, whose numbers it also adds to `undone`, and the host faults that contributed.
     fn decide_file(
         &mut self,
         now: Time,
@@ -129,7 +139,8 @@ impl ServerFiles {
         undone: &mut Vec<u64>,
         draw: Draw<'_>,
     ) -> (Option<Loss>, Vec<HostFault>) {
-        let (is_for_linux, last_change) = (self.is_for_linux, self.changes);
+        let is_for_linux = self.is_for_linux;
+        let last_change = self.changes;
         // Data that is written back still needs the next commit, which records its blocks and flushes the cache of the disk.
         let age = if is_for_linux { Span(WRITEBACK.0 + self.commit_interval().0) } else { WRITEBACK };
         let lost_sizes = lost.sizes.get(&file).copied();
@@ -140,6 +151,7 @@ impl ServerFiles {
         if is_for_linux && tear.is_none() {
             survival.unrecorded = survival.unrecorded.min(inode.draw_unrecorded(survival, draw));
         }
+        // With `zero_tail`, a new size can survive without its data, which leaves zeros up to `tail_end`.
         let mut tail_end = if keeps_sizes { inode.draw_size(survival.unrecorded, draw) } else { 0 };
         let last_page = tail_end / PAGE * PAGE;
         if is_for_linux && inode.durable.content.size < last_page && last_page < tail_end && draw(3) == 0 {
@@ -178,7 +190,8 @@ impl ServerFiles {
         if self.has_unordered_names() { LATE_COMMIT } else { COMMIT }
     }
 
-    /// A real file system keeps a prefix of its journal, and POSIX any part.
+    /// Decides which entries of the journal survive. A real file system keeps a prefix of its journal, while POSIX
+    /// allows any part.
     fn decide_journal(&mut self, now: Time, draw: Draw<'_>, losses: &mut Losses) -> LostEntries {
         let journal = std::mem::take(&mut self.journal);
         let age = if self.posix_names { WRITEBACK } else { self.commit_interval() };
@@ -195,7 +208,8 @@ impl ServerFiles {
             self.effects.push(HostFault::UnorderedNames);
         }
         let mut lost = LostEntries { first: first_lost.map(|entry| entry.change), ..LostEntries::default() };
-        let (mut lost_files, mut lost_modes) = (BTreeSet::new(), BTreeSet::new());
+        let mut lost_files = BTreeSet::new();
+        let mut lost_modes = BTreeSet::new();
         for (position, entry) in journal.iter().enumerate() {
             if position < kept || self.posix_names && !lost_files.contains(&entry.file) && draw(2) == 0 {
                 self.commit(entry);
@@ -245,11 +259,11 @@ impl Survival {
         sector.at + self.age <= self.now
     }
 
-    /// `None` unless this write can survive only in place, and below this offset.
+    /// If this write can survive only in place, returns the offset below which it must lie.
     fn in_place_below(self, sector: &DirtySector) -> Option<u64> {
-        let of_sizes =
+        let size_limit =
             self.lost_sizes.filter(|lost| lost.first <= sector.change).map(|lost| lost.in_place_below);
-        of_sizes.or((self.unrecorded <= sector.change).then_some(u64::MAX))
+        size_limit.or((self.unrecorded <= sector.change).then_some(u64::MAX))
     }
 }
 
@@ -259,8 +273,8 @@ impl Inode {
         self.cached.entries.clone_from(&self.durable.entries);
     }
 
-    /// The first of its writes whose size is lost, although its sector may be written; `u64::MAX` for none. That makes a state of its
-    /// own only if a sector has both new bytes in place and a new end.
+    /// Draws the first of the file's writes whose new size is lost although its sector may be written, or `u64::MAX`
+    /// for none. That gives a distinct state only if a sector both overwrites bytes and extends the file.
     fn draw_unrecorded(&self, survival: Survival, draw: Draw<'_>) -> u64 {
         let size = self.durable.content.size;
         let recent = Vec::from_iter(self.dirty.iter().filter(|sector| !survival.is_old(sector)));
@@ -272,7 +286,8 @@ impl Inode {
         recent[draw(recent.len() as u64) as usize].change
     }
 
-    /// The size after one of its unsynced writes before `unrecorded`, in half of the cases; otherwise 0.
+    /// In half of the cases, draws the file's size after one of its unsynced writes before `unrecorded`. Otherwise
+    /// returns 0.
     fn draw_size(&self, unrecorded: u64, draw: Draw<'_>) -> u64 {
         let count = self.dirty.partition_point(|sector| sector.change < unrecorded);
         let grows = self.dirty.range(..count).any(|sector| self.durable.content.size < sector.end);
@@ -282,7 +297,8 @@ impl Inode {
         self.end_of_writes(self.dirty[count - 1 - draw(count as u64) as usize].change).unwrap_or(0)
     }
 
-    /// Keeps all writes, and the last `change` up to a sector. Returns the range of its lost bytes.
+    /// Keeps all earlier writes, and the last `change` up to the sector `first_lost`. Returns the range of the lost
+    /// bytes.
     fn tear(&mut self, change: u64, first_lost: u64) -> Option<(u64, u64)> {
         while let Some(sector) = self.dirty.pop_front_if(|it| it.change < change || it.number < first_lost) {
             self.store(sector);
@@ -291,7 +307,8 @@ impl Inode {
         Some((lost.front()?.written.start, lost.back()?.written.end))
     }
 
-    /// Keeps all, nothing, a prefix, or for each sector any of its versions. After a lost entry of the journal, only writes in place are kept.
+    /// Keeps all writes, none, a prefix, or a random version of each sector. After a lost journal entry, only writes in
+    /// place can be kept.
     ///
     /// Returns the range of the bytes with lost writes, and whether other writes were kept.
     fn decide_data(
@@ -304,18 +321,21 @@ impl Inode {
             return (None, false);
         }
         let dirty = std::mem::take(&mut self.dirty);
-        let style = draw(4);
+        let style = draw(WAYS_TO_SURVIVE);
         let prefix = match style {
-            0 => dirty.len(),
-            2 => draw(dirty.len() as u64) as usize,
+            KEEP_ALL => dirty.len(),
+            KEEP_PREFIX => draw(dirty.len() as u64) as usize,
             _ => 0,
         };
-        let (mut lost_sectors, mut range, mut has_kept) = (BTreeSet::new(), None, false);
+        let mut lost_sectors = BTreeSet::new();
+        let mut range = None;
+        let mut has_kept = false;
         for (position, sector) in dirty.into_iter().enumerate() {
             let is_old = survival.is_old(&sector);
+            // A random sector survives two times in three, unless an earlier version of it is lost.
             let is_kept = is_old
                 || position < prefix
-                || style == 3 && !lost_sectors.contains(&sector.number) && draw(3) < 2;
+                || style == KEEP_RANDOM_SECTORS && !lost_sectors.contains(&sector.number) && draw(3) < 2;
             let limit = survival.in_place_below(&sector);
             if is_kept && limit.is_none_or(|limit| self.is_in_place(&sector, limit)) {
                 has_kept |= !is_old;

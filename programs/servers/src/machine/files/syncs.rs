@@ -1,4 +1,4 @@
-//! What a sync makes durable.
+//! Decides which changes to a server's files a sync makes durable, and what a failed sync loses.
 
 use super::content::{self, SECTOR};
 use super::{Change, DirtySector, Entry, Inode, PAGE, ROOT, ServerFiles};
@@ -9,14 +9,15 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 impl ServerFiles {
-    /// The number of the last change, which a sync that begins now covers. The error says that there is no such file.
+    /// Returns the number of the last change, which is what a sync that begins now covers. Fails if there is no such
+    /// file.
     pub(crate) fn begin_sync(&mut self, file: u64) -> Result<u64, String> {
         self.inode(file.max(ROOT))?;
         Ok(self.changes)
     }
 
-    /// Makes the changes of a file durable up to this one; those of all files for the file 0. A sync of the data alone names
-    /// its `bytes`.
+    /// Makes a file's changes durable up to number `last`. The file 0 stands for all files. A sync of only the data
+    /// names its `bytes`.
     pub(crate) fn sync(&mut self, file: u64, last: u64, bytes: Option<Range<u64>>) {
         let covered = if file != 0 && self.has_unordered_names() {
             let own = self.own_entries(file, last);
@@ -45,9 +46,10 @@ impl ServerFiles {
         !self.posix_names && self.faults.contains(&HostFault::UnorderedNames)
     }
 
-    /// The numbers of the entries that a sync makes durable on ext4, or by POSIX. Writes the data that the commit waits for.
-    fn commit_in_order(&mut self, file: u64, last: u64, is_of_data: bool) -> BTreeSet<u64> {
-        let commits_all = file == 0 || !self.posix_names && !self.skips_commit(file, last, is_of_data);
+    /// Returns the numbers of the journal entries that a sync makes durable on ext4, or under POSIX. It also writes the
+    /// data that the commit waits for.
+    fn commit_in_order(&mut self, file: u64, last: u64, is_data_only: bool) -> BTreeSet<u64> {
+        let commits_all = file == 0 || !self.posix_names && !self.skips_commit(file, last, is_data_only);
         // XFS does not write the data of a renamed file for a commit.
         if commits_all && !self.is_for_linux {
             for rename in std::mem::take(&mut self.early_renames) {
@@ -55,7 +57,8 @@ impl ServerFiles {
             }
         }
         // An entry needs the earlier ones of the same file.
-        let (mut needed, mut covered) = (BTreeSet::new(), BTreeSet::new());
+        let mut needed = BTreeSet::new();
+        let mut covered = BTreeSet::new();
         for entry in self.journal.iter().rev().filter(|entry| entry.change <= last) {
             if commits_all || entry.is_covered_by(file) || needed.contains(&entry.file) {
                 needed.insert(entry.file);
@@ -65,7 +68,7 @@ impl ServerFiles {
         covered
     }
 
-    /// As Linux does after an error, takes the data of a sync for written. It stays in the cache.
+    /// Fails a sync. As Linux does, this treats the sync's data as written, although it is only in the cache.
     pub(crate) fn fail_sync(
         &mut self,
         now: Time,
@@ -81,7 +84,7 @@ impl ServerFiles {
         let covered = || inode.dirty.iter().filter(|sector| is_covered(sector));
         let mut failed = BTreeSet::from_iter(covered().map(DirtySector::page));
         let grows = covered().any(|sector| inode.durable.content.size < sector.end);
-        // One page is enough for the error.
+        // Sometimes only some of the pages fail, because one is enough for the error.
         if self.is_for_linux && 1 < failed.len() && draw(4) == 0 {
             failed.retain(|_| draw(2) == 0);
         }
@@ -95,9 +98,9 @@ impl ServerFiles {
         }
     }
 
-    /// ext4 commits its journal only for a directory, and for a file whose metadata has changed. Each write changes a time, which
-    /// a sync of the data alone does not need.
-    fn skips_commit(&mut self, file: u64, last: u64, is_of_data: bool) -> bool {
+    /// Whether a sync skips the journal. ext4 commits it only for a directory, or for a file whose metadata has
+    /// changed. Each write changes a timestamp, but a sync of only the data doesn't need that.
+    fn skips_commit(&mut self, file: u64, last: u64, is_data_only: bool) -> bool {
         if !self.faults.contains(&HostFault::SyncWithoutNames) || self.is_directory(file) {
             return false;
         }
@@ -108,7 +111,7 @@ impl ServerFiles {
         let renames = if self.is_for_linux { &[][..] } else { &self.early_renames };
         let earlier = || self.journal.iter().chain(renames).filter(|entry| entry.change <= last);
         let skips = earlier().all(|entry| entry.file != file)
-            && inode.dirty.iter().all(|sector| last < sector.change || is_of_data && overwrites(sector));
+            && inode.dirty.iter().all(|sector| last < sector.change || is_data_only && overwrites(sector));
         if skips && earlier().next().is_some() {
             self.effects.push(HostFault::SyncWithoutNames);
         }
@@ -139,7 +142,7 @@ impl ServerFiles {
 }
 
 impl Inode {
-    /// The size that its unsynced writes up to `last` need; `None` if it has none.
+    /// The size that the file's unsynced writes up to `last` need, or `None` if there are none.
     pub(super) fn end_of_writes(&self, last: u64) -> Option<u64> {
         self.dirty.iter().filter(|sector| sector.change <= last).map(|sector| sector.end).max()
     }
@@ -168,7 +171,7 @@ impl Inode {
         self.durable.content.put(sector.number, sector.bytes, sector.end);
     }
 
-    /// Earlier writes can no longer reach the disk beyond this size.
+    /// Makes a resize durable. Earlier writes can no longer reach the disk beyond the new size.
     fn commit_size(&mut self, change: u64, size: u64) {
         self.durable.content.resize(size);
         self.allocated.split_off(&size.div_ceil(PAGE));
@@ -191,7 +194,7 @@ impl DirtySector {
 }
 
 impl Entry {
-    /// Whether POSIX lets a sync of this file or directory make it durable.
+    /// Whether, under POSIX, a sync of the file or directory `synced` makes this entry durable.
     fn is_covered_by(&self, synced: u64) -> bool {
         match &self.what {
             Change::Size(_) | Change::Mode(_) => self.file == synced,

@@ -1,4 +1,4 @@
-//! A volume that several nodes mount.
+//! Volumes, which are disks that several nodes mount at once.
 
 use super::ServerFiles;
 use seaworthy_engine::base::time::Time;
@@ -17,15 +17,18 @@ pub(crate) struct SharedVolume {
 }
 
 impl ServerFiles {
-    /// An empty volume on a disk of this kind. `top` is the number of its hidden directory.
+    /// An empty volume with the same settings as this disk. `top` is the number of the hidden directory that holds its
+    /// files.
     pub(crate) fn blank_volume(&self, top: u64) -> Self {
-        let (mut volume, kind) = (self.blank(), FileKind::Directory);
+        let mut volume = self.blank();
+        let kind = FileKind::Directory;
         let call = Call::Create { directory: ROOT, name: "shared".into(), file: top, kind, mode: 0o755 };
         volume.add_preexisting(Time::ZERO, &call).expect("a blank disk takes any directory");
         volume
     }
 
-    /// Like [`list`](Self::list), from the hidden directory on. The loan of the bytes ends with the next listing of `disk`.
+    /// Like [`list`](Self::list), starting at the hidden directory. The shared bytes stay valid until the next listing
+    /// of `disk`.
     pub(crate) fn list_volume(&mut self, shares: bool, disk: &mut Self) -> Vec<StoredFile> {
         let mut listed = self.list(shares);
         disk.lent.append(&mut self.lent);
@@ -35,7 +38,7 @@ impl ServerFiles {
 
     /// Lists the files of this disk, with each of the volumes in its top directory.
     pub(crate) fn list_with_volumes<'a>(&self, volumes: impl Iterator<Item = &'a Self>) -> Vec<StoredFile> {
-        // A listing ends the loan of the extents that the running process reads.
+        // This lists copies, because a listing would invalidate the extents that the running process still reads.
         let mut disk = self.clone();
         let mut listed = disk.list(false);
         for volume in volumes {

@@ -19,9 +19,9 @@ const DELIVERIES_MAX: u32 = 5;
 #[derive(Default)]
 pub(crate) struct Drain {
     deliveries: SortedMap<String, u32>,
-    /// When a message has last come for the first time; `None` if that was just now.
+    /// When the latest new message came, or `None` if that was just now.
     news_at: Option<Time>,
-    /// The message that has come too often since, while others were due.
+    /// The message that has come too often since then, while others were due.
     repeated: Option<String>,
 }
 
@@ -35,7 +35,7 @@ impl Drain {
         self.repeated = (DELIVERIES_MAX < *count && are_others_due).then(|| message.to_owned());
     }
 
-    /// The violation, if one message has kept all others back for so long. Call it after each delivery.
+    /// The violation, if one message has kept all others back for `time_limit`. Call it after each delivery.
     pub(crate) fn violation(&mut self, now: Time, time_limit: Span) -> Option<Violation> {
         let since = *self.news_at.get_or_insert(now);
         let message = self.repeated.as_deref().filter(|_| since + time_limit <= now)?;

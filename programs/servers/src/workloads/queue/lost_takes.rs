@@ -1,4 +1,4 @@
-//! Decides when a take without an answer is over, so that it excuses the loss of no later message.
+//! Decides when a take without an answer is over. From then on, it can't excuse the loss of a message.
 //!
 //! Such a take may still wait: in a stalled connection, in a paused node, or in a queue inside the server. It is over once its client
 //! has had the answer to a later take at the same node, and either no process is left that could have it, or nothing has been held up
@@ -18,10 +18,11 @@ pub(crate) struct LostTakes {
 struct Take {
     operation: usize,
     asked: (ClientId, NodeId),
-    /// The next call of [`LostTakes::expire`] sets it, which comes at the same time.
+    /// This is set by the next call of [`LostTakes::expire`], which comes at the same instant as the end.
     ended_at: Option<Time>,
+    /// Whether the client has had the answer to a later take at the same node.
     is_overtaken: bool,
-    /// `None` until it is overtaken, and after each delay.
+    /// Since when nothing has been held up. This is `None` until the take is overtaken, and is reset by each delay.
     is_free_since: Option<Time>,
 }
 
@@ -34,7 +35,7 @@ impl LostTakes {
         self.takes.is_empty()
     }
 
-    /// A take has ended.
+    /// Notes how a take has ended.
     pub(crate) fn ended(
         &mut self,
         operation: usize,
@@ -59,10 +60,12 @@ impl LostTakes {
     }
 
     /// Returns the takes that are over.
-    pub(crate) fn expire(&mut self, now: Time, Delays { is_any, oldest_process }: Delays) -> Vec<usize> {
+    pub(crate) fn expire(&mut self, now: Time, delays: Delays) -> Vec<usize> {
+        let Delays { is_any: has_delays, oldest_process } = delays;
         let is_over = |take: &mut Take| {
             let is_forgotten = *take.ended_at.get_or_insert(now) < oldest_process;
-            take.is_free_since = (take.is_overtaken && !is_any).then(|| take.is_free_since.unwrap_or(now));
+            take.is_free_since =
+                (take.is_overtaken && !has_delays).then(|| take.is_free_since.unwrap_or(now));
             take.is_overtaken && is_forgotten
                 || take.is_free_since.is_some_and(|since| since + self.time_limit <= now)
         };

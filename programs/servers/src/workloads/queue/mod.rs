@@ -16,7 +16,7 @@ use seaworthy_engine::base::workloads::{Command, Workload};
 use seaworthy_engine::scenarios::random_operations::{Dice, WAIT_MS};
 
 pub(super) const CLIENTS: Clients = Clients {
-    // No consumer would follow a put.
+    // The check takes instead of putting, because no consumer would follow a put.
     request: |_, _| Command::Take { wait_ms: WAIT_MS },
     final_read: |_, _| Command::Take { wait_ms: FINAL_WAIT_MS },
     // One consumer drains the queue, at one node after the other.
@@ -25,10 +25,18 @@ pub(super) const CLIENTS: Clients = Clients {
     drains: true,
 };
 
+/// A client that can hold more messages confirms one anyway, once in this many operations.
+const EARLY_CONFIRM_ODDS: u64 = 8;
+/// One in this many confirms of such a client is for any of its messages, instead of the newest.
+const ANY_MESSAGE_ODDS: u64 = 3;
+/// If the queue redelivers, one in this many messages is dropped instead of confirmed.
+const DROP_ODDS: u64 = 8;
+/// If any node accepts a confirm, one in this many goes to a random node.
+const ANY_NODE_ODDS: u64 = 2;
 pub(super) struct Consumers {
-    /// `None` unless the server has a queue with `confirm`.
+    /// The queue's workload, or `None` unless the server has a queue with `confirm`.
     queue: Option<Workload>,
-    /// In the order of their takes.
+    /// The unconfirmed messages of each client, in the order of their takes.
     held: SortedMap<ClientId, Vec<Message>>,
 }
 
@@ -57,17 +65,18 @@ impl Consumers {
     /// The confirm that a client sends next, if any. Clients with even numbers hold one message at a time. The others mostly confirm
     /// their newest one, so that some grow old.
     pub(super) fn next(&mut self, client: ClientId, dice: &mut Dice<'_>) -> Option<Command> {
-        let (queue, held) = (self.queue.as_ref()?, self.held.get_mut(&client)?);
+        let queue = self.queue.as_ref()?;
+        let held = self.held.get_mut(&client)?;
         let mut place = held.len().checked_sub(1)?;
         if 1 < queue.held_messages() && !client.0.is_multiple_of(2) {
-            if held.len() < queue.held_messages() && dice.below(8) != 0 {
+            if held.len() < queue.held_messages() && dice.below(EARLY_CONFIRM_ODDS) != 0 {
                 return None;
-            } else if dice.below(3) == 0 {
+            } else if dice.below(ANY_MESSAGE_ODDS) == 0 {
                 place = dice.below(held.len() as u64) as usize;
             }
         }
         let confirm = held[place].confirm(queue)?;
-        if queue.options.redelivers && dice.below(8) == 0 {
+        if queue.options.redelivers && dice.below(DROP_ODDS) == 0 {
             held.remove(place);
             return None;
         }
@@ -92,13 +101,13 @@ impl Consumers {
         let place =
             held.iter().position(|it| if value.is_empty() { it.is_last } else { it.value == value })?;
         let Message { value, node, .. } = held.remove(place);
-        let moves = self.queue.as_ref()?.options.confirms_anywhere && dice.below(2) == 0;
+        let moves = self.queue.as_ref()?.options.confirms_anywhere && dice.below(ANY_NODE_ODDS) == 0;
         Some((Command::Confirm { value }, if moves { *dice.any_of(nodes) } else { node }))
     }
 }
 
 impl Message {
-    /// `None` if the server's client may have forgotten it.
+    /// The command that confirms this message, or `None` if the server's client may have forgotten it.
     fn confirm(&self, queue: &Workload) -> Option<Command> {
         match 1 < queue.held_messages() {
             true => Some(Command::Confirm { value: self.value.clone() }),

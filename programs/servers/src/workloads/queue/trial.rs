@@ -1,4 +1,4 @@
-//! Tries a drained queue with new messages, if takes without an answer excuse a loss.
+//! Tests a drained queue with new messages, if unanswered takes could excuse a loss.
 //!
 //! A fault explains such a take, but not takes that go on swallowing messages. The first loss of the trial may still follow from a
 //! fault, such as a dead connection. So the server then gets its time to settle, and only a second loss is a violation.
@@ -11,19 +11,19 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::{Answer, Command};
 use seaworthy_history::workloads::Rule;
 
-/// The messages that are put before the next take. They are few, because each lost one costs the timeout of a client.
+/// How many messages are put before the next take. They are few, because each lost one costs the timeout of a client.
 const BATCH_SIZE: u32 = 4;
 
-/// The trial ends after so many batches in a row without a loss.
+/// The trial ends after this many batches in a row without a loss.
 const BATCHES: u32 = 8;
 
-/// Above all values that are drawn, and those of nudges.
+/// The base for the values of the trial's messages. It is above all values that are drawn, and those of nudges.
 const FIRST_VALUE: u64 = 25_000_000;
 
 #[derive(Default)]
 pub(crate) struct QueueTrial {
     batches_left: u32,
-    /// `None` before and after the trial.
+    /// The current batch, or `None` before and after the trial.
     batch: Option<Batch>,
     has_had_loss: bool,
     puts: u64,
@@ -36,7 +36,7 @@ struct Batch {
     missing: SortedMap<String, OperationId>,
     /// The first take without an answer at each node.
     unanswered: SortedMap<NodeId, OperationId>,
-    /// The first of these whose node has answered a later take, and so is no standby.
+    /// The first unanswered take whose node has answered a later one, and so is not a standby.
     suspect: Option<(NodeId, OperationId)>,
 }
 
@@ -45,10 +45,12 @@ impl QueueTrial {
         Self { batches_left: if is_enabled { BATCHES } else { 0 }, ..Self::default() }
     }
 
-    /// The queue is drained, and a loss `is_excused` or not. Returns whether another batch follows.
+    /// Returns whether another batch follows, now that the queue is drained. `is_excused` says whether unanswered takes
+    /// could excuse a loss.
     pub(crate) fn goes_on(&mut self, is_excused: bool) -> bool {
         if self.batch.take().is_some_and(|batch| batch.may_be_swallowed()) && !self.has_had_loss {
-            (self.has_had_loss, self.batches_left) = (true, BATCHES);
+            self.has_had_loss = true;
+            self.batches_left = BATCHES;
         }
         if is_excused && 0 < self.batches_left {
             self.batches_left -= 1;
@@ -62,7 +64,7 @@ impl QueueTrial {
         self.has_had_loss && self.batch.is_some()
     }
 
-    /// `None` if a take is next.
+    /// The next put of the batch, or `None` if a take is next.
     pub(crate) fn next_put(&mut self) -> Option<Command> {
         let batch = self.batch.as_mut()?;
         batch.puts_left = batch.puts_left.checked_sub(1)?;
