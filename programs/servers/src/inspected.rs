@@ -117,6 +117,7 @@ impl<R: Replica> Cluster for ServerRun<'_, '_, R> {
         was_paused
     }
 
+    /// Handles the next event if it concerns the hosts, and drops it otherwise. Returns false if no event is left.
     fn advance_hosts(&mut self) -> Result<bool, String> {
         use ServerEvent::{Alarm, Arrival, ClientTimeout, SyncDue, Wake};
         if let Some(reason) = self.servers().unsupported.take() {

@@ -85,6 +85,7 @@ impl<R: Replica> ServerSituation<'_, R> {
 }
 
 impl<R: Replica> ServerJudge<'_, R> {
+    /// Collects what could excuse a failure of this node right now.
     pub(super) fn circumstances(&mut self, run: &ServerSituation<'_, R>, node: NodeId) -> Circumstances {
         let host = &run.hosts[position(node)];
         let process = &run.machine(host).process;

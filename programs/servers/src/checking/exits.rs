@@ -54,6 +54,7 @@ enum Explanation {
     None,
 }
 
+/// Finds the fault that explains why this host's process has ended, if there is one.
 fn explain<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> Explanation {
     let process = &run.machine(host).process;
     let faults = &host.disk.faults;
@@ -129,6 +130,7 @@ fn may_exit_without_failed_call<R: Replica>(
         || run.is_other_starting(node)
 }
 
+/// Builds the violation for the end of a process. Without a `rule`, it counts as a panic.
 fn violation_by<R: Replica>(
     run: &ServerSituation<'_, R>,
     end: &ProcessEnd,

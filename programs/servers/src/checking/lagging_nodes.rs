@@ -169,6 +169,7 @@ fn replay<A: Application>(
     checker
 }
 
+/// Lists the operations of the run, each with its answer and with whether that was out of date.
 fn describe<A: Application>(
     past: &LateAnswers<A>,
     carrier: &Carrier<A>,
@@ -325,6 +326,7 @@ impl DoubtedLoss {
         listed(nodes.into_iter().map(|node| &self.names[position(node)]))
     }
 
+    /// Words the violation for the node that was still behind at its `last` read.
     fn lag_text(&self, last: &SecondRead) -> String {
         let name = &self.names[position(last.node)];
         let read = self.reads[0].checked();

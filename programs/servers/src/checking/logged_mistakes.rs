@@ -64,6 +64,7 @@ struct Output {
 }
 
 impl LoggedMistakes {
+    /// Finds the mistakes in a node's output, and keeps the earliest of each kind that no fault excuses.
     fn parse(&mut self, node: NodeId, output: &Output) {
         let mut lines = Vec::new();
         let mut ends = Vec::new();

@@ -330,6 +330,7 @@ impl Streams {
         }
     }
 
+    /// Hands the items from `first` up to `end` of the sender's queue to its peer, unless they were delivered before.
     fn deliver(&mut self, now: Time, sender: EndId, first: u64, end: u64) {
         let id = sender.peer();
         // If an earlier packet is missing, its retransmission will bring these items too.

@@ -1,3 +1,5 @@
+//! Tests the model of TCP with one client and one server.
+
 use super::*;
 use proptest::prelude::*;
 use seaworthy_engine::engine::event_queue::Queue;
@@ -11,14 +13,15 @@ const SERVER: HostId = host_with_number(2);
 const OPENED: u64 = 1;
 const ACCEPTED: u64 = 2;
 
-/// Two hosts and a network.
+/// Two hosts and the network between them.
 #[derive(Default)]
 struct Pair {
     streams: Streams,
     now: Time,
+    /// The packets on their way, and the alarms that are set.
     queue: Queue<Result<Packet, Alarm>>,
     is_cut: bool,
-    /// For each of the next packets, its delay in milliseconds; 0 loses it. Later ones take 1 ms.
+    /// The delay of each of the next packets, in milliseconds. A delay of 0 loses the packet. Later packets take 1 ms.
     delays: VecDeque<u64>,
     events: Vec<(Time, HostId, HostEvent)>,
 }
@@ -51,6 +54,7 @@ impl Pair {
         self.call(CLIENT, Call::Send { stream: OPENED, data: data.to_vec() });
     }
 
+    /// Carries out the pending outputs of the streams.
     fn follow(&mut self) {
         while let Some(output) = self.streams.outputs.pop_front() {
             match output {
@@ -83,11 +87,12 @@ impl Pair {
         self.now = end;
     }
 
+    /// Takes the events that the hosts have got so far.
     fn take(&mut self) -> Vec<(HostId, HostEvent)> {
         self.events.drain(..).map(|(_, host, event)| (host, event)).collect()
     }
 
-    /// The whole seconds until the client's stream fails, and how.
+    /// Runs until the client's stream fails. Returns the whole seconds that this took, and the error.
     fn failure(&mut self) -> (u64, StreamError) {
         let since = self.now;
         self.run(Span::seconds(2_000));
@@ -149,7 +154,7 @@ fn a_power_loss_leaves_the_peer_half_open_until_it_sends_or_probes() {
     assert_eq!(pair.take(), []);
     pair.send(b"a");
     assert_eq!(pair.failure(), (0, StreamError::Reset));
-    // It has last heard of its peer a second ago. With the network cut, nine probes fail.
+    // The client last heard from its peer a second ago. With the network cut, nine probes fail.
     for (is_cut, failure) in [(false, (15, StreamError::Reset)), (true, (150, StreamError::TimedOut))] {
         let mut pair = Pair { is_cut, ..Pair::connected() };
         pair.call(CLIENT, Call::SetTimeouts { stream: OPENED, keep_alive: 15_000_000, user_timeout: 0 });
@@ -190,7 +195,7 @@ fn a_reset_from_outside_reaches_both_ends() {
     assert_eq!(pair.take(), [(SERVER, failed(ACCEPTED)), (CLIENT, failed(OPENED))]);
 }
 
-/// By tcp(7), it gives up after `idle + interval × count`, unless a user timeout decides.
+/// According to tcp(7), keep-alive gives up after `idle + interval × count`, unless a user timeout is set.
 #[test]
 fn keep_alive_uses_its_latest_idle_time_and_its_interval_and_count() {
     for (idle, probes, user_timeout, seconds) in

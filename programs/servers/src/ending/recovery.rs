@@ -21,6 +21,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.check_settled(are_steady)
     }
 
+    /// Handles the end of the time to recover: extends it if work is still going on, and otherwise ends the run.
     pub(crate) fn on_liveness_deadline(&mut self) -> Step {
         if self.world.observers.judge.is_in_calm_period() || self.makes_last_checks() {
             return Err(Stop::Ended);

@@ -118,6 +118,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             && !self.within_limit(vec![ending(caller, fault)]).is_empty()
     }
 
+    /// Carries out the `fault` on the exchange to which this packet belongs.
     fn interrupt_exchange(
         &mut self,
         packet: &Packet,

@@ -1,10 +1,12 @@
+//! Tests that the templates of a log tell different bugs apart, and stay the same for one bug.
+
 use super::*;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::Time;
 use seaworthy_printed::cause::*;
 use seaworthy_printed::log_template::Masks;
 
-/// The end of a log, and two texts for its `{}` that stand for different bugs.
+/// Each entry has the end of a log, and two texts for its `{}` that stand for different bugs.
 #[rustfmt::skip]
 const TWO_BUGS: &[(&str, &str, &str)] = &[
     ("{}\nshutting down", "index entry 7 points past its segment", "snapshot 3 is newer than the journal"),
@@ -89,9 +91,9 @@ fn a_panic_has_its_causes_and_a_distant_error_only_if_it_says_nothing_itself() {
         .current,
         ["kv.Wrapped: no | Caused by: kv.Full: # | from f in B.java"]
     );
-    let of_zap = [r#"{"level":"panic","msg":"cannot restore the backend","error":"short read"}"#];
+    let zap_log = [r#"{"level":"panic","msg":"cannot restore the backend","error":"short read"}"#];
     assert!(
-        templates_of_panic(&of_zap, "panic: cannot restore the backend", &[]).current[0]
+        templates_of_panic(&zap_log, "panic: cannot restore the backend", &[]).current[0]
             .contains("short read")
     );
     let first = [
@@ -114,7 +116,8 @@ fn an_error_with_a_stack_has_neither_its_data_nor_what_is_printed_by_chance() {
             "Traceback (most recent call last):\n  File \"/a/kv.py\", line 3, in put\n    del index[key]\nKeyError: '{key}'"
         )
     };
-    let (noise, farewell) = ("ERROR the request to n2 has timed out", "INFO shutdown complete, uptime=7");
+    let noise = "ERROR the request to n2 has timed out";
+    let farewell = "INFO shutdown complete, uptime=7";
     for log in [
         error("red"),
         format!("{noise}\n{}\n{noise}", error("blue")),

@@ -245,6 +245,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
+    /// Updates the members after a step of the operator has succeeded.
     #[deny(clippy::wildcard_enum_match_arm)]
     fn end_step(&mut self, step: MemberStep, node: NodeId) -> Result<(), Stop> {
         let members = &mut self.servers().members;

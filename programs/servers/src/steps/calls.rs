@@ -232,10 +232,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Carries out the calls of a program. The trace shows the calls of a client's host `at` the node that it asks.
     pub(crate) fn carry_out(&mut self, host: HostId, at: NodeId, calls: Vec<Call>) -> Result<Flow, Stop> {
-        let effects = &self.world.effects;
-        if !effects.writes.is_empty() || !effects.sends.is_empty() {
-            return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
-        }
+        self.reject_writes_and_messages(host)?;
         let mut calls = calls.into_iter();
         let mut whole_length = None;
         let mut position_in_stores = Stores::Outside;
@@ -312,6 +309,15 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
         }
         Ok(Flow::GoesOn)
+    }
+
+    /// A server acts only through calls. Writes and messages are the effects of other kinds of systems.
+    fn reject_writes_and_messages(&self, host: HostId) -> Result<(), Stop> {
+        let effects = &self.world.effects;
+        if !effects.writes.is_empty() || !effects.sends.is_empty() {
+            return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
+        }
+        Ok(())
     }
 
     fn on_report(&mut self, host: HostId, report: ProcessReport) -> Result<Flow, Stop> {

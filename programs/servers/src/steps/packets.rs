@@ -26,6 +26,7 @@ const SHOWN_BYTES: usize = 256;
 const WHOLE_BYTES: usize = 16 << 10;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
+    /// Carries out a call on a socket.
     pub(crate) fn socket_call(&mut self, host: HostId, mut call: Call) -> Result<(), Stop> {
         if let Call::Connect { to, .. } | Call::Datagram { to, .. } | Call::RefuseDatagram { to, .. } = call
             && (to == host || to.number() == 0)
@@ -123,6 +124,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
+    /// Hands a packet to the network, which loses it or schedules its arrival.
     fn send_packet(&mut self, packet: Packet) -> Result<(), Stop> {
         let now = self.world.now;
         let from = packet.from.0;
@@ -166,6 +168,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         arrival
     }
 
+    /// Handles a packet that reaches its destination. A clogged link holds it back, and a cut link, a host without
+    /// power or an interrupted exchange loses it.
     pub(crate) fn receive_packet(&mut self, packet: Packet) -> Result<(), Stop> {
         let now = self.world.now;
         let (from, from_port) = packet.from;

@@ -120,6 +120,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             .collect()
     }
 
+    /// Notes that a node locks or watches a shared volume, or uses a socket or a pipe in it.
     pub(crate) fn on_use_of_volume(&mut self, node: usize, file: u64, news: VolumeUse) -> Result<(), Stop> {
         let id = self.world.hosts[node].id;
         let volume = self.volume_with(node, file);

@@ -28,6 +28,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.start_clients_and_faults()
     }
 
+    /// Starts the program of a node from its disk.
     pub(crate) fn boot(&mut self, node: usize, begins_run: bool) -> Step {
         let Some(start) = self.world.load_disk(node, begins_run)? else { return Ok(()) };
         let id = start.id;

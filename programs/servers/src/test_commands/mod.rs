@@ -202,6 +202,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.wake_tests();
     }
 
+    /// Handles a report about the tests from a node's host.
     pub(crate) fn on_test_report(&mut self, node: NodeId, report: TestReport) -> Result<(), Stop> {
         match report {
             TestReport::Found { commands } => {
@@ -250,6 +251,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
+    /// Handles the end of a test command, which has exited with `code` or was killed.
     fn on_test_end(&mut self, node: NodeId, id: u64, code: i32, output: &str) -> Result<(), Stop> {
         let ended = self.tests().queue.running.extract_if(.., |it| it.id == id).next();
         let ended = ended.expect("only a command that runs can end");
@@ -357,6 +359,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }) && (has_ready_line || !self.world.scenario.setup.is_some_and(|setup| setup.ready_line))
     }
 
+    /// Moves the tests to their next stage if they are ready for it, and starts the commands that may run.
     pub(crate) fn advance_tests(&mut self) -> Result<(), Stop> {
         for (node, length) in std::mem::take(&mut self.tests().quiet_requests) {
             self.note_host(node, |_| TraceEvent::Test(TestEvent::StopsFaults(length)));

@@ -176,6 +176,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             || self.world.random.below(Stream::Swarm, THOROUGH_ODDS) == 0
     }
 
+    /// Handles the end of one execution of the suite: a trial, load during the faults, or an attempt after them.
     pub(crate) fn on_suite_end(
         &mut self,
         ended: &Running,
@@ -220,6 +221,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
+    /// Handles the end of a trial. One that fails without a fault leaves the run undecided.
     fn on_trial_end(
         &mut self,
         ended: &Running,
@@ -264,6 +266,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         violation.into()
     }
 
+    /// Schedules another attempt if more passes are needed, and otherwise lets the suite pass.
     fn on_passed_attempt(
         &mut self,
         mut attempts: Attempts,
@@ -355,6 +358,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         EmptyPass::of(tally, self.tests().suite.has_sent || shares_volume)
     }
 
+    /// Schedules another attempt, or reports the suite as failed once it has had enough time and enough attempts.
     fn on_failed_attempt(
         &mut self,
         mut attempts: Attempts,

@@ -173,6 +173,7 @@ impl FinalReads {
         self.nodes.first().copied()
     }
 
+    /// Decides what a client does next in the final reads.
     pub(super) fn next(
         &mut self,
         now: Time,
@@ -199,6 +200,7 @@ impl FinalReads {
             {
                 NextFinalRead::WaitUntil(self.began + time_limit)
             }
+            // Unless the server may lag, a stuck task is dropped after a short time.
             (None, Some(_)) if self.began + SHORT_TIME_LIMIT <= now => {
                 return self.next(now, client, is_subscribed);
             }
@@ -294,6 +296,7 @@ impl FinalReads {
         if task.clients().drains {
             is_behind = self.trial.take_ended((task.node, operation), completion, is_behind);
         }
+        // An answer has news if it brings entries or a message.
         let (has_failed, has_news) = match completion {
             Completion::Ok(Answer::Entries(part)) => {
                 (part.has_ended || part.trimmed.is_some(), !part.entries.is_empty())
@@ -328,12 +331,14 @@ impl FinalReads {
         if let Some(unread) = self.unread.as_mut().filter(|_| is_complete && !task.is_inherited) {
             unread.remove(&(task.kind, task.key.clone()));
         }
+        // A task that keeps failing gives up, unless no other task could read its key.
         let is_exhausted = FAILURES_MAX <= task.failures;
         task.insists = is_exhausted && !has_answer && self.time_limit.is_some() && self.is_last_chance(&task);
         let is_given_up = is_exhausted && !task.insists || task.may_be_silent && !has_news;
         if self.is_settled || is_given_up || !has_failed && is_complete {
             return;
         }
+        // The task goes on, after a pause unless it has made progress.
         task.is_stuck =
             if has_failed { task.is_stuck && !task.clients().restarts_wait_on_failure } else { !has_news };
         if has_failed || !has_news {

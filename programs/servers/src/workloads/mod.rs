@@ -358,6 +358,8 @@ impl State {
         self.declared.iter().find(|workload| workload.kind == kind)
     }
 
+    /// Chooses a client's next command. What the client holds comes first: a lock, a message, or a trimmed
+    /// subscription.
     fn next(&mut self, client: ClientId, wanted: Wanted, dice: &mut Dice<'_>) -> Command {
         let workload = self.operations.any_workload(dice);
         // A subscription or a take may get nothing, and so does not show that the cluster answers.
@@ -406,6 +408,7 @@ impl State {
         sending
     }
 
+    /// Decides how a command is sent. Subscriptions, takes and confirms go to one particular node, and only once.
     fn sending(&mut self, client: ClientId, command: Command, choices: Choices<'_>) -> Sending<Workloads> {
         let Choices { named, nodes, random } = choices;
         let dice = &mut Dice(random, Stream::Client(client.0));

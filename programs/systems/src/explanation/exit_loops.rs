@@ -1,4 +1,4 @@
-//! Detects a node that exits in the same exit_pattern each time its supervisor starts it. The first exit shows the cause, so the
+//! Detects a node that exits in the same way each time its supervisor starts it. The first exit shows the cause, so the
 //! report leaves out the repetitions.
 
 use super::lines::{ending, ends_process, nodes_in, time};
@@ -60,7 +60,7 @@ impl ExitLoop {
         let first = time(&trace[self.first]);
         let last = time(&trace[self.last]);
         format!(
-            "{} exited the same exit_pattern {} times, from {first} to {last}. The exits in between are not shown.",
+            "{} exited the same way {} times, from {first} to {last}. The exits in between are not shown.",
             self.node, self.exits
         )
     }

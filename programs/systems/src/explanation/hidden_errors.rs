@@ -59,6 +59,7 @@ fn is_silent(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -
     operation.asked.is_some() && !trace[during].iter().any(may_be_data)
 }
 
+/// Describes an operation that its client reported as successful. `during` are its lines in the trace.
 fn describe(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -> Option<Lead<'static>> {
     let (asked, node) = operation.asked?;
     let client = operation.client.0;

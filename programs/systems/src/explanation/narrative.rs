@@ -100,8 +100,8 @@ fn last_file_calls<'a>(earlier: &'a [TraceLine], end: &TraceLine) -> Vec<&'a Tra
     if !own.clone().take_while(|line| line.at == end.at).any(is_stop) {
         return Vec::new();
     }
-    let of_this_start = own.take_while(|line| !matches!(line.record, Some(Record::Booted { .. })));
-    let calls = of_this_start.filter(|line| matches!(line.event(), Some(TraceEvent::File(_))));
+    let since_boot = own.take_while(|line| !matches!(line.record, Some(Record::Booted { .. })));
+    let calls = since_boot.filter(|line| matches!(line.event(), Some(TraceEvent::File(_))));
     let mut calls = Vec::from_iter(calls.take(CALLS_MAX));
     calls.reverse();
     calls
@@ -166,6 +166,7 @@ impl Narrative<'_> {
         self.add(at, Rank::Essential, &text);
     }
 
+    /// Adds the steps for the faults that struck `at` this time, and with `tells_losses` also what they destroyed.
     fn add_fault(&mut self, at: Time, tells_losses: bool) {
         let trace = self.trace;
         let names = &self.recording.services;

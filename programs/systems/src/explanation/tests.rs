@@ -1,3 +1,5 @@
+//! Tests the explanation of a server's run.
+
 use crate::subject::SERVERS;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::engine::trace::{Note, TraceEvent, TraceLine};

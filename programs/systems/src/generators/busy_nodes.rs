@@ -26,6 +26,7 @@ const UNUSUAL_LINKS_ODDS: u64 = 4;
 /// The odds that the operator gives a command during the burst.
 const COMMAND_ODDS: u64 = 3;
 
+/// Sends a burst of requests, and then begins an `outage` of one node or of all.
 pub(super) fn outage_of_busy_nodes(run: &mut ServerRun<'_>, outage: &'static Outage) {
     let ends = outage.process == Process::Ends;
     let random_node = run.any_node();

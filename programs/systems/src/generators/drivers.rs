@@ -65,6 +65,7 @@ pub(super) fn add_test_commands(run: &mut ServerRun<'_>) {
     if last.is_some_and(|it| it.kind == TestKind::Finally) && run.draw.one_in(NO_CHECKS_ODDS) {
         checks.clear();
     }
+    // The times at which the drivers that have started are expected to end.
     let mut ends = Vec::new();
     let mut next_check = Span::ZERO;
     for (at, (command, pace)) in starts {
@@ -175,11 +176,11 @@ fn busy_moment(run: &mut ServerRun<'_>, pace: &Pace, node: Option<u64>) -> Span 
         .map(|(_, nodes)| nodes)
         .find(|nodes| node.is_some_and(|it| nodes.contains(&it)))
         .unwrap_or_default();
-    let own = pace
+    let service_packets = pace
         .packets
         .iter()
         .filter(|(_, ends)| service.is_empty() || ends.iter().any(|end| service.contains(end)));
-    let times = Vec::from_iter(own.map(|(at, _)| *at));
+    let times = Vec::from_iter(service_packets.map(|(at, _)| *at));
     whole_micros(match times.is_empty() || run.draw.one_in(ANY_MOMENT_ODDS) {
         true => Span(run.draw.between(0, pace.length.unwrap_or(run.election_timeouts(WATCHED_TIMEOUTS)).0)),
         false => run.draw.any_of(&times),

@@ -79,6 +79,7 @@ pub(crate) fn write(script: &mut Script<'_>) {
     ]);
     let turn = script.seed / order.len() as u64;
     let (topic, number, runs) = order[(script.seed % order.len() as u64) as usize];
+    // The position of this run among all runs of its topic, over all turns.
     let place = turn.saturating_mul(runs as u64).saturating_add(number as u64);
     ServerRun::continuing(script, |run| {
         let list = match topic {
@@ -128,6 +129,7 @@ fn interrupt_writes(run: &mut ServerRun<'_>, start: &ServerRun<'_>, turn: u64, n
     let all = faults_of_writes(start, ready, turn);
     let share = all.len().div_ceil(runs);
     let mut starts = share_starts(ready, all.into_iter().skip(number * share).take(share), most_suite_starts);
+    // The run ends with one more driver, after whose work all services lose power.
     let repeatable =
         ready.drivers.iter().enumerate().filter(|(_, (it, _))| it.kind != TestKind::SingletonDriver);
     let last = repeatable.cycle().nth((run.seed % ready.drivers.len() as u64) as usize);

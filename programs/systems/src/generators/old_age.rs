@@ -44,6 +44,7 @@ pub(super) fn grow_old(start: &mut ServerRun<'_>, round: u64, number: u64) -> Op
     if runs <= number || aging.age == Span::ZERO {
         return None;
     }
+    // Every second old walk meets a chore, and those walks go through the chores in turn.
     let turn = round.wrapping_mul(runs / 2).wrapping_add(number / 2);
     let count = aging.chores.len().max(1) as u64;
     if let Some(chore) = aging.chores.get((turn % count) as usize).filter(|_| number % 2 == 1) {
@@ -89,6 +90,7 @@ fn meet_chore(run: &mut ServerRun<'_>, chore: &Chore, turn: u64) {
     update_everything(run);
     run.schedule.now = begin - run.updates(2);
     let length = chore.length + run.updates(6);
+    // Each choice has the fault at a file, the outage that follows it, and how many operations it can aim at.
     let mut faults = vec![
         ((FileFault::Crash, &POWER_LOSS, chore.operations), POWER_LOSS_WEIGHT),
         ((FileFault::Kill, &KILL, chore.operations), 1),

@@ -1,3 +1,5 @@
+//! Tests that the random scenarios for servers are valid, and contain each fault often enough.
+
 mod short_runs;
 mod situations;
 mod upgrades;
@@ -60,7 +62,8 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
         let declaration = &mut system.declaration;
         declaration.capabilities =
             Capabilities { min_voters: 1, shows: Shows::Answers, features: &[], ..declaration.capabilities };
-        (declaration.has_clients, declaration.converges) = (!draw.one_in(4), draw.one_in(4));
+        declaration.has_clients = !draw.one_in(4);
+        declaration.converges = draw.one_in(4);
         let design = DeclaredDesign { always_on: Vec::new(), ..any_design(number, true).into() }.builder();
         *declaration = declaration.clone().with_design(design.server(server)).unwrap();
         for seed in number * 30..number * 30 + plain_or_gate(10, 30) {
@@ -87,7 +90,8 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
 fn runs_with_the_same_start_differ_in_nothing_that_a_host_notices_before_a_fault() {
     let system =
         server_with(DeclaredServer { has_checkpoints: true, revision: 2, ..Default::default() }.builder());
-    let (mut starts, mut early_faults) = (BTreeMap::new(), 0);
+    let mut starts = BTreeMap::new();
+    let mut early_faults = 0;
     let some_of =
         |generator: Generator| Vec::from_iter((0..40).map(|seed| generator.scenario(seed, &system)));
     for mut scenario in [scenarios(&system), some_of(FILE_FAULTS), some_of(RETURNS)].concat() {
@@ -203,7 +207,8 @@ fn most_clusters_have_three_nodes_and_a_damaged_disk_is_that_of_a_minority() {
 fn only_a_server_that_survives_it_must_recover_with_a_bare_quorum() {
     let count =
         |system| scenarios(system).iter().filter(|scenario| scenario.liveness.surviving_quorum).count();
-    let (plain, mut tolerant) = (server(), server());
+    let plain = server();
+    let mut tolerant = server();
     tolerant.declaration.capabilities.features = &[Feature::MinorityDown];
     assert_eq!(count(&plain), 0);
     assert!(400 < count(&tolerant));

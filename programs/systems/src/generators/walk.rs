@@ -271,6 +271,7 @@ impl Walk {
         self.update(run, &self.quorum.clone(), 1, run.update_time());
     }
 
+    /// Makes one move of this kind, after a few updates.
     fn make(&mut self, run: &mut ServerRun<'_>, kind: Move) {
         // Updates are in progress when the move comes, or have just ended.
         let count = run.draw.of(&odds::UPDATES_BEFORE_MOVE);
@@ -332,6 +333,7 @@ impl Walk {
         run.during(&POWER_LOSS, &node, |run| run.wait(update));
     }
 
+    /// Begins an outage of `nodes`. Unless it overlaps with the next move, the quorum gets updates while it lasts.
     fn take_out(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage, nodes: &[Target]) {
         let has_clients = run.system.declaration.has_clients;
         let is_long = self.awaits_long_outage && outage != &RESET && run.draw.one_in(self.rounds_left);

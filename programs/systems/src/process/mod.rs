@@ -394,6 +394,7 @@ impl ProcessSystem {
         }
     }
 
+    /// Runs a scenario on the process behind `connection`, and adds what that connection has seen to the results.
     fn run_on(
         &self,
         connection: &Rc<RefCell<Connection>>,

@@ -123,6 +123,7 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
 }
 
 impl Rule {
+    /// Combines the two values of a field by this rule. Fails if they must be equal and are not.
     fn apply(self, old: &Value, new: &Value) -> Result<Value, String> {
         Ok(match self {
             Self::Equal(default) => {

@@ -53,6 +53,7 @@ impl ServerRuns<'_> {
         }
     }
 
+    /// Repeats the `failed` run with more time to recover, and returns when it recovered or last failed.
     fn wait_longer(
         &self,
         scenario: &Scenario,

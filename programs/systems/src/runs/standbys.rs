@@ -18,6 +18,8 @@ use seaworthy_engine::engine::world::{Options, Settings};
 use seaworthy_engine::scenarios::Scenario;
 
 impl ServerRuns<'_> {
+    /// Runs a scenario. If its verdict depends on whether a silent node is a standby, finds that out, and repeats the
+    /// run if the node should have answered.
     pub(super) fn run_knowing_standbys(
         &self,
         scenario: &Scenario,

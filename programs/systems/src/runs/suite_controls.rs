@@ -78,6 +78,8 @@ impl ServerRuns<'_> {
         }
     }
 
+    /// Runs the suite without faults, and then with a longer wait, unless the first control already explains the
+    /// failure.
     fn run_suite_controls(
         &self,
         scenario: &Scenario,

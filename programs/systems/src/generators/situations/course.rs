@@ -9,6 +9,8 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::NodeSituation;
 
 impl Episode<'_, '_> {
+    /// Writes one episode: enters the `situation`, makes the `first` move and sometimes a second one, and then looks
+    /// for damage.
     pub(super) fn write(&mut self, (situation, first): (NodeSituation, Move), is_last: bool) {
         self.has_quorum_without_node = self.run.tolerates_node_loss() || 2 < self.run.replicas().len();
         self.work_left = Span::ZERO;

@@ -149,6 +149,8 @@ impl Episode<'_, '_> {
         count / 2
     }
 
+    /// Makes one node send another a lot of data, over narrow links. Returns the wait for that transfer, and the target
+    /// of the move.
     fn start_transfer(&mut self, situation: NodeSituation) -> (Wait, Target) {
         let mut triggers = self.run.survey.triggers.clone();
         triggers.retain(|trigger| {

@@ -86,6 +86,7 @@ impl Episode<'_, '_> {
         self.run.act(Action::Wipe(node));
     }
 
+    /// Begins an outage of `node`, and ends it after a moment, after a failover, or after a long time.
     fn take_out(&mut self, outage: &'static Outage, node: Target) {
         if outage.process == Process::MayEnd || outage == &HUNG_SYNC {
             return self.break_disk(outage, node);

@@ -45,6 +45,7 @@ pub(crate) fn calibrate(run: &ServerRun<'_>) -> Calibration {
     }
 }
 
+/// Runs the planned scenario, and derives the server's speeds from its events.
 fn measure(run: &ServerRun<'_>, surveyor: &Surveyor) -> Calibration {
     let leader = run.survey.start.ranking[0];
     let Plan { schedule, occasions, absence } = plan(run, Target::Node(leader));
@@ -94,6 +95,7 @@ fn failover(run: &ServerRun<'_>, answers: &[Span]) -> Option<Span> {
     answers.first().map(|first| least.max(*first))
 }
 
+/// Schedules the measured run: writes, each command of the operator, an absence of the leader, its restart, and a stop.
 fn plan<'a>(run: &ServerRun<'a>, leader: Target) -> Plan<'a> {
     let timeout = run.election_timeouts(1);
     let commands = run.system.declaration.operator_commands();
@@ -166,8 +168,8 @@ mod tests {
         run.scenario.cluster.election_timeout_max = Span::millis(600);
         let prompt = Vec::from_iter((0..18).map(|number| Span::millis(100 * number + 5)));
         assert_eq!(failover(&run, &prompt), Some(Span::millis(5)));
-        let of_two_shards = Vec::from_iter(prompt.chunks(3).flat_map(|three| &three[..2]).copied());
-        assert_eq!(failover(&run, &of_two_shards), Some(Span::millis(600)));
+        let two_shards = Vec::from_iter(prompt.chunks(3).flat_map(|three| &three[..2]).copied());
+        assert_eq!(failover(&run, &two_shards), Some(Span::millis(600)));
         assert_eq!(failover(&run, &prompt[9..]), Some(Span::millis(905)));
         assert_eq!(failover(&run, &[]), None);
     }

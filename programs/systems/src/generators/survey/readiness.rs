@@ -24,6 +24,7 @@ const TIMEOUTS_MAX: u64 = 30;
 /// A node that has not answered this many election timeouts after the others counts as a standby.
 const STANDBY_TIMEOUTS: u64 = 6;
 
+/// Runs the start for longer and longer, until the cluster has shown all signs of readiness or has had enough time.
 pub(super) fn await_readiness(run: &ServerRun<'_>, surveyor: &Surveyor) -> ReadyCluster {
     for until in stages(run) {
         let start = surveyor.run(&start_until(run, until));
@@ -111,8 +112,9 @@ fn cluster_at(run: &ServerRun<'_>, ready: Span, events: &[SurveyEvent]) -> Ready
     let answers =
         |node| so_far.iter().any(|it| it.node == node && matches!(it.kind, SurveyEventKind::Answer { .. }));
     let takes_all_updates = |node| node_ids(run).all(|other| updates(other) == (other == node));
-    let weight = |node: &NodeId| Reverse((leads(*node), packets(*node, None), takes_all_updates(*node)));
-    let leader = node_ids(run).min_by_key(weight).expect("a cluster has a node");
+    // The leader is the node that says so, or else the busiest one, or else the only one that takes updates.
+    let leader_rank = |node: &NodeId| Reverse((leads(*node), packets(*node, None), takes_all_updates(*node)));
+    let leader = node_ids(run).min_by_key(leader_rank).expect("a cluster has a node");
     let mut ranking = Vec::from_iter(node_ids(run));
     ranking.sort_shared_by_key(|node| (*node != leader, Reverse(packets(*node, Some(leader)))));
     let lacks = |is_wanted: fn(&SurveyEventKind) -> bool| !events.iter().any(|it| is_wanted(&it.kind));

@@ -53,6 +53,7 @@ fn growing_state(start: &ServerRun<'_>) -> Operations {
     }
 }
 
+/// Schedules some writes, and then tries each of the `candidates` with a wait for a transfer.
 fn plan<'a>(start: &ServerRun<'a>, candidates: &[Trigger], value_size: u64) -> Schedule<'a> {
     let timeout = start.election_timeouts(1);
     let ranking = &start.survey.start.ranking;

@@ -1,4 +1,4 @@
-//! The parts, the walk and the windows.
+//! Tests the generators of short runs: their parts, the walk and the windows.
 
 use super::server_with;
 use crate::generators::cluster::choose_cluster_of;
@@ -35,7 +35,7 @@ fn valid_scenarios(generator: &Generator, system: &SystemDescription, seeds: u64
     all
 }
 
-/// The actions that `parts` write for three nodes, each with its second.
+/// The actions that `parts` writes for three nodes, each with the second in which it happens.
 fn actions_of(parts: impl FnOnce(&mut ServerRun<'_>)) -> Vec<(u64, Action)> {
     let system = system_file(&[3]);
     let mut script = Script::new(0, &system);
@@ -62,7 +62,8 @@ fn a_repair_ends_only_its_own_fault() {
         })
         .split_off(2)
     };
-    let (heal, restart) = (Action::Heal {}, |nodes: &[Target]| Action::Restart(nodes.to_vec()));
+    let heal = Action::Heal {};
+    let restart = |nodes: &[Target]| Action::Restart(nodes.to_vec());
     let mute = Action::Cut { from: vec![Node(2)], to: vec![Node(1), Node(3)] };
     assert_eq!(overlap(&ISOLATION, Node(1), &MUTE, Node(2)), [(2, heal.clone()), (2, mute), (3, heal)]);
     let at_last = (3, restart(&[Target::All]));
@@ -84,7 +85,7 @@ fn each_window_makes_its_faults_and_names_itself() {
     let system = system_file(&[3]);
     for generator in SINGLE_WINDOWS.iter() {
         let expected: &[FaultKind] = match generator.name.trim_start_matches("windows/") {
-            // They need what only a survey finds, and have tests of their own.
+            // These windows need what only a survey finds, and have tests of their own.
             "service-outage" | "exchanges" | "rival-updates" => {
                 assert!(!generator.suits(&system));
                 continue;
@@ -145,8 +146,8 @@ fn only_a_leaderless_cluster_gets_rival_updates() {
 
 #[test]
 fn a_service_gets_each_outage_in_turn() {
-    let of_turn = |turn| faults_of("windows/service-outage", turn, |_, _| {});
-    let faults = BTreeSet::from_iter((0..22).flat_map(of_turn));
+    let faults_in_turn = |turn| faults_of("windows/service-outage", turn, |_, _| {});
+    let faults = BTreeSet::from_iter((0..22).flat_map(faults_in_turn));
     assert!(
         faults.is_superset(&[Pause, Crash, Isolate, Kill, Cut, Stop, Sever, Latency].into()),
         "{faults:?}"
@@ -178,7 +179,7 @@ fn walks_make_each_fault_but_damage_and_a_walk_has_few() {
         BTreeSet::from_iter(scenario.timeline.iter().filter_map(|it| it.action.fault_kind()))
     };
     let kinds = BTreeSet::from_iter(all.iter().flat_map(faults));
-    let of_processes = [
+    let process_faults = [
         Crash,
         Kill,
         Stop,
@@ -189,11 +190,12 @@ fn walks_make_each_fault_but_damage_and_a_walk_has_few() {
         WallClockForward,
         ChangeMembership,
     ];
-    let of_links =
+    let link_faults =
         [Partition, Isolate, Cut, Sever, Clog, CutClient, ResetConnections, ResetConnection, LimitBandwidth];
-    let of_packets = [Latency, Loss, Duplication];
-    let of_disks = [SlowDisk, HangSync, FailSync, FailRead, FillDisk, CrashAt, KillAt, TearWrite, Wipe];
-    let expected = [&of_processes[..], &of_links, &of_packets, &of_disks, &[Restart, Heal]].concat();
+    let packet_faults = [Latency, Loss, Duplication];
+    let disk_faults = [SlowDisk, HangSync, FailSync, FailRead, FillDisk, CrashAt, KillAt, TearWrite, Wipe];
+    let expected =
+        [&process_faults[..], &link_faults, &packet_faults, &disk_faults, &[Restart, Heal]].concat();
     assert_eq!(kinds, expected.into_iter().collect());
     assert!(all.iter().all(|scenario| faults(scenario).len() < 20));
 }

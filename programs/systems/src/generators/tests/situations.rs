@@ -1,4 +1,4 @@
-//! The generator that makes every move in every situation.
+//! Tests the generator that makes every move in every situation.
 
 use super::short_runs::system_file;
 use seaworthy_engine::scenarios::model::{Action, Distribution};

@@ -1,3 +1,5 @@
+//! Tests the generator of rolling upgrades.
+
 use seaworthy_core::kv::Store;
 use seaworthy_engine::base::capabilities::Capabilities;
 use seaworthy_engine::base::declaration::Declaration;
@@ -26,7 +28,8 @@ fn systems_with_two_versions() -> impl Iterator<Item = SystemDescription> {
             system.declaration.capabilities.min_voters = 1;
             system.declaration = system.declaration.with_design(any_design(number, true)).unwrap();
         }
-        (system.declaration.design.upgrades, system.declaration.design.downgrades) = (true, number % 2 == 0);
+        system.declaration.design.upgrades = true;
+        system.declaration.design.downgrades = number % 2 == 0;
         system
     });
     let ruled_out: [&[&str]; 4] = [&[], &["crash"], &["stop"], &["crash", "stop", "kill"]];
@@ -70,15 +73,17 @@ fn a_server_gets_each_way_to_stop_late_nodes_and_clusters_of_five() {
     assert!(260 < scenarios.iter().filter(|it| it.nemesis.is_empty()).count());
 }
 
-/// No checker takes a restart as another version, or a late start, for a mistake.
+/// No checker may report a restart as another version, or a late start, as a violation.
 #[test]
 fn two_equal_versions_of_our_raft_pass() {
     let mut system = SystemDescription::default();
-    (system.declaration.design.upgrades, system.declaration.design.downgrades) = (true, true);
+    system.declaration.design.upgrades = true;
+    system.declaration.design.downgrades = true;
     let simulator = Simulator::new(system, |scenario, random, settings| {
         seaworthy_engine::systems::builtin::run(&Store::specification(), scenario, random, settings)
     });
-    let (mut upgrades, runs) = (0, short_or_full(100, 500));
+    let mut upgrades = 0;
+    let runs = short_or_full(100, 500);
     for seed in 0..runs {
         let scenario = UPGRADES.scenario(seed, simulator.system());
         let report = simulator.run(&scenario, seed);

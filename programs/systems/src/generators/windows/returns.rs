@@ -106,6 +106,7 @@ fn give_most_commands(run: &mut ServerRun<'_>) {
     }
 }
 
+/// Hits the returning follower with one more fault while it catches up.
 fn fault_after_return(run: &mut ServerRun<'_>, absence: &'static Outage, backlog: u64) {
     let at_files = Vec::from_iter(
         [FileFault::Kill, FileFault::Crash].into_iter().filter(|it| run.system.supports(it.kind())),

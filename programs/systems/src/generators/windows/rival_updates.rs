@@ -53,6 +53,7 @@ pub(super) fn rival_updates(run: &mut ServerRun<'_>) {
         let nodes = run.shuffled(run.all_nodes());
         let start = run.schedule.now;
         let middle = nodes[0];
+        // Only the node in the middle reaches both rivals.
         let rivals = [nodes[1], nodes[2]];
         run.during(&BRIDGE, &[middle], |run| {
             let head_start = run.draw.any_of(&HEAD_START_CHOICES);
@@ -68,6 +69,7 @@ pub(super) fn rival_updates(run: &mut ServerRun<'_>) {
             let length = packet * run.draw.any_of(&BRIDGE_TIME_CHOICES) + run.survey.calibration.restart;
             run.load(Load::mixed(2).over(length));
         });
+        // Reads with other nodes in the middle show whether the nodes disagree.
         for _ in 0..2 {
             let nodes = run.shuffled(run.all_nodes());
             run.during(&BRIDGE, &nodes[..1], |run| {
@@ -80,6 +82,7 @@ pub(super) fn rival_updates(run: &mut ServerRun<'_>) {
     }
 }
 
+/// Adds a fault to the link between a rival and the node in the middle, or restarts one of the two.
 fn add_fault(run: &mut ServerRun<'_>, fault: FaultDuringUpdates, ends: [Target; 2], packet: Span) {
     let [rival, middle] = ends.map(|node| number_of(node).expect("it is no role"));
     let link = run.draw.any_of(&[Messages::of_link(rival, middle), Messages::of_link(middle, rival)]);

@@ -152,6 +152,7 @@ fn aliases<'a>(project: &'a Project, name: &'a str) -> BTreeSet<&'a str> {
         .collect()
 }
 
+/// Converts a service's `depends_on` to the value of the role's `after`.
 fn after(project: &Project, name: &str, remarks: &mut Remarks) -> Option<String> {
     let mut entries = Vec::new();
     for (other, dependency) in &project.services[name].depends_on {

@@ -75,6 +75,7 @@ impl Secrets {
         (!self.values.is_empty()).then(|| lines.collect())
     }
 
+    /// Replaces the secret values in a service's environment and commands with references to the secrets file.
     fn extract_from_service(&mut self, name: &str, service: &mut Service, source: Option<&Source>) {
         let written = source.map_or(&Value::Null, |source| &source.model["services"][name]);
         let mut environments = vec![(&mut service.environment, &written["environment"])];

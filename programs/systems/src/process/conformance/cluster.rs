@@ -263,6 +263,8 @@ impl<'a> Cluster<'a> {
         self.run(done, |cluster, deadline| end < deadline && inputs < cluster.steps.len())
     }
 
+    /// Delivers inputs and timeouts in the order of their times. Returns true once `done` holds, and false if nothing
+    /// is left or `gives_up` refuses the next time.
     fn run(
         &mut self,
         done: impl Fn(&Self, &[Step]) -> bool,

@@ -159,6 +159,7 @@ impl FirstRun<'_> {
             .map_or(CheckResult::Passed, |(gap, time)| CheckResult::Failed(format!("within {time}, {gap}")))
     }
 
+    /// Checks that the run has answered each kind of operation, and has no violation.
     fn operations(&self) -> CheckResult {
         let Self { system, run, .. } = *self;
         let unanswered = run.unanswered(system);

@@ -65,6 +65,7 @@ pub fn check_each(system: &ProcessSystem, report: &mut dyn FnMut(&'static str, C
     }
 }
 
+/// Makes all checks of a system that speaks the protocol itself. Returns each check's name and result.
 fn check_protocol(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
     let mut results =
         Results(vec![("hello", spelling::of_hello(&system.hello)), ("reset", CheckResult::Passed)]);

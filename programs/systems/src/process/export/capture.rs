@@ -57,6 +57,7 @@ impl Capture {
         self.file.flush()
     }
 
+    /// Writes the IP packets that stand for one arrival.
     pub fn add(&mut self, now: Time, arrival: &Arrival<'_>) -> io::Result<()> {
         let fixed = |host: HostId| self.roles.deployment_of(host.node()?).address;
         let chosen = self.roles.chosen_addresses();

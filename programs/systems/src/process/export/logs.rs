@@ -23,6 +23,7 @@ struct Log {
 }
 
 impl Logs {
+    /// Appends data to a host's log file `source`, or to its output if that is `None`.
     pub fn append(
         &mut self,
         folder: PathBuf,

@@ -57,6 +57,7 @@ impl<'a> Tree<'a> {
         self.layer += 1;
     }
 
+    /// Applies one entry of a layer to the tree.
     pub(super) fn add(&mut self, entry: &mut LayerEntry<'_, '_>) -> Result<()> {
         self.bytes += entry.size();
         if BYTES_MAX < self.bytes || ENTRIES_MAX < self.nodes.len() {

@@ -98,6 +98,7 @@ impl Unpacked {
 }
 
 impl Index {
+    /// Parses the index, and checks its format, its limits and its sizes.
     fn read(json: &str) -> io::Result<Self> {
         #[derive(serde::Deserialize)]
         struct Format {

@@ -189,6 +189,7 @@ fn add_nested_volumes(container: &mut Container) {
 }
 
 impl Files<'_> {
+    /// Checks the settings of one container, and fills in the missing ones from its image.
     fn complete(&mut self, container: &mut Container, role: &str) -> Result<(), Problem> {
         if container.working_dir.as_ref().is_some_and(|path| !path.starts_with('/')) {
             return Err(Problem::with_example("working_dir", "this path is not absolute"));

@@ -77,6 +77,7 @@ impl Converter {
         }
     }
 
+    /// Converts a string by the `format` of its schema. Times, sizes and dates become numbers.
     fn string(&mut self, text: &str, span: Range<usize>, schema: &Value, path: &str) -> Value {
         let allowed = names(&schema["enum"]);
         if !allowed.is_empty() && !allowed.contains(&text) {
@@ -118,6 +119,7 @@ impl Converter {
         }
     }
 
+    /// Converts a table, and records its unknown and missing keys.
     fn table(&mut self, table: &DeTable<'_>, span: Range<usize>, schema: &Value, path: &str) -> Value {
         let below = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
         let known = Vec::from_iter(

@@ -68,6 +68,7 @@ pub(super) fn of(keys: &Keys, idle_checks: &BTreeMap<&str, Excuse>) -> Value {
     hello
 }
 
+/// Builds the `server` part of the message.
 fn server(keys: &Keys) -> Value {
     let host = &keys.host;
     let mut server = without_nulls(json!(keys.server));

@@ -75,6 +75,7 @@ struct Checker<'a> {
 }
 
 impl Checker<'_> {
+    /// Checks the request at `path`: its keys, its message, and the variables that it uses.
     fn request(&mut self, path: &[&str], request: &Request) {
         let keys = &self.document.keys;
         let (name, (fields, required)) = match *path {
@@ -164,6 +165,7 @@ impl Checker<'_> {
         }
     }
 
+    /// Checks one message. Returns its protocol and its statements, unless it can't be parsed.
     fn message(&mut self, path: &[&str], message: &Message) -> Option<(Protocol, Vec<Statement>)> {
         let [(protocol, _)] = Vec::from_iter(message.texts())[..] else {
             let help = "for example: { http = \"GET /keys/$KEY\" }";

@@ -5,7 +5,7 @@ use super::declaration::{BUILT_IN, command_types, starts_processes};
 use super::document::Document;
 use super::keys::Keys;
 use super::schema::{example, is_of_top};
-use super::warnings::OF_ALL;
+use super::warnings::SHARED_VARIABLES;
 use super::workloads::{declared, operation_named, with_commands};
 use super::{Mistake, services};
 use crate::process::hello::check_unchecked;
@@ -54,6 +54,7 @@ struct Rules<'a> {
 }
 
 impl Rules<'_> {
+    /// Checks that every node has a command, and that the cluster has a size.
     fn nodes(&mut self) {
         let Commands { start, roles, guarantee, value, .. } = self.commands;
         if start.is_none() && roles.is_empty() {
@@ -115,6 +116,7 @@ impl Rules<'_> {
         self.needs("power_loss_keeps_prefix", "workloads");
     }
 
+    /// Checks that the declared workloads have all commands that they need, and no conflicting keys.
     fn workloads(&mut self) {
         let operations = &self.commands.operations;
         if self.keys.commands.is_some() {
@@ -201,6 +203,7 @@ impl Rules<'_> {
         }
     }
 
+    /// Checks that the entries of `commands` and the keys of `operations` are known, and match each other.
     fn types_of_commands(&mut self) {
         let Commands { operations, guarantee, .. } = self.commands;
         let built_in = BUILT_IN.map(|(name, _)| name);
@@ -247,6 +250,7 @@ impl Rules<'_> {
         }
     }
 
+    /// Checks the names of variables, and looks for top-level keys that have ended up in a table.
     fn environment(&mut self) {
         for name in self.commands.variables.keys() {
             let span = self.inner_key("variables", name);
@@ -281,8 +285,9 @@ impl Rules<'_> {
         for name in self.commands.settings.keys() {
             let is_name = name.starts_with(|first: char| !first.is_ascii_digit())
                 && name.chars().all(|next| next.is_ascii_alphanumeric() || next == '_');
-            let is_given =
-                [OF_ALL, NODE_VARIABLES].iter().any(|names| names.split_whitespace().any(|it| it == name));
+            let is_given = [SHARED_VARIABLES, NODE_VARIABLES]
+                .iter()
+                .any(|names| names.split_whitespace().any(|it| it == name));
             let (message, help) = if !is_name {
                 (format!("{name:?} is not a valid variable name"), "use letters, digits and underscores")
             } else if self.commands.variables.contains_key(name) {

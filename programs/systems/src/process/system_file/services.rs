@@ -112,6 +112,7 @@ impl RoleRules<'_> {
         }
     }
 
+    /// Checks the role's host names, and the names of its variables.
     fn names(&mut self) {
         let Service { aliases, hostname, variables, .. } = &self.role.service;
         let own_name = hostname.iter().map(|name| ("hostname", name, HOSTNAME_MAX));
@@ -177,6 +178,7 @@ impl RoleRules<'_> {
         }
     }
 
+    /// Checks that each role in `after` exists, can reach its milestone, and does not wait for this role.
     fn order(&mut self) {
         let names = Vec::from_iter(self.host.roles.iter().map(|role| role.name.as_str()));
         for (name, milestone) in &self.role.service.after {

@@ -1,3 +1,5 @@
+//! Tests what a system file declares, and the mistakes and warnings that it can get.
+
 use super::*;
 use seaworthy_wire::process_end::FINISHED;
 use serde_json::json;
@@ -21,7 +23,7 @@ fn hello(text: &str) -> Value {
     parse(text).unwrap().hello
 }
 
-/// Each mistake as the marked text, the message and the remedy.
+/// The mistakes in a system file. Each line has the marked text, the message and the remedy.
 fn mistakes(text: &str) -> Vec<String> {
     let line = |Mistake { message, help, span }| format!("[{}] {message}; {help}", &text[span.unwrap()]);
     parse(text).err().expect("the file is wrong").into_iter().map(line).collect()
@@ -112,7 +114,7 @@ fn times_become_microseconds_and_roles_lose_their_commands() {
     );
 }
 
-/// An example is the remedy for a mistake.
+/// The example of a key is shown as the remedy for a mistake, so it must be valid.
 #[test]
 fn each_key_has_a_description_and_a_valid_example() {
     for (key, described) in schema::SCHEMA["properties"].as_object().unwrap() {
@@ -130,7 +132,7 @@ fn a_queue_declares_when_it_delivers_again() {
     assert_eq!(hello(file)["server"]["workloads"], json!({"queue": {"redelivers_within": 120_000_000}}));
 }
 
-/// The command has each of these words too.
+/// The `start` command contains each line too, and the mark must not land there.
 #[test]
 fn a_declaration_that_the_simulator_refuses_is_marked_at_its_key_or_its_item() {
     for (line, expected) in [
@@ -266,7 +268,7 @@ fn a_mistake_in_the_workloads_has_its_place_and_a_remedy() {
     }
 }
 
-/// Each warning as the marked text, the message and the remedy.
+/// The warnings about a system file. Each line has the marked text, the message and the remedy.
 fn warnings(text: &str, folder: &Path) -> Vec<String> {
     let line = |Mistake { message, help, span }| format!("[{}] {message}; {help}", &text[span.unwrap()]);
     Content::parse(text, &folder.join("x.toml")).unwrap().warnings.into_iter().map(line).collect()
@@ -274,8 +276,8 @@ fn warnings(text: &str, folder: &Path) -> Vec<String> {
 
 #[test]
 fn a_regular_expression_is_warned_of_and_the_line_of_a_log_is_not() {
-    let of = |keys: String| warnings(&format!("name = 'x'\nstart = 'x'\n{keys}"), Path::new("/"));
-    let of_line = |text| of(format!("forbidden_lines.a = '{text}'"));
+    let warnings_with = |keys: String| warnings(&format!("name = 'x'\nstart = 'x'\n{keys}"), Path::new("/"));
+    let warnings_for_line = |text| warnings_with(format!("forbidden_lines.a = '{text}'"));
     for text in [
         "ERROR|FATAL",
         "(lost|bad) page",
@@ -287,7 +289,7 @@ fn a_regular_expression_is_warned_of_and_the_line_of_a_log_is_not() {
         "[Ee]rror",
         "(?i)x",
     ] {
-        let found = of_line(text);
+        let found = warnings_for_line(text);
         assert!(
             found.len() == 1 && found[0].starts_with(&format!("['{text}'] this is not a regular")),
             "{found:?}"
@@ -295,10 +297,13 @@ fn a_regular_expression_is_warned_of_and_the_line_of_a_log_is_not() {
     }
     for text in ["[ERROR]", "| ERROR |", "page * is damaged.", "what? (really)", "[E]", "costs $5", "[éé]"]
     {
-        assert_eq!(of_line(text), [""; 0]);
+        assert_eq!(warnings_for_line(text), [""; 0]);
     }
-    let of_path = |path| of(format!("log_files = ['{path}']")).len();
-    assert_eq!(["*.{log,txt}", "/data/$ID.log", r"/data/a\.log", "/data/log.*"].map(of_path), [1, 1, 1, 0]);
+    let count_for_path = |path| warnings_with(format!("log_files = ['{path}']")).len();
+    assert_eq!(
+        ["*.{log,txt}", "/data/$ID.log", r"/data/a\.log", "/data/log.*"].map(count_for_path),
+        [1, 1, 1, 0]
+    );
 }
 
 #[test]
@@ -340,13 +345,14 @@ fn a_shell_script_with_crlf_is_warned_of() {
     {
         std::fs::write(folder.path().join(name), text).unwrap();
     }
-    let of = |start: &str| warnings(&format!("name = 'x'\nstart = '{start}'"), folder.path()).concat();
-    assert!(of("sh outer.sh").starts_with("['sh outer.sh'] inner has Windows line endings"));
-    assert!(of(". ./a.sh; x").contains("a.sh has Windows line endings"));
-    assert_eq!(of("python3 a.py"), "");
+    let warning_for =
+        |start: &str| warnings(&format!("name = 'x'\nstart = '{start}'"), folder.path()).concat();
+    assert!(warning_for("sh outer.sh").starts_with("['sh outer.sh'] inner has Windows line endings"));
+    assert!(warning_for(". ./a.sh; x").contains("a.sh has Windows line endings"));
+    assert_eq!(warning_for("python3 a.py"), "");
 }
 
-/// A warning that is wrong would teach users to ignore all.
+/// A false warning would teach users to ignore all warnings.
 #[test]
 fn the_examples_have_no_warning() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
@@ -357,8 +363,9 @@ fn the_examples_have_no_warning() {
     let files =
         Vec::from_iter(folders.map(|folder| folder.join("seaworthy.toml")).filter(|file| file.is_file()));
     assert!(10 < files.len());
-    let of = |file: &PathBuf| warnings(&std::fs::read_to_string(file).unwrap(), file.parent().unwrap());
-    assert_eq!(Vec::from_iter(files.iter().flat_map(of)), [""; 0]);
+    let warnings_in =
+        |file: &PathBuf| warnings(&std::fs::read_to_string(file).unwrap(), file.parent().unwrap());
+    assert_eq!(Vec::from_iter(files.iter().flat_map(warnings_in)), [""; 0]);
 }
 
 #[test]

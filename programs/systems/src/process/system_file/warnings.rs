@@ -15,14 +15,14 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The variables that a host gives to each command, and those that a shell sets itself.
-pub(super) const OF_ALL: &str = "IDS IPS BUGS PATH PWD HOME USER HOSTNAME TZ LSAN_OPTIONS ANTITHESIS_OUTPUT_DIR ANTITHESIS_SDK_LOCAL_OUTPUT \
+pub(super) const SHARED_VARIABLES: &str = "IDS IPS BUGS PATH PWD HOME USER HOSTNAME TZ LSAN_OPTIONS ANTITHESIS_OUTPUT_DIR ANTITHESIS_SDK_LOCAL_OUTPUT \
                       ANTITHESIS_STOP_FAULTS IFS PPID OLDPWD OPTIND OPTARG LINENO RANDOM SECONDS UID REPLY _";
 
 /// A command of the file.
 struct Command<'a> {
     span: Range<usize>,
     script: &'a str,
-    /// The variables that the command receives besides [`OF_ALL`], separated by spaces.
+    /// The variables that the command receives besides [`SHARED_VARIABLES`], separated by spaces.
     given: String,
     /// The given variables that the command can't do its job without.
     required: Vec<String>,
@@ -118,13 +118,14 @@ fn sign_of_regular_expression(text: &str) -> Option<&str> {
     SIGNS.into_iter().find(|sign| text.contains(sign)).or(other).or(either_case)
 }
 
+/// Warns about each variable that a command uses, but that nothing sets.
 fn unset_variables(command: &Command<'_>, host: &Commands) -> Vec<Mistake> {
     let own =
         Vec::from_iter(command.given.split_whitespace().chain(host.declared_variables().map(String::as_str)));
     let containers = host.roles.iter().map(|role| &role.container).chain([&host.container]);
     let image_variables = containers.filter_map(|it| it.unpacked.as_ref()?.config.env.as_ref()).flatten();
     let image_variables = image_variables.filter_map(|pair| pair.split('=').next());
-    let known = Vec::from_iter(own.iter().copied().chain(OF_ALL.split(' ')).chain(image_variables));
+    let known = Vec::from_iter(own.iter().copied().chain(SHARED_VARIABLES.split(' ')).chain(image_variables));
     let warning = |name: &str| {
         let unused = command.required.iter().find(|field| words(command.script).all(|word| word != *field));
         let help = match right_spelling(name, &known).or(unused.map(String::as_str)) {

@@ -49,6 +49,7 @@ pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
     })
 }
 
+/// The schema of each option of a workload.
 fn options(kind: Kind) -> Value {
     let flag = |description: &str| json!({"description": description, "type": "boolean", "examples": [true]});
     let without = |description: &str| {

@@ -6,26 +6,29 @@ use HostFault::{RenameBeforeData, UnorderedNames, ZeroTail};
 const C: u64 = 4;
 const D: u64 = 5;
 
-/// A disk with the synced file `a`, which has one sector, after these calls.
+/// A disk that starts with the synced file `a` of one sector, and then gets these calls.
 fn disk(faults: &[HostFault], calls: &[Call]) -> ServerFiles {
     let start = [create(A, "a"), write(A, 0, &[1; 512]), sync(0)];
     carry_out(carry_out(ServerFiles::new(false, faults).for_linux(true), &start), calls)
 }
 
+/// Every state that a power loss can leave after these calls, in the notation of [`outcomes_after`].
 fn states(faults: &[HostFault], calls: &[Call]) -> Vec<String> {
     outcomes_after(&disk(faults, calls), Span::ZERO)
 }
 
-/// What `look` sees after each of many power losses.
+/// The distinct results of `look` after many power losses.
 fn seen<T: Ord>(files: &ServerFiles, look: impl Fn(&ServerFiles) -> T) -> Vec<T> {
     let after = |seed| {
-        let (mut files, mut random) = (files.clone(), Randomness::seeded(seed));
+        let mut files = files.clone();
+        let mut random = Randomness::seeded(seed);
         files.lose_power(Time::ZERO, &mut |bound| random.below(Stream::Swarm, bound));
         look(&files)
     };
     BTreeSet::from_iter((0..200).map(after)).into_iter().collect()
 }
 
+/// Every set of paths that a power loss can leave after these calls.
 fn paths(faults: &[HostFault], calls: &[Call]) -> Vec<String> {
     seen(&disk(faults, calls), |files| {
         Vec::from_iter(files.named_files().into_iter().skip(1).map(|file| files.path(file))).join(" ")
@@ -55,7 +58,8 @@ fn a_write_in_place_can_survive_the_loss_of_an_earlier_size_only_for_linux_progr
             carry_out(ServerFiles::new(false, &[]).for_linux(is_for_linux), &[create(A, "a"), old, sync(A)]);
         outcomes_after(&carry_out(files, calls), Span::ZERO)
     };
-    let (short, long) = (write(A, 0, &[1; 100]), write(A, 0, &[1; 1024]));
+    let short = write(A, 0, &[1; 100]);
+    let long = write(A, 0, &[1; 1024]);
     let grow = [resize(1024), write(A, 0, &[2; 512])];
     assert_eq!(outcomes(false, short.clone(), &grow), ["a=1", "a=10", "a=20"]);
     assert_eq!(outcomes(true, short, &grow), ["a=1", "a=10", "a=2", "a=20"]);
@@ -77,7 +81,8 @@ fn a_header_in_the_last_sector_can_survive_without_the_append_before_it() {
 
 #[test]
 fn a_lost_name_takes_later_appends_with_it_but_not_later_writes_in_place() {
-    let (append, overwrite) = (write(A, 512, &[2]), write(A, 0, &[2]));
+    let append = write(A, 512, &[2]);
+    let overwrite = write(A, 0, &[2]);
     for faults in [&[][..], &[UnorderedNames]] {
         assert_eq!(states(faults, &[create(B, "b"), append.clone()]), ["a=1", "a=1 b=", "a=12 b="]);
         assert_eq!(states(faults, &[append.clone(), create(B, "b")]), ["a=1", "a=1 b=", "a=12", "a=12 b="]);
@@ -173,7 +178,8 @@ fn new_permissions_can_be_lost_until_a_sync() {
 fn a_failed_sync_can_store_some_pages_and_a_size_without_its_data() {
     let after_failure = |faults, data: &[u8]| {
         let outcomes = (0..60).map(|seed| {
-            let (mut files, mut random) = (disk(faults, &[write(A, 0, data)]), Randomness::seeded(seed));
+            let mut files = disk(faults, &[write(A, 0, data)]);
+            let mut random = Randomness::seeded(seed);
             files.fail_sync(Time::ZERO, A, files.changes, None, &mut |bound| {
                 random.below(Stream::Swarm, bound)
             });

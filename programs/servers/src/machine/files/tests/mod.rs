@@ -1,3 +1,5 @@
+//! Tests what a server's files keep after syncs, power losses and damage.
+
 mod linux;
 
 use super::*;
@@ -5,6 +7,7 @@ use proptest::prelude::*;
 use seaworthy_engine::base::randomness::{Randomness, Stream};
 use seaworthy_engine::base::time::Span;
 
+// The numbers of the files `a` and `b`.
 const A: u64 = 2;
 const B: u64 = 3;
 
@@ -28,6 +31,7 @@ fn sync_data(file: u64, offset: u64, length: u64) -> Call {
     Call::SyncData { file, id: 0, offset, length }
 }
 
+/// A new disk after these calls.
 fn after(posix_names: bool, calls: &[Call]) -> ServerFiles {
     carry_out(ServerFiles::new(posix_names, &[]), calls)
 }
@@ -45,7 +49,7 @@ fn carry_out(mut files: ServerFiles, calls: &[Call]) -> ServerFiles {
     files
 }
 
-/// The files of the root directory, by their names.
+/// The content of each file in the root directory.
 fn contents(files: &ServerFiles) -> BTreeMap<String, Vec<u8>> {
     let all = files.clone().list(false);
     let content = |file: &u64| {
@@ -60,12 +64,14 @@ fn contents(files: &ServerFiles) -> BTreeMap<String, Vec<u8>> {
 }
 
 fn after_power_loss(files: &ServerFiles, later: Span, seed: u64) -> BTreeMap<String, Vec<u8>> {
-    let (mut files, mut random) = (files.clone(), Randomness::seeded(seed));
+    let mut files = files.clone();
+    let mut random = Randomness::seeded(seed);
     files.lose_power(Time::ZERO + later, &mut |bound| random.below(Stream::Swarm, bound));
     contents(&files)
 }
 
-/// All that a power loss can leave, as in `a=12 b=`, with one digit for each sector.
+/// Every state that a power loss can leave `later`. A state reads like `a=12 b=`: each file, with the first byte of
+/// each of its sectors.
 fn outcomes_after(files: &ServerFiles, later: Span) -> Vec<String> {
     let text = |(name, bytes): (String, Vec<u8>)| {
         format!(
@@ -156,7 +162,8 @@ fn damage_spares_installed_files() {
         &[create(A, "a"), write(A, 0, &[9; 9]), Call::Install, create(B, "b"), write(B, 0, &[9; 9]), sync(B)],
     );
     for seed in 0..40 {
-        let (mut damaged, mut random) = (files.clone(), Randomness::seeded(seed));
+        let mut damaged = files.clone();
+        let mut random = Randomness::seeded(seed);
         let damage =
             damaged.damage(None, &mut |bound| random.below(Stream::Swarm, bound)).expect("b has data");
         assert!(damage.to_string().contains("/b"), "{damage}");
@@ -212,7 +219,8 @@ proptest! {
         is_for_linux: bool,
         seed: u64,
     ) {
-        let (mut calls, mut twin) = (vec![create(A, "a"), sync(ROOT)], Vec::new());
+        let mut calls = vec![create(A, "a"), sync(ROOT)];
+        let mut twin = Vec::new();
         let mut versions = vec![twin.clone()];
         for (number, (kind, offset, length)) in steps.into_iter().enumerate() {
             if kind == 0 {
@@ -285,7 +293,7 @@ fn only_a_sync_that_needs_the_journal_makes_other_names_durable() {
     };
     assert_eq!(keeps_name(&[sync(A)]), [true, false]);
     assert_eq!(keeps_name(&[write(A, 0, &[2; 512]), sync_data(A, 0, 1 << 20)]), [true, false]);
-    // A new time, a new block, a new size, and a directory.
+    // Each of these needs the journal: a new time, a new block, a new size, and a directory.
     assert_eq!(keeps_name(&[write(A, 0, &[2; 512]), sync(A)]), [true, true]);
     assert_eq!(keeps_name(&[write(A, 4_096, &[2; 512]), sync_data(A, 0, 1 << 20)]), [true, true]);
     assert_eq!(keeps_name(&[write(A, 8_192, &[2; 512]), sync_data(A, 0, 1 << 20)]), [true, true]);
@@ -315,8 +323,11 @@ fn a_sync_of_a_range_covers_its_whole_pages_and_no_others() {
 #[test]
 fn a_tail_of_zeros_ends_where_a_write_has_ended() {
     let start = [create(A, "a"), write(A, 0, &[1; 512]), sync(A), write(A, 512, &[2; 1_024])];
-    let [kind, hard] = outcomes_by_fault(HostFault::ZeroTail, &[&start], Span::ZERO);
-    assert_eq!(Vec::from_iter(hard.iter().filter(|outcome| !kind.contains(outcome))), ["a=100", "a=120"]);
+    let [without_fault, with_fault] = outcomes_by_fault(HostFault::ZeroTail, &[&start], Span::ZERO);
+    assert_eq!(
+        Vec::from_iter(with_fault.iter().filter(|outcome| !without_fault.contains(outcome))),
+        ["a=100", "a=120"]
+    );
     assert_eq!(outcomes_by_fault(HostFault::ZeroTail, &[&start, &[sync(A)]], Span::ZERO), [["a=122"]; 2]);
 }
 
@@ -334,10 +345,12 @@ fn shared_extents_have_the_bytes_of_their_start_until_the_next_one() {
         }
         bytes
     };
-    let (mut files, mut random) = (after(false, &[create(A, "a"), sync(0)]), Randomness::seeded(1));
+    let mut files = after(false, &[create(A, "a"), sync(0)]);
+    let mut random = Randomness::seeded(1);
     let mut draw = |bound| random.below(Stream::Swarm, bound);
     for _ in 0..300 {
-        let (listed, expected) = (files.list(true), contents(&files));
+        let listed = files.list(true);
+        let expected = contents(&files);
         for _ in 0..draw(4) {
             let offset = (draw(3) * SLOT_SIZE + draw(20_000)).saturating_sub(10_000);
             let call = match draw(6) {
