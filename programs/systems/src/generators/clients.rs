@@ -33,7 +33,6 @@ const LARGE: u64 = 500;
 const RECOVERY_MIN: Span = Span::seconds(60);
 
 /// Makes the faults wait for the server's first answer, and sets the time that it gets to recover from them.
-
 pub(super) fn await_start_and_recovery(run: &mut ServerRun<'_>) {
     run.scenario.liveness.within = Some(run.election_timeouts(20).max(RECOVERY_MIN));
     run.scenario.faults_after_first_answer = run.system.declaration.has_clients;
