@@ -21,10 +21,12 @@ pub(super) const FILE_FAULT: Description = describe! {
     },
     fields: ["node" => Field::Node(node), "nth" => Field::NthCall(nth)],
     text: {
-        let when = match after_growth {
-            _ if *fault == FileFault::FailRead => format!("at read {nth}"),
-            true => "when it syncs a file that has grown".to_owned(),
-            false => format!("at file operation {nth}"),
+        let when = if *fault == FileFault::FailRead {
+            format!("at read {nth}")
+        } else if *after_growth {
+            "when it syncs a file that has grown".to_owned()
+        } else {
+            format!("at file operation {nth}")
         };
         format!("{} will hit the fault {} {when}", name(node), serialized_name(fault))
     },

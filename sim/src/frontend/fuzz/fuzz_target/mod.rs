@@ -68,10 +68,8 @@ macro_rules! fuzz_message_orders {
                 // On macOS, libFuzzer finds these two by their names, and the linker removes what no code refers to.
                 ::std::hint::black_box([rust_fuzzer_custom_mutator as *const (), LLVMFuzzerInitialize as *const ()]);
                 let mut fuzzer = SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer");
-                match fuzzer.run_or_abort(&input, &mut |mark| SEAWORTHY_COUNTERS.add(mark)) {
-                    true => ::libfuzzer_sys::Corpus::Keep,
-                    false => ::libfuzzer_sys::Corpus::Reject,
-                }
+                let keep = fuzzer.run_or_abort(&input, &mut |mark| SEAWORTHY_COUNTERS.add(mark));
+                if keep { ::libfuzzer_sys::Corpus::Keep } else { ::libfuzzer_sys::Corpus::Reject }
             }
         );
 

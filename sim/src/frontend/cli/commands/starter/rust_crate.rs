@@ -71,10 +71,7 @@ pub(super) fn files(
         ),
     };
     let module = name.replace('-', "_");
-    if RESERVED.split(' ').any(|reserved| reserved == module)
-        || dependencies.replace('-', "_").contains(&format!("\n{module} ="))
-        || (place == Place::Member && module.to_lowercase().split('_').next() == Some("seaworthy"))
-    {
+    if is_reserved(&module, dependencies, place) {
         return Err(Error::Input(format!(
             "{name} is a reserved name in Rust or in this crate: choose another name, such as my-protocol"
         )));
@@ -113,6 +110,13 @@ pub(super) fn files(
         .chain(extra_files)
         .map(|(path, text)| ((*path).to_owned(), fill_in(text, &values)))
         .collect())
+}
+
+/// Whether the module name is taken by Rust, by a dependency, or by the crates of the workspace.
+fn is_reserved(module: &str, dependencies: &str, place: Place) -> bool {
+    RESERVED.split(' ').any(|reserved| reserved == module)
+        || dependencies.replace('-', "_").contains(&format!("\n{module} ="))
+        || (place == Place::Member && module.to_lowercase().split('_').next() == Some("seaworthy"))
 }
 
 /// The parts of a crate that depend on whether it belongs to the workspace of a clone.

@@ -105,9 +105,10 @@ impl LiveOutput {
 
     /// Says where a recorded failure is saved and what happened in it, because the report may be many minutes away.
     pub(super) fn announce_saved(&self, run: &ExaminedRun<'_>) {
-        let (true, Some(explained), Some(folder)) = (self.is_watched, run.explained(), run.folder()) else {
+        let (Some(explained), Some(folder)) = (run.explained(), run.folder()) else { return };
+        if !self.is_watched {
             return;
-        };
+        }
         self.announce_folder(&format!("{} seed {}", run.source.argument(), run.seed), folder);
         if self.fits_screen {
             return;
