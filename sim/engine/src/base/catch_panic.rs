@@ -31,12 +31,13 @@ thread_local! {
 /// Calls `work`, and returns its result or its panic. Panics elsewhere still go to the previous panic hook.
 pub fn catch_panic<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
     install_hook();
-    let (before, outer) = (CATCHING.replace(true), LAST.take());
-    // A run owns its world, so that nothing half-changed is left after a panic.
+    let was_catching = CATCHING.replace(true);
+    let outer = LAST.take();
+    // A run owns its world and drops it after a panic, so nobody sees a half-changed state.
     let result = catch_unwind(AssertUnwindSafe(work));
-    CATCHING.set(before);
+    CATCHING.set(was_catching);
     let last = LAST.replace(outer);
-    // `resume_unwind` calls no hook. Its panic is the last one of this thread, or else one whose location is lost.
+    // `resume_unwind` doesn't call the hook, so the recorded location counts only if the messages match.
     result.map_err(|payload| {
         let message = message_of(&*payload);
         last.filter(|last| last.message == message)
@@ -47,9 +48,9 @@ pub fn catch_panic<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
 /// Calls `work` as if outside of [`catch_panic`], for other tasks that run on this thread meanwhile.
 #[allow(dead_code, reason = "only some targets have coroutines")]
 pub fn without_catching(work: impl FnOnce()) {
-    let before = CATCHING.replace(false);
+    let was_catching = CATCHING.replace(false);
     work();
-    CATCHING.set(before);
+    CATCHING.set(was_catching);
 }
 
 /// Installs a panic hook for the whole process. It changes only what happens on threads that are in [`catch_panic`].

@@ -1,10 +1,11 @@
-//! The faults that a sum counts. Reports count other things under the same names.
+//! Separates injected faults from the other entries in a run's fault counts: effects, repairs and host settings.
 
 pub use crate::base::fault::CountedAs;
 use crate::base::fault::FAULT_KINDS;
 use std::collections::BTreeMap;
 
 impl CountedAs {
+    /// Returns the category of the fault kind with this name. An unknown name counts as a fault.
     pub fn of(name: &str) -> Self {
         FAULT_KINDS
             .iter()
@@ -12,7 +13,7 @@ impl CountedAs {
             .map_or(Self::Fault, |kind| kind.facts().counted_as)
     }
 
-    /// The counts that are of this sort.
+    /// Returns the counts that belong to this category.
     pub fn among(self, counts: &BTreeMap<&'static str, u64>) -> impl Iterator<Item = (&'static str, u64)> {
         counts.iter().map(|(name, count)| (*name, *count)).filter(move |(name, _)| Self::of(name) == self)
     }

@@ -18,8 +18,11 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 use std::sync::{Arc, OnceLock};
 
-/// The least time for which a server may lag at the end. Shrinking must not make a loss out of a delay.
+/// The final reads wait at least this long for a lagging server, so that shrinking can't turn a delay into a lost update.
 pub(crate) const FINAL_READS_TIME_LIMIT: Span = Span::seconds(60);
+
+/// The revision of the server protocol that lets an SDK report assertions.
+const ASSERTIONS_REVISION: u32 = 3;
 
 /// How clients send requests that change the state. Reads are always retried.
 ///
@@ -60,14 +63,14 @@ pub struct Declaration {
     pub has_clients: bool,
     pub roles: NodeRoles,
     pub design: DeclaredDesign,
-    /// `None` unless its nodes have sockets and files.
+    /// `None` unless the system is a server, whose nodes use sockets and files.
     pub server: Option<DeclaredServer>,
     pub unchecked: Unchecked,
-    /// The properties that are among the unchecked ones although no user has asked for that, each with the reason.
+    /// The properties that are unchecked although the user didn't switch them off, each with the reason.
     pub unavailable: &'static [(Property, Excuse)],
     /// Whether the system's code runs inside the simulator's process.
     pub is_linked: bool,
-    /// What a server cannot declare, and runs without faults have shown.
+    /// Which nodes serve which requests. A server can't declare this, so runs without faults measure it.
     pub calm_services: CalmServices,
     pub calm_ends: CalmEnds,
     pub known_suite_controls: KnownSuiteControls,
@@ -111,8 +114,8 @@ impl Declaration {
         self.is_linked && self.server.is_none() && !self.converges
     }
 
-    /// Adds the capabilities that follow from the guarantees and the roles. The error says what is wrong with the roles, or
-    /// does not go with them.
+    /// Adds the capabilities that follow from the guarantees and the roles. Fails if the roles are invalid, or
+    /// conflict with a feature.
     pub fn completed(mut self) -> Result<Self, String> {
         self.roles.validate()?;
         for feature in [Feature::MinorityDown, Feature::MembershipChanges] {
@@ -129,10 +132,12 @@ impl Declaration {
         Ok(self)
     }
 
-    /// Adds a design, and what follows from it. The error says what is wrong with it.
+    /// Adds a design and the capabilities that follow from it. Fails if the design is invalid.
     pub fn with_design(mut self, design: impl Into<DeclaredDesign>) -> Result<Self, InvalidField> {
         let mut design = design.into();
-        design.mistake.take().map_or(Ok(()), Err)?;
+        if let Some(mistake) = design.mistake.take() {
+            return Err(mistake);
+        }
         let names = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()));
         let mut ruled_out = design.server.iter().flat_map(|server| &server.unsupported_faults);
         if let Some(name) = ruled_out.find(|name| !names.contains(&name.as_str())) {
@@ -233,7 +238,7 @@ impl Declaration {
         self.server.as_ref().is_some_and(|server| MACHINE_REVISION <= server.revision)
     }
 
-    /// How long this node may take to stop, if its role or the whole server says so.
+    /// How long this node may take to stop, if its role or the whole server sets a limit.
     pub fn stop_grace_period(&self, node: NodeId) -> Option<Span> {
         let of_role = self.roles.deployment_of(node).stop_grace_period.map(Span::micros);
         of_role.or(self.server.as_ref().and_then(|server| server.stop_grace_period))
@@ -286,7 +291,7 @@ impl Declaration {
 
     /// Whether the system is a server whose SDK can report assertions, including undeclared ones.
     pub fn may_assert(&self) -> bool {
-        self.server.as_ref().is_some_and(|server| 3 <= server.revision)
+        self.server.as_ref().is_some_and(|server| ASSERTIONS_REVISION <= server.revision)
     }
 
     /// Whether the system is a server whose operator can add and remove nodes.
@@ -299,7 +304,7 @@ impl Declaration {
         self.server.as_ref().is_some_and(|server| server.operates_after_faults)
     }
 
-    /// Whether an operator can ask it for something that has a reply. The commands of a server's operator have none.
+    /// Whether an operator can send the system a request that gets a reply. A server's operator commands get none.
     pub(crate) fn replies_to_operators(&self) -> bool {
         let features = [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown];
         features.into_iter().any(|feature| self.capabilities.has(feature))
@@ -307,7 +312,7 @@ impl Declaration {
             || self.operates_after_faults()
     }
 
-    /// Whether a run can end with final reads. Without workloads, no last read would judge a cluster that need not recover.
+    /// Whether a run can end with final reads. Without workloads, they only apply if the cluster must recover.
     pub fn allows_final_reads(&self, must_recover: bool) -> bool {
         !self.workloads().is_empty()
             || self.server.is_some() && self.has_all(&[Need::Linearizability]) && must_recover
@@ -353,7 +358,7 @@ impl Declaration {
         property.definition().is_none_or(|row| self.has_all(row.needs)) && !self.unchecked.contains(property)
     }
 
-    /// Whether the system shows, supports and promises all of this.
+    /// Whether the system meets every one of these needs.
     pub(crate) fn has_all(&self, needs: &[Need]) -> bool {
         needs.iter().all(|need| match need {
             Need::AppliedEntries => self.capabilities.shows != Shows::Answers,

@@ -12,20 +12,20 @@ pub const NETWORK: &str = "network";
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Deployment {
-    /// `None` if the declaration of the whole server decides.
+    /// Whether a supervisor restarts the role's nodes. `None` leaves that to the declaration of the whole server.
     pub supervised: Option<bool>,
-    /// The key of its role. `supervised` agrees with it.
+    /// The role's `restart` key, which is always consistent with `supervised`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restart: Option<RestartPolicy>,
     pub unsupported_faults: Vec<String>,
-    /// By the name of a role.
+    /// The roles that this role waits for before it starts, each with the milestone that it must reach.
     pub after: Vec<(String, Milestone)>,
-    /// Whether a command tells when its nodes are ready.
+    /// Whether a command checks when the role's nodes are ready.
     pub checks_readiness: bool,
     /// The time limit of that command in microseconds, if the role states one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready_timeout: Option<u64>,
-    /// The microseconds that its nodes may take to stop, if the role states that.
+    /// How many microseconds the role's nodes may take to stop, if the role sets a limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stop_grace_period: Option<u64>,
     /// Whether the role's nodes only count as started once their `post_start` commands have run.
@@ -33,11 +33,12 @@ pub struct Deployment {
     pub has_post_start: bool,
     pub is_job: bool,
     pub address: Option<Ipv4Addr>,
-    /// The names of its volumes that other nodes mount too.
+    /// The names of the role's volumes that other nodes mount too.
     pub shared_volumes: Vec<String>,
 }
 
 impl Deployment {
+    /// The default deployment, as a constant.
     pub(crate) const PLAIN: &Self = &Self {
         supervised: None,
         restart: None,

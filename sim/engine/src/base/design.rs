@@ -118,7 +118,7 @@ impl Design {
     pub fn always_on(mut self, feature: Feature) -> Self {
         self.declared.always_on.push(feature);
         let is_setting = matches!(feature, Feature::PreVote | Feature::CheckQuorum);
-        self.demand("always_on", is_setting, "only `pre_vote` and `check_quorum` can be `always_on`")
+        self.require("always_on", is_setting, "only `pre_vote` and `check_quorum` can be `always_on`")
     }
 
     /// Declares that the system grants leases only while PreVote is enabled. Every scenario with leases then runs with
@@ -271,7 +271,8 @@ impl Design {
         election_timeout_min: Duration,
         election_timeout_max: Duration,
     ) -> Self {
-        let (min, max) = (election_timeout_min, election_timeout_max);
+        let min = election_timeout_min;
+        let max = election_timeout_max;
         let are_valid = (Duration::from_millis(1)..min).contains(&heartbeat_interval)
             && (min..=Duration::from_secs(120)).contains(&max);
         let timeouts = are_valid.then(|| {
@@ -281,7 +282,7 @@ impl Design {
             Timeouts { heartbeat, election_min, election_max }
         });
         self.declared.timeouts = timeouts;
-        self.demand(
+        self.require(
             "timeouts",
             are_valid,
             "`timeouts` need 1 ms ≤ heartbeat_interval < election_timeout_min ≤ election_timeout_max ≤ 120 s",
@@ -303,7 +304,7 @@ impl Design {
         let are_valid =
             !cluster_sizes.is_empty() && cluster_sizes.iter().all(|size| (1..=MAX_NODES).contains(size));
         self.declared.cluster_sizes = cluster_sizes;
-        self.demand("cluster_sizes", are_valid, "`cluster_sizes` must be from 1 to 15")
+        self.require("cluster_sizes", are_valid, "`cluster_sizes` must be from 1 to 15")
     }
 
     /// Declares that the system doesn't follow a rule, which disables its check. Run `seaworthy list rules` to see the
@@ -330,7 +331,8 @@ impl Design {
         self
     }
 
-    fn demand(self, field: &'static str, condition: bool, mistake: &str) -> Self {
+    /// Records `mistake` unless `condition` holds.
+    fn require(self, field: &'static str, condition: bool, mistake: &str) -> Self {
         self.with_mistake(field, (!condition).then(|| mistake.to_owned()))
     }
 

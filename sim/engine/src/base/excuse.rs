@@ -155,13 +155,13 @@ impl Excuse {
     }
 }
 
-/// The attempts of one checker to judge a run. An attempt succeeds if a system that stood still would have been reported.
+/// One checker's attempts to judge a run. An attempt succeeds if the checker would have reported a stalled system.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Attempts {
     has_succeeded: bool,
-    /// How often each excuse has made one fail.
+    /// How often each excuse made an attempt fail.
     excuses: Vec<(Excuse, u64)>,
-    /// The time of the last one.
+    /// The time of the last attempt.
     pub(crate) last_at: Time,
 }
 
@@ -174,14 +174,18 @@ impl Attempts {
 
     pub(crate) fn count(&mut self, at: Time, attempt: Result<(), Excuse>) {
         self.last_at = at;
-        let Err(excuse) = attempt else { return self.has_succeeded = true };
+        let Err(excuse) = attempt else {
+            self.has_succeeded = true;
+            return;
+        };
         match self.excuses.iter_mut().find(|(known, _)| *known == excuse) {
             Some((_, count)) => *count += 1,
             None => self.excuses.push((excuse, 1)),
         }
     }
 
-    /// Whether one has succeeded, or else the most frequent excuse. Every run is too short at first, so that counts last.
+    /// Returns `Ok` if any attempt succeeded, or else the most frequent excuse. `ShortRun` ranks last, because every run
+    /// is too short at first.
     pub(crate) fn result(&self) -> Result<(), Excuse> {
         let most = self.excuses.iter().max_by_key(|(excuse, count)| (*excuse != Excuse::ShortRun, *count));
         if self.has_succeeded { Ok(()) } else { Err(most.map_or(Excuse::NoOccasion, |(excuse, _)| *excuse)) }

@@ -75,8 +75,9 @@ impl HistoryEvent {
 
 /// The `type` of a command in JSON, or else its first word.
 pub fn command_name(text: &str) -> String {
+    let first_word = || text.split([' ', ':']).next().unwrap_or_default();
     let json = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
-    json["type"].as_str().unwrap_or_else(|| text.split([' ', ':']).next().unwrap_or_default()).to_owned()
+    json["type"].as_str().unwrap_or_else(first_word).to_owned()
 }
 
 pub(crate) fn key_text(command: &Command) -> String {

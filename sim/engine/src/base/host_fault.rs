@@ -1,4 +1,4 @@
-//! The ways in which Linux is harder than the default host of a server. A scenario switches each on for a whole run.
+//! Linux behaviours that a server's simulated host leaves out by default. A scenario enables each one for a whole run.
 
 use crate::base::fault::FaultKind;
 use serde::{Deserialize, Serialize};
@@ -62,22 +62,22 @@ host_faults! {
 
 #[doc(hidden)]
 impl HostFault {
-    /// Whether only a host with a machine has it.
+    /// Whether the behaviour requires a host that simulates a whole machine.
     pub const fn needs_machine(self) -> bool {
         self.kind().facts().needs_machine()
     }
 
-    /// Whether a host without it can fail a correct program. Then no search for a simpler scenario takes it away.
+    /// Whether a correct program can fail without this behaviour. Shrinking never removes such a behaviour.
     pub const fn prevents_false_alarms(self) -> bool {
         matches!(self, Self::RealMachine | Self::ContainerDns)
     }
 
-    /// Whether a handwritten scenario has it without listing it.
+    /// Whether the behaviour is enabled in a handwritten scenario that doesn't list it.
     pub const fn is_on_by_default(self) -> bool {
         self.prevents_false_alarms() || matches!(self, Self::InterruptedCalls)
     }
 
-    /// Whether the kernel of a program must know it, or the program can notice it, before any power loss or pause.
+    /// Whether the behaviour matters to a program or its kernel even before the first power loss or pause.
     pub const fn can_reach_a_running_host(self) -> bool {
         !matches!(
             self,

@@ -1,12 +1,12 @@
-//! Several tasks on one thread, as coroutines. They can then share one round trip to another process, which costs more
+//! Runs several tasks on one thread, as coroutines. They can then share one round trip to another process, which costs more
 //! than a step.
 //!
-//! A thread begins with one task at a time, on its own stack. Only after a task has asked for it are the later ones
-//! interleaved. Tasks share no state, so that their results do not depend on it.
+//! A thread begins with one task at a time, on its own stack. Once a task requests interleaving, the later tasks
+//! are interleaved. Tasks share no state, so interleaving doesn't affect their results.
 
 use std::cell::Cell;
 
-/// Gives the number of the next task; `None` if there is none.
+/// Returns the number of the next task, or `None` if there is none.
 pub(crate) type NextTask<'a> = &'a (dyn Fn(Need) -> Option<u64> + Sync);
 
 /// Why a thread asks for a task.
@@ -20,9 +20,13 @@ pub enum Need {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Mode {
+    /// The thread can't interleave tasks.
     Off,
+    /// The thread runs one task at a time, and a task may request interleaving.
     Offered,
+    /// Interleaving begins when the current task ends.
     Requested,
+    /// The thread is interleaving tasks.
     On,
 }
 
@@ -42,7 +46,7 @@ pub fn run_tasks(next: NextTask<'_>, task: &(dyn Fn(u64) + Sync)) {
     });
 }
 
-/// Whether the current task may call [`let_others_run`]. If not, asks that later tasks of this thread may.
+/// Whether the current task may call [`let_others_run`]. If not, requests interleaving for this thread's later tasks.
 pub fn request() -> bool {
     if MODE.get() == Mode::Offered {
         MODE.set(Mode::Requested);
@@ -79,16 +83,17 @@ mod coroutines {
     use crate::base::catch_panic::without_catching;
     use generator::{Generator, Gn};
 
-    /// The other process displaces our code from the caches, and each round of the tasks must load it again. But more tasks
-    /// delay the first result. So their number grows from the first limit to the second, by two with each that ends.
+    /// The other process evicts our code from the CPU caches in each round, so more tasks per round are cheaper. But they
+    /// delay the first result. The limit therefore starts low, and grows by two whenever a task ends.
     const FIRST_TASKS: usize = 16;
     const TASKS_MAX: usize = 64;
 
-    /// As for a thread. Only the pages in use take memory.
+    /// A coroutine's stack is 2 MiB, like a thread's. Only the pages in use take memory.
     const STACK_WORDS: usize = (2 << 20) / size_of::<usize>();
 
     pub(super) fn interleave(next: NextTask<'_>, task: &(dyn Fn(u64) + Sync)) {
-        let (mut running, mut spare) = (Vec::new(), Vec::<Generator<'_, (), ()>>::new());
+        let mut running = Vec::new();
+        let mut spare = Vec::<Generator<'_, (), ()>>::new();
         let mut limit = FIRST_TASKS;
         with_mode(Mode::On, || {
             loop {

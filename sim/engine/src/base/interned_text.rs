@@ -1,4 +1,4 @@
-//! Texts that are stored once for the whole process, so that a type with a name can be `Copy`.
+//! Interns strings for the lifetime of the process, so that a type with a name can be `Copy`.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;

@@ -2,10 +2,10 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
-/// The ticks that a run may last.
+/// How many ticks a run may last once the interruption has begun.
 const TICKS_PER_RUN: u32 = 10;
 
-/// Stays 0 unless the command line is interrupted, or a sweep stops early.
+/// The number of ticks so far. It stays 0 unless the command line is interrupted, or a sweep stops early.
 static TICKS: AtomicU32 = AtomicU32::new(0);
 static HAS_ENDED_A_RUN: AtomicBool = AtomicBool::new(false);
 static SPARES_RUNS: AtomicBool = AtomicBool::new(false);
@@ -20,7 +20,7 @@ pub fn end_started_runs() {
     TICKS.fetch_add(TICKS_PER_RUN, Ordering::Relaxed);
 }
 
-/// Lets the runs finish that begin during `work`. They must be repetitions, which are known to end.
+/// Lets every run that begins during `work` finish. Use this only for repeated runs, which are known to end.
 pub fn sparing_runs<T>(work: impl FnOnce() -> T) -> T {
     SPARES_RUNS.store(true, Ordering::SeqCst);
     let result = work();

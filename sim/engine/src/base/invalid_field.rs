@@ -4,7 +4,7 @@
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct InvalidField {
-    /// The name of the field of `hello`, or of its `server`; empty if that is not known.
+    /// The name of the invalid field in `hello` or `hello.server`. It is empty if the field is unknown.
     pub field: &'static str,
     pub message: String,
 }
@@ -14,7 +14,7 @@ impl InvalidField {
         Self { field, message: message.into() }
     }
 
-    /// For `map_err`.
+    /// Returns a function for `map_err` that attributes a message to `field`.
     pub fn named(field: &'static str) -> impl Fn(String) -> Self {
         move |message| Self { field, message }
     }

@@ -15,10 +15,10 @@ pub struct MissingChecks {
 }
 
 impl MissingChecks {
-    /// The title of a list of them.
+    /// The heading above a list of missing checks.
     pub const TITLE: &str = "checks that this system does not get";
 
-    /// `vote_once, leader_quorum: show the state of Raft`
+    /// Formats the group, for example as `vote_once, leader_quorum: show the state of Raft`.
     pub fn text(&self) -> String {
         format!("{}: {}", self.properties.join(", "), self.remedy)
     }
@@ -31,8 +31,8 @@ impl MissingChecks {
 }
 
 impl Declaration {
-    /// In the order of the table of properties. Those that are switched off are left out, and so are those that are about
-    /// another kind of system.
+    /// Groups the missing checks by remedy, in the order of the property table. Skips properties that are switched off, or
+    /// that apply to another kind of system.
     pub fn missing_checks(&self) -> Vec<MissingChecks> {
         let mut all = Vec::<MissingChecks>::new();
         for row in TABLE.iter().filter(|row| !row.is_essential && !self.unchecked.contains(row.property)) {
@@ -40,7 +40,8 @@ impl Declaration {
             let Some(remedies) = unmet.map(|need| self.remedy(*need)).collect::<Option<Vec<_>>>() else {
                 continue;
             };
-            let (name, remedy) = (row.name.to_owned(), remedies.join(", and "));
+            let name = row.name.to_owned();
+            let remedy = remedies.join(", and ");
             match all.iter_mut().find(|group| group.remedy == remedy) {
                 Some(group) => group.properties.push(name),
                 None if remedy.is_empty() => {}
@@ -50,7 +51,7 @@ impl Declaration {
         all
     }
 
-    /// The checks of a Raft that are on, but are about a feature that it lacks.
+    /// Returns the checks that are enabled for a Raft but have nothing to check, because it lacks the feature they cover.
     pub fn idle_checks(&self) -> Vec<MissingChecks> {
         let rows = [
             (Property::MembershipSafety, Feature::MembershipChanges, "add and remove members"),
@@ -64,9 +65,10 @@ impl Declaration {
         });
         let group = |(property, feature, work): (Property, Feature, &str)| MissingChecks {
             properties: vec![property.name().to_owned()],
-            remedy: match self.is_linked {
-                true => format!("{work} (`Feature::{feature:?}`)"),
-                false => format!("{work} (the feature `{}`)", serialized_name(&feature)),
+            remedy: if self.is_linked {
+                format!("{work} (`Feature::{feature:?}`)")
+            } else {
+                format!("{work} (the feature `{}`)", serialized_name(&feature))
             },
         };
         idle.map(group).collect()

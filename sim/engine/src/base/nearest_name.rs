@@ -1,4 +1,7 @@
-//! Which name was meant by a misspelt one.
+//! Finds the name that a user probably meant by a misspelt one, for "did you mean" suggestions.
+
+/// No valid name is longer than this, and a comparison takes time proportional to the product of the lengths.
+const GIVEN_LENGTH_MAX: usize = 40;
 
 /// Words and prefixes that reverse the meaning of a name.
 const NEGATIONS: [&str; 11] =
@@ -45,8 +48,7 @@ pub fn nearest_of<'a>(
     names: &mut dyn Iterator<Item = &'a str>,
     is_plausible: &dyn Fn(&str) -> bool,
 ) -> Option<&'a str> {
-    // The comparison takes time proportional to the product of the lengths, and no name is that long.
-    if given.chars().nth(40).is_some() {
+    if given.chars().nth(GIVEN_LENGTH_MAX).is_some() {
         return None;
     }
     let plain = |name: &str| name.to_lowercase().replace(['-', ' '], "_");
@@ -60,7 +62,9 @@ pub fn nearest_of<'a>(
         let related = |name: &str| name.contains(&given) || given.contains(name);
         let mut related =
             names.iter().filter(|name| given.len() > 3 && name.len() > 3 && related(&plain(name)));
-        related.next().filter(|_| related.next().is_none()).copied().filter(|name| is_plausible(name))
+        let first = *related.next()?;
+        let is_unique = related.next().is_none();
+        (is_unique && is_plausible(first)).then_some(first)
     })
 }
 
@@ -98,7 +102,9 @@ fn is_negation_of(word: &str, other: &str) -> bool {
 pub fn words(name: &str) -> Vec<String> {
     let mut spaced = String::new();
     for character in name.chars() {
-        spaced.extend((character.is_uppercase() && spaced.ends_with(char::is_lowercase)).then_some(' '));
+        if character.is_uppercase() && spaced.ends_with(char::is_lowercase) {
+            spaced.push(' ');
+        }
         spaced.push(if character.is_alphanumeric() { character } else { ' ' });
     }
     spaced.split_whitespace().map(str::to_lowercase).collect()

@@ -7,7 +7,7 @@ use seaworthy_core::types::NodeId;
 use seaworthy_terms::name_in_role;
 use std::ops::Range;
 
-/// The most nodes that have a role with a fixed number, unless the system is a server. Random scenarios have few nodes.
+/// How many nodes the fixed roles may use in total, unless the system is a server. Random scenarios have small clusters.
 pub(crate) const FIXED_NODES_MAX: u64 = 4;
 
 /// The names by which scenarios already choose nodes.
@@ -21,7 +21,7 @@ pub fn is_name(name: &str) -> bool {
     is_well_formed(name) && !RESERVED.contains(&name)
 }
 
-/// The name of a node among those of [`NodeRoles::names_of_nodes`], or `n1` if there are none.
+/// Looks up a node in the result of [`NodeRoles::names_of_nodes`], and falls back to a name such as `n1`.
 pub fn name_of_node(node: NodeId, names: &[String]) -> String {
     names.get(position(node)).cloned().unwrap_or_else(|| node.to_string())
 }
@@ -170,7 +170,7 @@ impl NodeRoles {
         self.0.iter().map(|role| role.count.unwrap_or(1)).fold(0, u64::saturating_add)
     }
 
-    /// Says what is wrong with the list.
+    /// Checks the roles' names and counts, and that some role has clients and some role has state.
     pub(crate) fn validate(self) -> Result<(), String> {
         let Some((last, others)) = self.0.split_last() else { return Ok(()) };
         for (position, NodeRole { name, .. }) in self.0.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Sets of nodes as bits.
+//! Sets of nodes, stored as bit masks so that checkers can use them on every step.
 
 use crate::base::quorums::{Quorum, Quorums};
 use seaworthy_core::membership::Membership;

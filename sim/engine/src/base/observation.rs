@@ -221,7 +221,7 @@ impl View {
     }
 }
 
-/// Whether a node is no member of its latest configuration, which is given with its index, and has `applied` that one.
+/// Whether a node has applied its latest configuration, given with its log index, and is not a member of it.
 pub(crate) fn knows_of_removal(
     node: NodeId,
     (index, latest): (LogIndex, &Membership),

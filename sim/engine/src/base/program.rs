@@ -1,4 +1,4 @@
-//! The name of the program that runs, for the commands that reports suggest.
+//! Builds the commands that reports suggest, which depend on whether Seaworthy runs as a program or inside a test.
 
 use super::safe_text::Shell;
 use std::sync::OnceLock;
@@ -15,7 +15,7 @@ pub fn program() -> &'static str {
     COMMAND.get().map_or("seaworthy", String::as_str)
 }
 
-/// The command that runs a seed of the current test again; `None` in a program with the command line.
+/// The command that replays a seed of the current test, or `None` in a command-line program.
 pub fn test_command(seed: u64) -> Option<String> {
     COMMAND.get().is_none().then(|| command_of_test(&test_name(), seed))
 }

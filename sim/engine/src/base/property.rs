@@ -75,14 +75,14 @@ impl Property {
         self.definition().is_some_and(|row| row.judges_answers)
     }
 
-    /// Whether a run can go on after a violation.
+    /// Whether the property can be disabled, which requires that a run can continue after violating it.
     pub fn can_be_switched_off(self) -> bool {
         self.definition().is_none_or(|row| !row.is_essential)
     }
 }
 
 impl fmt::Display for Property {
-    /// The name in reports, as in `election_safety`. That of a custom property is quoted.
+    /// The name in reports, as in `election_safety`. A custom property's name is quoted.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.custom_name() {
             None => f.write_str(self.name()),
@@ -100,24 +100,24 @@ pub struct Unchecked {
     pub by_user: Vec<Property>,
     /// The properties in `by_user` that the run violated on its way to the violation that its scenario expects.
     pub passed: Vec<Property>,
-    /// Single rules, of the system and of the user. None is essential.
+    /// The individual rules that the system or the user switched off. This never includes an essential rule.
     pub rules: Vec<&'static PropertyRule>,
-    /// Whether all rules are off whose violation is no harm.
+    /// Whether to check only the rules whose violation is a harm in itself, such as a wrong answer or lost data.
     pub harms_only: bool,
-    /// Where the violations are noted that only `harms_only` excuses. All checkers run then.
+    /// If set, all checkers run, and this collects the violations that only `harms_only` excuses.
     pub broken_rules: Option<Arc<BrokenRules>>,
 }
 
 impl Unchecked {
+    /// Whether a whole property is switched off.
     pub fn contains(&self, property: Property) -> bool {
         let has_no_harm = || {
             let mut rules = PropertyRule::all_of(property).peekable();
             !property.judges_answers() && rules.peek().is_some() && rules.all(|rule| rule.risk.is_some())
         };
-        (self.by_system.contains(&property)
-            || self.by_user.contains(&property)
-            || self.harms_only && self.broken_rules.is_none() && has_no_harm())
-            && property.can_be_switched_off()
+        let is_listed = self.by_system.contains(&property) || self.by_user.contains(&property);
+        let skips_harmless = self.harms_only && self.broken_rules.is_none();
+        (is_listed || skips_harmless && has_no_harm()) && property.can_be_switched_off()
     }
 
     /// Whether the assertion or the kind of facts with this name is switched off.
@@ -125,7 +125,7 @@ impl Unchecked {
         self.by_system.iter().chain(&self.by_user).any(|property| property.custom_name() == Some(name))
     }
 
-    /// Whether a rule is switched off by its own name, or because it is no harm.
+    /// Whether a rule is switched off by its own name, or by `harms_only`.
     pub fn names(&self, rule: &PropertyRule) -> bool {
         self.rules.contains(&rule) || self.harms_only && rule.can_be_followed()
     }
@@ -135,7 +135,7 @@ impl Unchecked {
         !rule.is_essential && (self.names(rule) || self.contains(rule.property))
     }
 
-    /// The violation of a rule, unless that is switched off. Then its checker goes on to the next rule.
+    /// Reports a violation of `rule`. Returns `Ok` if the rule is switched off, so that the checker continues with the next.
     #[cold]
     pub(crate) fn report(
         &self,
@@ -146,7 +146,8 @@ impl Unchecked {
         self.filter_violation(rule.violation(node, detail))
     }
 
-    /// Drops a violation of one of them. If other checkers rely on its rule, it stays, so that they can be stopped.
+    /// Drops the violation if its rule or property is switched off. A violation of a rule that other checkers rely on is
+    /// kept, so that the caller can stop those checkers.
     #[inline(always)]
     pub fn filter(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
         match verdict {
@@ -169,7 +170,7 @@ impl Unchecked {
         Ok(())
     }
 
-    /// A run goes on after this violation.
+    /// Records a violation that doesn't end the run, if only `harms_only` excuses it.
     pub(crate) fn note_excused(&self, violation: &Violation) {
         if let Some((notes, rule)) = self.broken_rules.as_ref().zip(violation.rule)
             && !self.rules.contains(&rule)

@@ -3,21 +3,21 @@
 use seaworthy_core::quorum::{JointMajority, Majority};
 use seaworthy_core::types::NodeId;
 
-/// The most nodes of a cluster, including its spares.
+/// The maximum number of nodes in a cluster, including its spares.
 pub const MAX_NODES: u64 = 15;
 
-/// For each number of voters, the sizes of its two quorums; `None` for majorities.
+/// The sizes of the election and commit quorums, indexed by the number of voters. `None` means that both are majorities.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Quorums([Option<(u8, u8)>; MAX_NODES as usize + 1]);
 
-/// What a set of voters is to be enough for.
+/// The kind of quorum that a set of voters must form.
 #[derive(Clone, Copy, Debug)]
 pub enum Quorum {
     Election,
     Commit,
     /// The larger of the two, which a cluster needs to make progress.
     Both,
-    /// The smaller of the two, with which a leader may stay.
+    /// The smaller of the two, which is enough for a leader to stay in office.
     Either,
 }
 
@@ -53,7 +53,7 @@ impl Quorums {
         })
     }
 
-    /// Whether the voters that count are enough, in both halves of a joint configuration.
+    /// Whether the voters for which `counts` is true form a quorum, in both halves of a joint configuration.
     pub(crate) fn is_reached(
         &self,
         quorum: Quorum,
@@ -66,8 +66,8 @@ impl Quorums {
         })
     }
 
-    /// Whether other sizes could be declared, with which the voters that count are enough. `other` gives the largest possible
-    /// size of the other quorum, for a set of voters.
+    /// Whether declaring flexible quorums could make the voters for which `counts` is true a quorum. `other` returns the
+    /// largest possible size of the other quorum, for a set of voters.
     pub(crate) fn could_be_declared(
         &self,
         quorum: Quorum,
@@ -77,10 +77,10 @@ impl Quorums {
     ) -> bool {
         [&voters.incoming, &voters.outgoing].map(Majority::voters).iter().all(|half| {
             let count = half.iter().filter(|voter| counts(**voter)).count();
-            let is_open = self.0.get(half.len()).is_some_and(Option::is_none);
+            let is_undeclared = self.0.get(half.len()).is_some_and(Option::is_none);
             half.is_empty()
                 || self.size(quorum, half.len()) <= count
-                || is_open && half.len() < count + other(half).min(half.len())
+                || is_undeclared && half.len() < count + other(half).min(half.len())
         })
     }
 

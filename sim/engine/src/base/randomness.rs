@@ -1,5 +1,5 @@
-//! The only source of random decisions: [`Randomness`] draws one of n, yes or no, or an amount. A draw of 0 is always
-//! the answer that disturbs least: the first, no, the least amount.
+//! The only source of random decisions: [`Randomness`] draws a choice, a yes or no, or an amount. A draw of 0 always
+//! gives the least disruptive result: the first choice, no, or the smallest amount.
 
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
@@ -57,13 +57,13 @@ pub struct Randomness {
 
 #[derive(Clone, Debug)]
 enum Source {
-    /// One ChaCha8 key, one stream of it per [`Stream`]; made when first drawn from.
+    /// One ChaCha8 key, with a separate generator for each [`Stream`] that is created on its first draw.
     Seeded { seed: u64, streams: Vec<Option<Box<ChaCha8Rng>>> },
     /// A fuzzer's input. When it runs out, every draw is 0.
     Bytes { bytes: Vec<u8>, position: usize },
 }
 
-/// One of `0..bound`, by multiplying and shifting (Lemire 2019). Without rejection the bias is below bound / 2^64.
+/// Draws a number from `0..bound` by multiplying and shifting (Lemire 2019). Without rejection the bias is below bound / 2^64.
 #[inline]
 fn scaled(generator: &mut ChaCha8Rng, bound: u64) -> u64 {
     ((u128::from(generator.next_u64()) * u128::from(bound)) >> 64) as u64
@@ -97,7 +97,7 @@ impl Randomness {
         self.below_from_any_source(stream, bound)
     }
 
-    /// Apart from the usual case, which then needs only a few instructions.
+    /// The slow path of `below`. It is a separate function so that the usual case needs only a few instructions.
     #[inline(never)]
     fn below_from_any_source(&mut self, stream: Stream, bound: u64) -> u64 {
         match &mut self.source {

@@ -1,4 +1,4 @@
-//! Text that stays text: in a terminal, in the log of a CI service, and as a word of a shell command.
+//! Escapes text and paths so that a terminal, a CI log or a shell can't interpret them as commands.
 
 pub use seaworthy_history::safe_text::shell_quoted;
 pub use seaworthy_history::safe_text::{Shell, is_unprintable, safe_text};
@@ -14,12 +14,12 @@ pub fn portable_path(path: impl AsRef<Path>) -> String {
     Shell::NATIVE.portable_path(&path.as_ref().to_string_lossy())
 }
 
-/// A value as a part of one line, so that it cannot pass for a line of the report.
+/// Escapes line breaks, so that a value can't be mistaken for a line of the report.
 pub(crate) fn in_one_line(text: &str) -> String {
     text.replace('\n', "\\n")
 }
 
-/// A path of a server's file as traces and reports have it.
+/// Replaces the unprintable characters in the path of a server's file, for traces and reports.
 pub fn printable_path(path: &str) -> String {
     path.chars()
         .map(|character| if is_unprintable(character) { char::REPLACEMENT_CHARACTER } else { character })

@@ -5,6 +5,9 @@ use super::time::Span;
 use super::workloads::{SIZE_MAX, Workload};
 use std::collections::BTreeMap;
 
+const DEFAULT_DISK_SIZE: u64 = 8 << 30;
+const DEFAULT_MAX_VALUE_SIZE: u64 = 60_000;
+
 /// Describes what a server supports and which faults it should survive. Pass it to
 /// [`Design::server`](crate::base::design::Design::server), and see `docs/faults.md` for a guide.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,7 +21,7 @@ pub struct ServerDesign {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeclaredServer {
     pub operator_commands: Vec<String>,
-    /// The names of the kinds of faults that it does not claim to survive.
+    /// The names of the fault kinds that the server does not claim to survive.
     pub unsupported_faults: Vec<String>,
     pub disk_size: u64,
     pub detects_damage: bool,
@@ -27,13 +30,13 @@ pub struct DeclaredServer {
     pub survives_lost_disk: bool,
     /// The most nodes that may lose power in one run; `None` for all.
     pub nodes_losing_power: Option<u64>,
-    /// Whether a power loss may take the last updates.
+    /// Whether a power loss may destroy the most recent updates.
     pub power_loss_keeps_prefix: bool,
     /// The most nodes that may be down or recovering at once; `None` for all.
     pub max_nodes_down: Option<u64>,
     /// The time without faults that a node needs after a restart; `None` for the default.
     pub recovery_time: Option<Span>,
-    /// The time within which the host of a client replies to a request that it has begun; `None` if that is not declared.
+    /// How long a client's host may take to finish a request, or `None` if the server declares no limit.
     pub client_timeout: Option<Span>,
     /// How long a node may take to stop; `None` for the default.
     pub stop_grace_period: Option<Span>,
@@ -71,7 +74,7 @@ impl Default for DeclaredServer {
         Self {
             operator_commands: Vec::new(),
             unsupported_faults: Vec::new(),
-            disk_size: 8 << 30,
+            disk_size: DEFAULT_DISK_SIZE,
             detects_damage: false,
             posix_names: false,
             is_supervised: false,
@@ -84,7 +87,7 @@ impl Default for DeclaredServer {
             stop_grace_period: None,
             revision: 1,
             workloads: Vec::new(),
-            max_value_size: 60_000,
+            max_value_size: DEFAULT_MAX_VALUE_SIZE,
             assertions: Vec::new(),
             changes_members: false,
             operates_after_faults: false,

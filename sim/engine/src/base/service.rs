@@ -1,5 +1,7 @@
-//! What the nodes of a server answer. A standby is meant to refuse some requests, or all, and nothing in a system declares that. So a
-//! run without faults shows which requests every node serves, and only these are demanded of each node after faults.
+//! Tracks which kinds of request the nodes of a server answer.
+//!
+//! A standby node is meant to refuse some or all requests, but a system doesn't declare that. Seaworthy therefore learns
+//! from a fault-free run which requests every node serves, and requires only those after faults.
 
 use super::sorted_map::SortedMap;
 use super::time::Span;
@@ -12,7 +14,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// The reads or the updates of one workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Service {
-    /// `None` for a server with commands of its own.
+    /// The workload, or `None` for a server with commands of its own.
     pub workload: Option<Kind>,
     pub is_update: bool,
 }
@@ -40,19 +42,19 @@ impl fmt::Display for Service {
     }
 }
 
-/// All that the result of a run without faults depends on: the number of founders, and the injected bugs.
+/// The inputs that determine the result of a fault-free run: the number of initial nodes, and the injected bugs.
 pub type CalmCluster = (u64, Vec<String>);
 
-/// A node that ends with 0 within this time in a run without faults is meant to end.
+/// If a node exits with status 0 within this time in a fault-free run, it is meant to exit.
 pub const ONE_SHOT_TIME: Span = Span::seconds(300);
 
-/// The services that every node has given in a run without faults.
+/// The kinds of request that every node answered in a fault-free run.
 pub type CalmServices = CalmFindings<CalmCluster, Vec<Service>>;
 
-/// Whether a node is meant to end.
+/// Whether each node is meant to exit.
 pub type CalmEnds = CalmFindings<(CalmCluster, NodeId), bool>;
 
-/// What runs without faults have shown. Clones share what is known.
+/// A cache of results from fault-free runs, which maps a question `Q` to its answer `A`. Clones share the cache.
 #[derive(Clone, Debug)]
 pub struct CalmFindings<Q, A>(Arc<Mutex<SortedMap<Q, A>>>);
 
@@ -63,7 +65,7 @@ impl<Q, A> Default for CalmFindings<Q, A> {
 }
 
 impl<Q: Ord, A: Clone> CalmFindings<Q, A> {
-    /// `None` until that run was made.
+    /// Returns the cached answer, or `None` if no run has answered the question yet.
     pub fn of(&self, question: &Q) -> Option<A> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(question).cloned()
     }
@@ -76,15 +78,15 @@ impl<Q: Ord, A: Clone> CalmFindings<Q, A> {
 /// What the nodes of a run have answered after its last fault.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FinalAnswers {
-    /// Whether every stage has been made.
+    /// Whether the final check completed all of its stages.
     pub is_complete: bool,
-    /// The services for which a node was found silent, also if it has answered later.
+    /// The kinds of request that some node failed to answer, even if it answered later.
     pub doubted: Vec<Service>,
-    /// The services whose last request a node has not answered.
+    /// Each node and kind of request whose last attempt went unanswered.
     pub silent: Vec<(NodeId, Service)>,
     /// The nodes that were asked, and have answered nothing.
     pub absent: Vec<NodeId>,
-    /// The requests that nodes have had after their first answer of that service, and the answers to these.
+    /// How many requests nodes received after first answering that kind of request, and how many of those they answered.
     pub(crate) later_requests: u64,
     pub(crate) later_answers: u64,
 }

@@ -1,5 +1,7 @@
-//! Sorting with one copy of the algorithm. The standard library compiles its sort again for each type and key, and for each
-//! `collect` into a B-tree. With those, one `dev` build of the library took 189 CPU-seconds instead of 177.
+//! Sorts with a single compiled copy of the algorithm, to shorten builds.
+//!
+//! The standard library's sort is compiled again for each type and key, and for each `collect` into a B-tree. With those
+//! copies, one `dev` build of the library took 189 CPU-seconds instead of 177.
 
 use std::cmp::Ordering;
 
@@ -17,7 +19,7 @@ pub trait SharedSort<T> {
 impl<T> SharedSort<T> for [T] {
     fn sort_shared_by_key<K: Ord>(&mut self, key: impl Fn(&T) -> K) {
         let swaps = swaps(self.len(), &|one, other| key(&self[one]).cmp(&key(&self[other])));
-        carry_out(self, &swaps);
+        apply_swaps(self, &swaps);
     }
 
     fn sort_shared(&mut self)
@@ -25,7 +27,7 @@ impl<T> SharedSort<T> for [T] {
         T: Ord,
     {
         let swaps = swaps(self.len(), &|one, other| self[one].cmp(&self[other]));
-        carry_out(self, &swaps);
+        apply_swaps(self, &swaps);
     }
 }
 
@@ -36,12 +38,13 @@ pub fn tree_of<Tree: Default + Extend<T>, T>(items: impl IntoIterator<Item = T>)
     tree
 }
 
-/// For each place in turn, the place with which it is to be swapped. `compare` takes the places before any swap.
+/// Computes the swaps that sort a slice: for each position in turn, the position to swap it with. `compare` receives
+/// positions in the unsorted slice.
 fn swaps(length: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
     let mut sources: Vec<usize> = (0..length).collect();
     sources.sort_by(|one, other| compare(*one, *other));
     for place in 0..length {
-        // An element from an earlier place is where the swap at that place has put it.
+        // If an earlier swap has already moved the element, follow it to its new position.
         while sources[place] < place {
             sources[place] = sources[sources[place]];
         }
@@ -49,7 +52,7 @@ fn swaps(length: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize
     sources
 }
 
-fn carry_out<T>(elements: &mut [T], swaps: &[usize]) {
+fn apply_swaps<T>(elements: &mut [T], swaps: &[usize]) {
     for (place, source) in swaps.iter().enumerate() {
         elements.swap(place, *source);
     }

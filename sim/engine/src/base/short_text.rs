@@ -1,12 +1,15 @@
-//! Values of any size as a part of one line.
+//! Formats numbers, lists and large values so that they fit into one line of a report.
 
 pub use seaworthy_printed::{printable, printable_character};
 use std::fmt::{self, Debug, Write};
 
-/// The most bytes of a value in a line.
+/// How many bytes of a value a message shows.
 const LENGTH_MAX: usize = 120;
 
-/// `1,247`
+/// The maximum length of a name, in bytes.
+const NAME_LENGTH_MAX: usize = 100;
+
+/// Formats a number with thousands separators, as in `1,247`.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
@@ -19,7 +22,7 @@ pub fn grouped(number: u64) -> String {
     text
 }
 
-/// `1st`, `12th`, `23rd`
+/// Formats an ordinal, as in `1st`, `12th` or `23rd`.
 pub fn ordinal(number: u64) -> String {
     let suffix = match (number % 100, number % 10) {
         (11..=13, _) => "th",
@@ -31,12 +34,13 @@ pub fn ordinal(number: u64) -> String {
     format!("{number}{suffix}")
 }
 
-/// `1 entry`, `7 entries`
+/// Formats a number of entries, as in `1 entry` or `7 entries`.
 pub fn entry_count(number: u64) -> String {
     format!("{number} {}", if number == 1 { "entry" } else { "entries" })
 }
 
-/// `a, b, and 7 more (see HINT)`: as many items as fit into `width` characters. If none does, the first one without the hint.
+/// Lists as many items as fit into `width` characters, as in `a, b, and 7 more (see HINT)`. If none fits, shows the first
+/// item without the hint.
 pub fn first_items(items: &[String], width: usize, hint: &str) -> String {
     let with = |shown: usize, hint: &str| match items.len() - shown {
         0 => items.join(", "),
@@ -47,7 +51,7 @@ pub fn first_items(items: &[String], width: usize, hint: &str) -> String {
     longest_first.find(|text| text.chars().count() <= width).unwrap_or_else(|| with(items.len().min(1), ""))
 }
 
-/// `n1, n2 and n3`
+/// Joins items into an English list, as in `n1, n2 and n3`.
 pub fn listed(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
     let items = Vec::from_iter(items.into_iter().map(|item| item.to_string()));
     match items.split_last() {
@@ -63,25 +67,28 @@ pub(crate) fn short_debug(value: &impl Debug) -> String {
 
 /// The `Debug` form of a value, cut off after `length_max` bytes.
 pub fn debug_up_to(value: &impl Debug, length_max: usize) -> String {
-    let mut text = Limited(String::new(), length_max);
-    if write!(text, "{value:?}").is_err() {
-        text.0.push('…');
+    let mut writer = LimitedWriter { text: String::new(), length_max };
+    if write!(writer, "{value:?}").is_err() {
+        writer.text.push('…');
     }
-    text.0
+    writer.text
 }
 
 /// Whether a text can be the name of a system, a bug, a mark, an assertion or a fault point.
 pub fn is_name(name: &str) -> bool {
-    (1..=100).contains(&name.len()) && !name.contains(char::is_control)
+    (1..=NAME_LENGTH_MAX).contains(&name.len()) && !name.contains(char::is_control)
 }
 
-/// A text and its greatest length. Fails when it is full, so that the rest of a large value is not formatted.
-struct Limited(String, usize);
+/// A writer that fails once it is full, so that the rest of a large value is not formatted.
+struct LimitedWriter {
+    text: String,
+    length_max: usize,
+}
 
-impl Write for Limited {
+impl Write for LimitedWriter {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        let end = text.floor_char_boundary(self.1 - self.0.len());
-        self.0.push_str(&text[..end]);
+        let end = text.floor_char_boundary(self.length_max - self.text.len());
+        self.text.push_str(&text[..end]);
         if end == text.len() { Ok(()) } else { Err(fmt::Error) }
     }
 }

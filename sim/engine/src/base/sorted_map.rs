@@ -1,8 +1,9 @@
 //! A map and a set in sorted vectors, with the methods and the order of `BTreeMap` and `BTreeSet`.
 //!
-//! A B-tree is several times as much code, which is compiled again for each type of key and value, also in the crates of
-//! users. Use one only for a collection that can be large and changes anywhere but at its end: here that takes linear time.
-//! With B-trees, one `dev` build of the library took 210 CPU-seconds instead of 177, and a sweep as many instructions.
+//! They shorten builds. A B-tree is several times as much code, and is compiled again for each key and value type, even in
+//! users' crates. With B-trees, one `dev` build of the library took 210 CPU-seconds instead of 177, and sweeps were no faster.
+//!
+//! Use a B-tree only for a large collection that changes in the middle, because that takes linear time here.
 
 use std::cmp::Ordering;
 use std::fmt::{self, Debug};
@@ -11,7 +12,7 @@ use std::ops::Index;
 /// How many entries are compared one by one, before a binary search.
 const SEARCHED_FROM_END: usize = 4;
 
-/// Invariant: the keys ascend strictly.
+/// A map whose keys ascend strictly.
 #[derive(Clone, PartialEq, Eq)]
 pub struct SortedMap<K, V>(Vec<(K, V)>);
 
@@ -115,7 +116,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         Some(self.0.remove(self.find(key).ok()?).1)
     }
 
-    /// The place of `key`, or else where it belongs.
+    /// Returns the position of `key`, or `Err` with the position at which to insert it.
     fn find(&self, key: &K) -> Result<usize, usize> {
         // Most maps are small, or are used near their end.
         let mut rest = &self.0[..];

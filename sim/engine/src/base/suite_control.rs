@@ -1,4 +1,5 @@
-//! Before a failed suite blames the application, control runs ask whether the faults matter, and whether more time would help.
+//! Control runs for a user's test suite. Before Seaworthy blames the application for a failed suite, it repeats the run to
+//! find out whether the faults matter, and whether more time would help.
 
 use super::service::CalmFindings;
 use super::time::{Span, Time};
@@ -6,21 +7,23 @@ use super::time::{Span, Time};
 /// How a control run treats the suite.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SuiteControl {
-    /// The scenario has no faults. The suite runs at least so many times, and at least once after the time `until`.
+    /// The scenario has no faults. The suite runs at least `executions` times, and at least once after the time `until`.
     WithoutFaults { executions: u32, until: Time },
     /// The suite is retried for the time `wait`: seldom at first, and often once `watch_from` has passed since the faults.
     LongerWait { wait: Span, watch_from: Option<Span> },
-    /// The suite waits so long before its first attempt, and then makes at least so many.
+    /// The suite starts only after `wait`, and then makes at least `attempts` attempts.
     LateStart { wait: Span, attempts: u32 },
-    /// This is no control run, but the run itself, after control runs have refuted its [`DoubtedRecovery`].
+    /// The original run is repeated without an excuse, because control runs refuted its [`DoubtedRecovery`].
     NoExcuse,
 }
 
-/// The suite has failed and then passed, but not each failure met a broken connection. These control runs must pass to excuse that.
+/// The control runs that must pass to excuse a suite that failed and then passed, when broken connections don't explain
+/// every failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DoubtedRecovery {
     pub without_faults: SuiteControl,
-    /// It shows whether time alone heals the application. `None` if a service had yet to replace a broken connection at each failure.
+    /// The run that shows whether time alone heals the application. `None` if, at each failure, some service had not yet
+    /// replaced a broken connection.
     pub late_start: Option<SuiteControl>,
 }
 
@@ -33,7 +36,7 @@ pub struct SuiteCourse {
     pub failure_without_faults: Option<String>,
     /// When the last failed attempt began.
     pub last_failure: Option<Span>,
-    /// When the passes began that ended the attempts.
+    /// When the final streak of passing attempts began.
     pub recovery: Option<Span>,
     pub doubt: Option<DoubtedRecovery>,
 }
@@ -42,9 +45,9 @@ pub struct SuiteCourse {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SuiteControls {
     pub without_faults: SuiteCourse,
-    /// Empty if that run was not needed.
+    /// The result of the run with a longer wait, or the default if that run was not needed.
     pub longer_wait: SuiteCourse,
 }
 
-/// By the fingerprint and the scenario of the failed run, which is repeated for its report.
+/// Caches control runs by the fingerprint and scenario of the failed run, because that run is repeated for its report.
 pub type KnownSuiteControls = CalmFindings<(u64, String), SuiteControls>;

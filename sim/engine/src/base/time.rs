@@ -68,7 +68,7 @@ impl Add<Span> for Time {
 impl Sub for Time {
     type Output = Span;
 
-    /// Zero if `earlier` is later.
+    /// Returns zero if `earlier` is the later time.
     #[inline]
     fn sub(self, earlier: Self) -> Span {
         Span(self.0.saturating_sub(earlier.0))
@@ -92,7 +92,7 @@ impl AddAssign for Span {
 impl Sub for Span {
     type Output = Self;
 
-    /// Zero if `other` is longer.
+    /// Returns zero if `other` is longer.
     fn sub(self, other: Self) -> Self {
         Self(self.0.saturating_sub(other.0))
     }
@@ -148,7 +148,7 @@ impl fmt::Debug for Span {
 }
 
 impl Serialize for Time {
-    /// As the time since the start of the run: `"3.39s"`.
+    /// Writes the time since the start of the run, as in `"3.39s"`.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.since_start().serialize(serializer)
     }

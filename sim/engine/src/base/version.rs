@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A system with one version has only the new one.
+/// The version that a node runs. A system without upgrades always runs the new one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Version {
     Old,
@@ -10,7 +10,6 @@ pub enum Version {
 }
 
 impl fmt::Display for Version {
-    /// `the old version`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Old => "the old version",

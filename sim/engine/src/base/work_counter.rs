@@ -12,7 +12,7 @@ pub fn count_work() {
     }
 }
 
-/// The units that a function counts.
+/// Calls `function`, and returns how many units of work it counted.
 #[cfg(any(test, feature = "testing"))]
 pub fn work_of(function: impl FnOnce()) -> u64 {
     let before = WORK.get();

@@ -1,7 +1,7 @@
-//! For how long each kind of fault was in force. An excuse names a fault only if that fault has shaped the run.
+//! Measures how long each kind of fault was active, so that an excuse only names a fault that covered much of the run.
 //!
-//! A checker of progress waits for a long calm time after each fault. So the shortest fault makes many of its attempts fail, and
-//! their number alone would blame it.
+//! A progress checker waits for a long quiet period after each fault. Even the shortest fault therefore makes many of the
+//! checker's attempts fail, and counting failed attempts alone would blame that fault.
 
 use super::{Grades, Mishap};
 use crate::base::excuse::{Attempts, Excuse};
@@ -17,8 +17,8 @@ const KINDS: [Excuse; 6] = [
     Excuse::LostMessages,
 ];
 
-/// Something has shaped a run if it has lasted for one in so many parts of it.
-const PARTS: u64 = 5;
+/// A period is significant if it covers at least a fifth of the run.
+const SIGNIFICANT_SHARE_DIVISOR: u64 = 5;
 
 /// The moments of one fault: its beginning and its end.
 const MOMENTS_OF_ONE_FAULT: u64 = 2;
@@ -26,28 +26,30 @@ const MOMENTS_OF_ONE_FAULT: u64 = 2;
 /// The faults of a run, anywhere in the cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FaultTimes {
-    /// The longest election timeout. A mishap counts for so long after its end.
+    /// The longest election timeout. A transient fault counts as active for this long after its end.
     timeout: Span,
-    /// In the order of [`KINDS`].
-    kinds: [Kind; KINDS.len()],
-    /// The number of moments at which a fault began or ended. Those within one timeout are one.
+    /// The active time of each kind of fault, in the order of [`KINDS`].
+    kinds: [ActiveTime; KINDS.len()],
+    /// The number of moments at which a fault began or ended. Moments within one timeout count as one.
     moments: u64,
     next_moment: Time,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Kind {
-    /// The time in force before `until`.
+struct ActiveTime {
+    /// How long the fault was active before `until`.
     total: Span,
     until: Time,
-    /// Since when a host or link has had it; `None` if none has.
+    /// Since when the fault has been active on some host or link, or `None` if it is not active.
     lasts_since: Option<Time>,
 }
 
-impl Kind {
+impl ActiveTime {
     fn add(&mut self, from: Time, to: Time) {
-        let (from, to) = (from.max(self.until), to.max(self.until));
-        (self.total, self.until) = (Span(self.total.0 + to.0.saturating_sub(from.0)), to);
+        let from = from.max(self.until);
+        let to = to.max(self.until);
+        self.total = Span(self.total.0 + to.0.saturating_sub(from.0));
+        self.until = to;
     }
 
     fn end(&mut self, at: Time) {
@@ -62,12 +64,12 @@ impl FaultTimes {
         Self { timeout, ..Self::default() }
     }
 
-    /// The grades have changed.
+    /// Records which kinds of fault are active from `at` on.
     pub(crate) fn on_change(&mut self, at: Time, grades: &Grades) {
         let of_hosts = grades.hosts.iter().filter_map(|(grade, _)| grade.excuse());
         let of_links = grades.links.iter().filter_map(|(grade, _)| grade.excuse());
         self.kinds.iter_mut().for_each(|kind| kind.end(at));
-        // A link loses nothing while it carries nothing. Each lost message is a mishap.
+        // An idle link loses nothing, so each lost message is counted separately, as a transient fault.
         for excuse in of_hosts.chain(of_links).filter(|excuse| *excuse != Excuse::LostMessages) {
             self.kind(excuse).lasts_since = Some(at);
         }
@@ -83,34 +85,40 @@ impl FaultTimes {
         self.count_moment(at);
     }
 
-    /// Why all `attempts` have failed in a run whose faults were over at `end`. `Ok` if one has succeeded.
+    /// Explains why all `attempts` failed in a run whose faults ended at `end`. Returns `Ok` if an attempt succeeded.
     pub(crate) fn reason(&self, attempts: &Attempts, end: Time) -> Result<(), Excuse> {
         let Err(excuse) = attempts.result() else { return Ok(()) };
-        let matters = |span: u64| end.0 <= span.saturating_mul(PARTS);
-        let is_true = match place(excuse) {
+        let is_significant = |span: u64| end.0 <= span.saturating_mul(SIGNIFICANT_SHARE_DIVISOR);
+        let is_justified = match place(excuse) {
             Some(place) => {
                 let mut kind = self.kinds[place];
                 kind.end(end);
-                matters(kind.total.0.saturating_sub(kind.until.0.saturating_sub(end.0)))
+                is_significant(kind.total.0.saturating_sub(kind.until.0.saturating_sub(end.0)))
             }
             None => !matches!(excuse, Excuse::FrequentFaults | Excuse::ShortRun),
         };
-        Err(match () {
-            () if is_true => excuse,
-            // More time would not help a checker that has had nothing to look at for long.
-            () if matters(end.0.saturating_sub((attempts.last_at + self.timeout).0)) => Excuse::NoOccasion,
-            () if excuse != Excuse::ShortRun && MOMENTS_OF_ONE_FAULT < self.moments => Excuse::FrequentFaults,
-            () => Excuse::ShortRun,
-        })
+        if is_justified {
+            return Err(excuse);
+        }
+        let idle_time = end.0.saturating_sub((attempts.last_at + self.timeout).0);
+        if is_significant(idle_time) {
+            // A longer run would not help a checker that has long had nothing to check.
+            Err(Excuse::NoOccasion)
+        } else if excuse != Excuse::ShortRun && MOMENTS_OF_ONE_FAULT < self.moments {
+            Err(Excuse::FrequentFaults)
+        } else {
+            Err(Excuse::ShortRun)
+        }
     }
 
     fn count_moment(&mut self, at: Time) {
         if self.next_moment <= at {
-            (self.moments, self.next_moment) = (self.moments + 1, at + self.timeout);
+            self.moments += 1;
+            self.next_moment = at + self.timeout;
         }
     }
 
-    fn kind(&mut self, excuse: Excuse) -> &mut Kind {
+    fn kind(&mut self, excuse: Excuse) -> &mut ActiveTime {
         &mut self.kinds[place(excuse).expect("grades and mishaps are faults")]
     }
 }

@@ -1,11 +1,11 @@
-//! The grades of hosts and links, and the mishaps of single messages, syncs and pieces of work.
+//! Grades that say how well each host and link works, and the transient faults that hit a single message, sync or task.
 
 use crate::base::excuse::Excuse;
 use crate::base::node_sets::{NodeSet, only};
 use crate::base::time::Span;
 use seaworthy_core::types::NodeId;
 
-/// The state of a host, the worst first.
+/// How well a host works, from worst to best.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum HostGrade {
     /// The host's node is down or paused.
@@ -20,7 +20,7 @@ pub(crate) enum HostGrade {
     Reliable,
 }
 
-/// The state of one direction of a link, the worst first.
+/// How well one direction of a link works, from worst to best.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum LinkGrade {
     /// No message passes.
@@ -38,11 +38,11 @@ pub(crate) enum LinkGrade {
 /// The grades of a whole cluster, until a fault begins or ends.
 #[derive(Clone, Debug, Default)]
 pub struct Grades {
-    /// Each with the usual longest time of a sync. Node n is at position n - 1.
+    /// Each host's grade, and the longest that its syncs usually take. Node n is at position n - 1.
     pub(crate) hosts: Vec<(HostGrade, Span)>,
-    /// Each with the usual longest time of a message; by sender, then receiver.
+    /// Each link's grade, and the longest that its messages usually take. Ordered by sender, then receiver.
     pub(crate) links: Vec<(LinkGrade, Span)>,
-    /// Whether `links` is known to be as it was in the last grades.
+    /// Whether `links` is known to be unchanged since the previous grades.
     pub(crate) has_same_links: bool,
     /// The hosts at which something has just happened that no grade shows, such as a jump of the clock.
     pub(crate) touched: NodeSet,
@@ -50,7 +50,7 @@ pub struct Grades {
     pub(crate) unrest: Option<Excuse>,
 }
 
-/// Something that has gone wrong once, which the grade of its host or link does not promise.
+/// Something that went wrong once, and that the grade of its host or link does not predict.
 #[derive(Clone, Copy, Debug)]
 pub enum Mishap {
     LostMessage {
@@ -68,7 +68,7 @@ pub enum Mishap {
 }
 
 impl Mishap {
-    /// The affected host, or both ends of the affected link. `None` if the mishap only threatens a leader's stability.
+    /// The affected host, or both ends of the affected link. `None` if the fault only threatens a leader's stability.
     pub(crate) fn hosts(self) -> Option<NodeSet> {
         match self {
             Self::LostMessage { from, to } | Self::LateMessage { from, to } => Some(only(from) | only(to)),

@@ -1,6 +1,6 @@
 //! The health of the hosts and links of a run: one grade for each, and the last fault that has touched it.
 //!
-//! A checker of progress asks about just the hosts and links that it relies on. So a fault excuses nothing elsewhere, and
+//! A progress checker asks only about the hosts and links that it relies on. So a fault excuses nothing elsewhere, and
 //! a setting or a rule that has touched no message excuses nothing at all.
 
 mod thresholds;
@@ -23,14 +23,14 @@ use seaworthy_core::types::NodeId;
 #[derive(Clone, Debug)]
 pub(crate) struct Health {
     /// Node n is at position n - 1.
-    hosts: Vec<Part<HostGrade>>,
-    /// By sender, then receiver.
-    links: Vec<Part<LinkGrade>>,
+    hosts: Vec<Component<HostGrade>>,
+    /// The links are ordered by sender, then receiver.
+    links: Vec<Component<LinkGrade>>,
     /// The nodes that run and are not paused.
     pub(crate) responding: NodeSet,
     /// The nodes whose hosts have been slow at any time.
     pub(crate) were_slow: NodeSet,
-    /// When a fault last began or ended anywhere, or an operator acted. Mishaps do not count.
+    /// When a fault last began or ended anywhere, or an operator acted. Transient faults do not count.
     pub(crate) changed_at: Time,
     /// See [`Grades::unrest`].
     unrest: Option<Excuse>,
@@ -40,9 +40,9 @@ pub(crate) struct Health {
 
 /// A host, or one direction of a link.
 #[derive(Clone, Copy, Debug, Default)]
-struct Part<G> {
+struct Component<G> {
     grade: G,
-    /// The usual longest time of a sync or a message.
+    /// The longest that a sync or a message usually takes.
     duration: Span,
     fault: LastFault,
     /// When anything but a lost message last happened to it.
@@ -65,9 +65,9 @@ impl Default for LastFault {
 }
 
 impl LastFault {
-    const LASTS: Time = Time(u64::MAX);
+    const ONGOING: Time = Time(u64::MAX);
 
-    /// Something that has happened at this time, and is over.
+    /// A fault that ends at `until`.
     pub(crate) fn at(until: Time, excuse: Excuse) -> Self {
         if until == Time::ZERO { Self::default() } else { Self { until, excuse } }
     }
@@ -79,25 +79,28 @@ impl LastFault {
 
     /// Whether the fault is still active, with no known end.
     pub(crate) fn lasts(self) -> bool {
-        self.until == Self::LASTS
+        self.until == Self::ONGOING
     }
 
     /// Checks that the fault ended at least `span` before `now`. If the run itself is shorter than `span`, the excuse
     /// is the short run rather than a fault.
     pub(crate) fn is_over_for(self, span: Span, now: Time) -> Result<(), Excuse> {
-        match now {
-            _ if self.until + span <= now => Ok(()),
-            _ if now < Time::ZERO + span => Err(Excuse::ShortRun),
-            _ => Err(self.excuse),
+        if self.until + span <= now {
+            Ok(())
+        } else if now < Time::ZERO + span {
+            Err(Excuse::ShortRun)
+        } else {
+            Err(self.excuse)
         }
     }
 }
 
-impl<G> Part<G> {
+impl<G> Component<G> {
     fn regrade(&mut self, at: Time, (grade, duration): (G, Span), excuse: Option<Excuse>, has_changed: bool) {
-        (self.grade, self.duration) = (grade, duration);
+        self.grade = grade;
+        self.duration = duration;
         match excuse {
-            Some(excuse) => self.fault = LastFault { until: LastFault::LASTS, excuse },
+            Some(excuse) => self.fault = LastFault { until: LastFault::ONGOING, excuse },
             None if self.fault.lasts() => self.fault = LastFault::at(at, self.fault.excuse),
             None => {}
         }
@@ -107,7 +110,8 @@ impl<G> Part<G> {
     }
 
     fn delay(&mut self, fault: LastFault) {
-        (self.fault, self.changed_at) = (self.fault.max(fault), self.changed_at.max(fault.until));
+        self.fault = self.fault.max(fault);
+        self.changed_at = self.changed_at.max(fault.until);
     }
 }
 
@@ -115,8 +119,8 @@ impl Health {
     /// Creates the record for a cluster of `nodes` nodes, none of which has started.
     pub(crate) fn new(nodes: usize) -> Self {
         Self {
-            hosts: vec![Part::default(); nodes],
-            links: vec![Part::default(); nodes * nodes],
+            hosts: vec![Component::default(); nodes],
+            links: vec![Component::default(); nodes * nodes],
             responding: 0,
             were_slow: 0,
             changed_at: Time::ZERO,
@@ -125,7 +129,7 @@ impl Health {
         }
     }
 
-    /// Takes the grades from `at` on. Returns whether that has changed anything.
+    /// Applies new grades from `at` on, and returns whether anything changed.
     pub(crate) fn regrade(&mut self, at: Time, grades: &Grades) -> bool {
         let mut any = false;
         self.responding = 0;
@@ -159,7 +163,7 @@ impl Health {
         any
     }
 
-    /// Notes a mishap that ends at `until`.
+    /// Records a transient fault that ends at `until`.
     pub(crate) fn note(&mut self, mishap: Mishap, until: Time) {
         let fault = LastFault::at(until, mishap.excuse());
         match mishap {
@@ -172,7 +176,7 @@ impl Health {
                 self.links[place].delay(fault);
             }
             Mishap::SlowHeartbeat => {}
-            // It is no disturbance: neither a leader nor its followers need a disk to hear each other.
+            // A late host doesn't disturb the leader, because nodes need no disk to exchange heartbeats.
             Mishap::LateHost(node) => {
                 self.were_slow |= only(node);
                 return self.hosts[position(node)].delay(fault);
@@ -195,7 +199,7 @@ impl Health {
         self.links[self.place(from, to)].grade
     }
 
-    /// The worse direction between two nodes.
+    /// The grade of the worse direction between two nodes.
     pub(crate) fn between(&self, one: NodeId, other: NodeId) -> LinkGrade {
         self.link(one, other).min(self.link(other, one))
     }
@@ -222,34 +226,36 @@ impl Health {
         of_end(one, other).max(of_end(other, one))
     }
 
-    /// Whether the [last event](Health::last_event) of these nodes has been over for so long by `now`.
+    /// Whether the [last event](Health::last_event) of these nodes ended at least `span` before `now`.
     pub(crate) fn is_steady_for(&self, set: NodeSet, span: Span, now: Time) -> Result<(), Excuse> {
-        // Most runs are too short, and need no look at their links.
+        // Most runs are too short anyway, and checking that first avoids a scan of the links.
         LastFault::default().is_over_for(span, now)?;
         self.last_event(set).is_over_for(span, now)
     }
 
     /// The last fault, mishap or change of these hosts and the links between them.
     pub(crate) fn last_event(&self, set: NodeSet) -> LastFault {
-        let (mut fault, mut changed_at) = (LastFault::default(), Time::ZERO);
+        let mut fault = LastFault::default();
+        let mut changed_at = Time::ZERO;
         let count = self.hosts.len();
         for from in 0..count {
             if set >> from & 1 == 0 {
                 continue;
             }
-            (fault, changed_at) =
-                (fault.max(self.hosts[from].fault), changed_at.max(self.hosts[from].changed_at));
+            fault = fault.max(self.hosts[from].fault);
+            changed_at = changed_at.max(self.hosts[from].changed_at);
             for (to, link) in self.links[from * count..][..count].iter().enumerate() {
                 // Most links have never had a fault.
                 if Time::ZERO < link.fault.until.max(link.changed_at) && to != from && set >> to & 1 == 1 {
-                    (fault, changed_at) = (fault.max(link.fault), changed_at.max(link.changed_at));
+                    fault = fault.max(link.fault);
+                    changed_at = changed_at.max(link.changed_at);
                 }
             }
         }
         fault.max(LastFault::change(changed_at))
     }
 
-    /// When another node last began or ceased to reach one of these. Only for a set that no other node reaches.
+    /// When `set` last lost contact with a node outside it. The set must be isolated from all other nodes.
     pub(crate) fn last_change_around(&self, set: NodeSet) -> Time {
         let change = |inside, outside| {
             let [one, other] =
@@ -272,17 +278,17 @@ impl Health {
     pub(crate) fn last_disturbance(&self) -> LastFault {
         let Some(unrest) = self.unrest else { return self.disturbance };
         let fault = self.last_event(self.nodes());
-        if fault.lasts() { fault } else { LastFault::at(LastFault::LASTS, unrest) }
+        if fault.lasts() { fault } else { LastFault::at(LastFault::ONGOING, unrest) }
     }
 
-    /// How long a message and a sync usually take at most among these nodes, twice each.
+    /// The longest that a round trip usually takes among these nodes: two messages and two syncs.
     pub(crate) fn round_trip(&self, set: NodeSet) -> Span {
         let sync = members(set).map(|node| self.hosts[position(node)].duration).max().unwrap_or_default();
         let latency = self.links_within(set).map(|link| link.duration).max().unwrap_or_default();
         Span(latency.0.saturating_add(sync.0).saturating_mul(2))
     }
 
-    fn links_within(&self, set: NodeSet) -> impl Iterator<Item = &Part<LinkGrade>> {
+    fn links_within(&self, set: NodeSet) -> impl Iterator<Item = &Component<LinkGrade>> {
         members(set)
             .flat_map(move |from| members(set & !only(from)).map(move |to| &self.links[self.place(from, to)]))
     }

@@ -1,26 +1,26 @@
-//! The one table that says what is slow.
+//! The limits above which a link, a disk or a host counts as slow.
 
 use crate::base::time::Span;
 
-/// The limits for a cluster, as parts of its shortest election timeout and its heartbeat interval.
+/// The limits for a cluster, as fractions of its shortest election timeout and its heartbeat interval.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Thresholds {
-    /// For the usual latency of a link. An election takes four messages and two syncs, which must end well before the next
+    /// The limit on a link's usual latency. An election takes four messages and two syncs, which must end well before the next
     /// election timeout.
     pub(crate) usual_latency: Span,
-    /// For the usual sync of a disk, for the same reason.
+    /// The limit on a disk's usual sync time, which must leave room for an election too.
     pub(crate) usual_sync: Span,
-    /// For a single message or sync.
+    /// The limit on a single message or sync.
     pub(crate) delay: Span,
-    /// For a message that must not disturb a leader. A heartbeat then arrives before an election timeout has passed, also
+    /// The longest delay that can't disturb a leader. A heartbeat still arrives within an election timeout, even
     /// if one clock is fast and the other one slow by [`Thresholds::DRIFT_PPM`].
     pub(crate) heartbeat_delay: Span,
-    /// For a message, sync or step, as the properties of a user see it. A round trip with a sync at each end then fits into
+    /// The limit on a message, sync or step that custom properties use. A round trip with a sync at each end then fits into
     /// an election timeout.
     pub(crate) custom_delay: Span,
-    /// For a step without work: a hundred of them fit into a heartbeat interval.
+    /// The limit on a step that does no work. A hundred such steps fit into a heartbeat interval.
     pub(crate) step: Span,
-    /// For encoding or decoding a state.
+    /// The limit on encoding or decoding a state.
     pub(crate) work: Span,
 }
 

@@ -1,23 +1,23 @@
-//! The rules that a run has broken while it was judged by harms alone.
+//! Collects the rules that a run broke while only harms could fail it (`--harms-only`).
 
 use super::PropertyRule;
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
 use std::sync::{Mutex, MutexGuard};
 
-/// The most notes of one rule and node. A wrong state breaks its rule in every step.
+/// How often one rule is recorded for one node. A limit is needed because a wrong state breaks its rule in every step.
 const REPETITIONS_MAX: usize = 16;
 
 #[derive(Clone, Copy, Debug)]
 pub struct BrokenRule {
     pub rule: &'static PropertyRule,
-    /// `None` if it was not a single node.
+    /// The node that broke the rule, or `None` if no single node did.
     pub node: Option<NodeId>,
-    /// `None` until the event has ended, because checkers do not know the time.
+    /// When the rule was broken. It is `None` until the event ends, because checkers do not know the time.
     pub at: Option<Time>,
 }
 
-/// The notes of all checkers of one run, in their order.
+/// The broken rules that the checkers of one run have recorded, oldest first.
 #[derive(Debug, Default)]
 pub struct BrokenRules(Mutex<Vec<BrokenRule>>);
 
@@ -30,9 +30,12 @@ impl BrokenRules {
         }
     }
 
+    /// Sets the time of the rules that were broken during the current event.
     pub(crate) fn end_event(&self, now: Time) {
         let mut notes = self.notes();
-        notes.iter_mut().rev().take_while(|note| note.at.is_none()).for_each(|note| note.at = Some(now));
+        for note in notes.iter_mut().rev().take_while(|note| note.at.is_none()) {
+            note.at = Some(now);
+        }
     }
 
     pub fn notes(&self) -> MutexGuard<'_, Vec<BrokenRule>> {

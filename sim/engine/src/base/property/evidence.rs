@@ -1,4 +1,5 @@
-//! What a violation rests on, as data. Its text, its cause, its report and its page are made from this, and the text is never read back.
+//! The structured evidence for a violation. Reports, pages and failure ids are built from it, so nothing has to parse the
+//! violation's text.
 
 use super::{Property, PropertyRule, Subjects};
 use crate::base::fault::FaultKind;
@@ -10,7 +11,8 @@ use seaworthy_history::{CycleStep, FailedOrder};
 use seaworthy_printed::signature::Signature;
 use serde::{Deserialize, Serialize};
 
-/// A field is empty unless the violation has such a part. Files have what tells causes apart.
+/// The facts behind a violation. Fields that don't apply stay empty, and only the fields that distinguish causes are
+/// serialized.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Evidence {
@@ -57,13 +59,13 @@ pub struct Evidence {
     /// When the wrong answer arrived, if its operation had already ended with another one.
     #[serde(skip)]
     pub late_answer_at: Option<Time>,
-    /// In the standstill of a server, the last operation that has had no answer.
+    /// The last unanswered operation, if a server stopped making progress.
     #[serde(skip)]
     pub unanswered: Option<OperationId>,
     /// The work that a node of a server was still repeating when the run ended.
     #[serde(skip)]
     pub repeats: Option<Repeats>,
-    /// The orders of the `operations` that come closest.
+    /// The orders of the `operations` that come closest to explaining the answers.
     #[serde(skip)]
     pub orders: Vec<FailedOrder<OperationId>>,
     /// The steps of a cycle of transactions, by the numbers of their operations in the run.
@@ -75,7 +77,7 @@ pub struct Evidence {
     /// The value that the answer lacks, or has too often.
     #[serde(skip)]
     pub value: Option<String>,
-    /// The client whose request a node has neglected or answered too early, and the arrival of that request if it has arrived only once.
+    /// The client whose request a node ignored or answered too early, and when the request arrived, if it arrived only once.
     #[serde(skip)]
     pub request: Option<(ClientId, Option<Time>)>,
     /// Whether the text of the violation quotes the input at which a process has failed.
@@ -163,9 +165,9 @@ impl<T> PartialEq for Uncompared<T> {
     }
 }
 
-/// The templates of the printed lines that say why a process has ended, a test command has failed, or a server stands still.
+/// The log patterns of the lines that explain why a process ended, a test command failed, or a server stalled.
 ///
-/// `None` for other failures, and for those that a release up to 0.1.5 has stored. Empty if the program has printed nothing.
+/// It is `None` for other failures, and for failures stored by 0.1.5 or earlier. It is empty if the program printed nothing.
 #[derive(Clone, Debug, Default, Eq, Serialize, Deserialize)]
 pub struct Templates(pub Option<Vec<String>>);
 
@@ -182,7 +184,7 @@ impl PartialEq for Templates {
     }
 }
 
-/// The gravest comes first.
+/// The kinds of disk fault that can precede a failure, from most to least severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DiskFault {
@@ -240,7 +242,7 @@ impl Evidence {
         former: Uncompared(None),
     };
 
-    /// Whether a rule is broken after which a run can go on, so that the command `harm` takes it.
+    /// Whether the run could continue past the broken rule, so that the `harm` command can search for a resulting harm.
     pub fn can_be_followed(&self) -> bool {
         self.rule.is_some_and(PropertyRule::can_be_followed)
     }
@@ -278,7 +280,8 @@ impl Evidence {
         self.signature.as_ref().map_or(&[], |signature| &signature.functions)
     }
 
-    /// What tells wrong answers of one rule apart, so that a frequent bug hides no rare one. Such as `after a failed sync`.
+    /// Describes the context of a wrong answer, such as `after a failed sync`. This separates failures of the same rule, so
+    /// that a frequent bug doesn't hide a rare one.
     pub fn circumstances(&self) -> Option<String> {
         let value = self.never_written.then_some("with a value that was never written");
         let late = self.recovers_late.then_some("until a late recovery");
@@ -293,7 +296,7 @@ impl Evidence {
 }
 
 impl DiskFault {
-    /// The gravest one that `has_happened`.
+    /// Returns the most severe disk fault for which `has_happened` is true.
     pub(crate) fn gravest(has_happened: &dyn Fn(&FaultKind) -> bool) -> Option<Self> {
         let kinds = [
             (FaultKind::CorruptDisk, Self::Damage),

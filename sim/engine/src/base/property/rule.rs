@@ -14,17 +14,17 @@ use std::sync::LazyLock;
 #[derive(Debug, PartialEq, Eq)]
 pub struct PropertyRule {
     pub property: Property,
-    /// `monotonicity.vote`. The last rule of a property may have the name of that property.
+    /// The rule's name, such as `monotonicity.vote`. The last rule of a property may have the name of that property.
     pub name: &'static str,
     /// What must hold.
     pub statement: &'static str,
-    /// What can go wrong without it; `None` if a violation is a harm in itself.
+    /// What can go wrong if the rule is broken, or `None` if a violation is a harm in itself.
     pub risk: Option<&'static str>,
     /// The part of a [`Design`](crate::base::design::Design) with which a correct system may behave differently.
     pub declaration: Option<&'static str>,
-    /// If other checkers rely on it: what they can still trust of a node after a violation.
+    /// What other checkers can still trust about a node that broke this rule. `None` if no checker relies on the rule.
     pub(crate) leaves: Option<Trusted>,
-    /// Whether a run cannot go on after a violation, because a node has no next step. Then it cannot be switched off.
+    /// Whether a violation leaves a node unable to take another step. Such a rule cannot be switched off.
     pub is_essential: bool,
 }
 
@@ -40,10 +40,12 @@ impl PropertyRule {
         Self { property, name, statement, risk: None, declaration: None, leaves: None, is_essential: false }
     }
 
+    /// Marks the rule as an early warning of `risk`, rather than a harm in itself.
     const fn or(self, risk: &'static str) -> Self {
         Self { risk: Some(risk), ..self }
     }
 
+    /// Names the declaration that relaxes the rule.
     const fn unless(self, declaration: &'static str) -> Self {
         Self { declaration: Some(declaration), ..self }
     }
@@ -56,7 +58,7 @@ impl PropertyRule {
         Self { is_essential: true, ..self }
     }
 
-    /// The rule that a user wants to switch off. The error is a whole clause.
+    /// Looks up a rule that a user wants to switch off. Fails if the rule is unknown or essential.
     pub fn to_switch_off(name: &str) -> Result<&'static Self, String> {
         match Self::named(name)? {
             rule if rule.is_essential => {
@@ -66,7 +68,7 @@ impl PropertyRule {
         }
     }
 
-    /// The error is a whole clause.
+    /// Looks up a rule by name. The error message suggests a similar name.
     pub fn named(name: &str) -> Result<&'static Self, String> {
         match Self::all().find(|rule| rule.name == name) {
             Some(rule) => Ok(rule),
@@ -102,7 +104,7 @@ impl PropertyRule {
         !self.name.contains('.')
     }
 
-    /// Whether the violation of a property shows a harm, if it has broken this rule or an unknown one.
+    /// Whether a violation of `property` is a harm in itself. `broken` is the broken rule, if it is known.
     pub fn is_harm(property: Property, broken: Option<&Self>) -> bool {
         match broken {
             Some(rule) => rule.risk.is_none(),
@@ -123,7 +125,7 @@ impl<'de> Deserialize<'de> for &'static PropertyRule {
     }
 }
 
-/// The checkers of recorded histories define these.
+/// The rules of the workloads, which the history checkers define.
 static OF_WORKLOADS: LazyLock<Vec<PropertyRule>> = LazyLock::new(|| {
     let row = |rule: &Rule| {
         let property = TABLE.iter().find(|row| row.name == rule.workload().name());
@@ -368,8 +370,8 @@ rules! {
 }
 
 rules! {
-    /// The parts of `no_panic` after whose violation a server can go on. Scripts know the violations of the first three by the
-    /// name of the property, so those do not name their rule.
+    /// The `no_panic` rules that a server's run can continue past. Violations of the first three don't name their rule,
+    /// because scripts recognize them by the property's name.
     OF_PROCESSES:
     NODE_KEEPS_RUNNING = NoPanic, "no_panic.exit",
         "A node exits only after SIGTERM, after a disk fault, or under a supervisor.";

@@ -8,10 +8,10 @@ use seaworthy_core::quorum::JointMajority;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
 use std::fmt;
 
-/// The most subjects of one kind.
+/// The maximum number of subjects of each kind.
 const NAMED_MAX: usize = 100;
 
-/// Each list has the most important first, and no repetitions.
+/// Everything that a violation is about. Each list is ordered by importance, and contains no duplicates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subjects {
     /// In a report, the node that broke the property comes first.
@@ -22,9 +22,9 @@ pub struct Subjects {
     pub indexes: Vec<LogIndex>,
     /// The session and sequence number of the request that the violation is about.
     pub request: Option<(u64, u64)>,
-    /// The one with the wrong answer comes first.
+    /// The operation with the wrong answer comes first.
     pub operations: Vec<OperationId>,
-    /// Each has a digit, since a mere word is rarely unique in a run.
+    /// Only values that contain a digit are included, because a plain word is rarely unique in a run.
     pub values: Vec<String>,
 }
 
@@ -35,8 +35,8 @@ pub struct Sentence {
     pub(crate) subjects: Box<Subjects>,
 }
 
-/// A text of a user or a system, such as that of a custom property or a panic. Its subjects are read from the notation of the
-/// trace: `n1@3`, `7@2`, `index 7`, `request 4 of session 2`, `operation 5`, and values in quotes.
+/// Text written by a user or a system, such as the message of a custom property or a panic. Its subjects are read from
+/// the notation of the trace: `n1@3`, `7@2`, `index 7`, `request 4 of session 2`, `operation 5`, and values in quotes.
 pub struct Quoted<'a>(pub &'a str);
 
 /// A value that a violation can be about.
@@ -46,7 +46,7 @@ pub trait Subject {
 
 #[easy_ext::ext(About)]
 pub impl String {
-    /// The node that broke the property need not be listed.
+    /// Attaches subjects to this text. You can leave out the node that broke the property.
     fn about(self, named: &[&dyn Subject]) -> Sentence {
         Sentence { text: self, subjects: Box::new(Subjects::of(named)) }
     }
@@ -75,7 +75,7 @@ impl Subjects {
 }
 
 impl Sentence {
-    /// All of it is [`Quoted`].
+    /// Creates a sentence whose subjects are all found in its text. See [`Quoted`].
     pub(crate) fn quoted(text: String) -> Self {
         Self { subjects: Box::new(Subjects::of(&[&Quoted(&text)])), text }
     }
@@ -193,8 +193,10 @@ impl Subject for Quoted<'_> {
         let words: Vec<&str> = self.0.split(|c: char| !c.is_alphanumeric() && c != '@').collect();
         let number = |word: &str| word.parse::<u64>().ok();
         for (position, word) in words.iter().enumerate() {
-            let (name, term) =
-                word.split_once('@').map_or((*word, None), |(name, term)| (name, number(term)));
+            let (name, term) = match word.split_once('@') {
+                Some((name, term)) => (name, number(term)),
+                None => (*word, None),
+            };
             let node = name.strip_prefix('n').and_then(number).and_then(NodeId::try_new);
             subjects.add(&[&node, &node.zip(term.map(Term))]);
             match (&words[..position], number(name), term) {

@@ -1,4 +1,4 @@
-//! The table of built-in properties. A row has all that is known of a property outside its checker.
+//! The table of built-in properties. A row holds everything about a property except its checker.
 
 use super::PropertyName;
 use seaworthy_history::workloads::Workload as Name;
@@ -14,7 +14,7 @@ pub struct Definition {
     text: &'static str,
     /// What a system must provide for the property to apply.
     pub(crate) needs: &'static [Need],
-    /// Whether a run cannot go on after a violation. Then it cannot be switched off.
+    /// Whether a violation makes it impossible to continue the run. Such a property cannot be switched off.
     pub is_essential: bool,
     /// Whether a violation is shrunk like one of a `System::eventually` property.
     pub is_eventual: bool,
@@ -22,7 +22,7 @@ pub struct Definition {
     pub(crate) judges_answers: bool,
     /// Whether the property has nothing to check without client requests.
     pub(crate) needs_requests: bool,
-    /// The statement for a system that is no Raft, if leaving out the source is not enough.
+    /// The statement for systems other than Raft, if removing the citation is not enough.
     without_raft: Option<&'static str>,
 }
 
@@ -30,7 +30,7 @@ pub struct Definition {
 #[derive(Clone, Copy)]
 pub(crate) enum Need {
     AppliedEntries,
-    /// Roles and terms, of which each has one leader.
+    /// The system shows roles and terms, and promises one leader per term.
     Terms,
     RaftState,
     FollowerReads,
@@ -68,7 +68,10 @@ impl Definition {
     pub fn statement_without_raft(&self) -> String {
         let statement = self.without_raft.unwrap_or(self.statement());
         let source = [" (Raft ", " (thesis "].into_iter().find_map(|source| statement.find(source));
-        source.map_or_else(|| statement.to_owned(), |start| format!("{}.", &statement[..start]))
+        match source {
+            Some(start) => format!("{}.", &statement[..start]),
+            None => statement.to_owned(),
+        }
     }
 }
 

@@ -6,24 +6,24 @@ use seaworthy_core::types::NodeId;
 use seaworthy_printed::log_template::DualTemplates;
 use seaworthy_printed::signature::Signature;
 
-/// A property does not hold.
+/// A checker's finding that a property does not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
     pub property: Property,
-    /// `None` if the property has only one condition.
+    /// The broken rule, or `None` if the property has only one condition.
     pub rule: Option<&'static PropertyRule>,
-    /// The node that broke it; `None` if it was not a single one.
+    /// The node that broke the property, or `None` if no single node did.
     pub node: Option<NodeId>,
     /// The facts that contradict each other, without the name of the rule.
     pub detail: String,
-    /// The declaration with which the same events would be no violation of this rule.
+    /// The declaration that would make the same events acceptable, if there is one.
     pub declaration: Option<&'static str>,
-    /// Boxed to keep the `Result` that every check returns small.
+    /// The evidence is boxed to keep the `Result` that every check returns small.
     pub evidence: Box<Evidence>,
 }
 
 impl Violation {
-    /// A violation that is not that of a single node, of a property with one condition.
+    /// Creates a violation that names neither a rule nor a node.
     #[cold]
     pub fn new(property: Property, detail: impl Into<Sentence>) -> Self {
         let Sentence { text: detail, subjects } = detail.into();
@@ -59,13 +59,14 @@ impl Violation {
         self
     }
 
-    /// Adds the templates of the printed lines that say why it has happened.
+    /// Adds the log patterns of the printed lines that explain the failure.
     pub fn with_templates(mut self, templates: Vec<String>) -> Self {
         self.evidence.templates.0 = Some(templates);
         self
     }
 
-    /// Adds templates, and keeps the id that the released ones give. Call this once all other evidence is there.
+    /// Adds log patterns, and keeps the id from earlier releases' patterns matching. Call this after adding all other
+    /// evidence.
     pub fn with_dual_templates(self, DualTemplates { current, released }: DualTemplates) -> Self {
         if current == released {
             return self.with_templates(current);
@@ -99,13 +100,13 @@ impl Violation {
         self.rule.or_else(|| PropertyRule::all_of(self.property).find(|rule| rule.is_whole_property()))
     }
 
-    /// Adds what tells a panic from others after a rebuild.
+    /// Adds the signature that identifies a panic across rebuilds.
     pub fn with_signature(mut self, signature: Signature) -> Self {
         self.evidence.signature = Some(signature);
         self
     }
 
-    /// Notes that its text quotes the input of a process.
+    /// Notes that the violation's text quotes the input of a process.
     pub fn quoting_input(mut self) -> Self {
         self.evidence.quotes_input = true;
         self
@@ -116,12 +117,12 @@ impl Violation {
         self.evidence.disk_fault = Some(fault);
     }
 
-    /// Keeps the declaration of its rule only if that would allow these events.
+    /// Suggests the rule's declaration only if declaring it would allow these events.
     pub(crate) fn allowed_if_declared(self, is_allowed: bool) -> Self {
         Self { declaration: self.declaration.filter(|_| is_allowed), ..self }
     }
 
-    /// Names another declaration, if that would allow these events.
+    /// Suggests `declaration` instead, if declaring it would allow these events.
     pub(crate) fn or_allowed_by(self, declaration: &'static str, is_allowed: bool) -> Self {
         Self { declaration: is_allowed.then_some(declaration).or(self.declaration), ..self }
     }

@@ -11,6 +11,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 use std::num::NonZeroU64;
 
+/// How many characters of a malformed answer an error message quotes.
+const QUOTED_LENGTH_MAX: usize = 100;
+
 /// The result of a [`Command`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -52,7 +55,7 @@ pub struct Entries {
     pub trimmed: Option<u64>,
     /// Whether the subscription ended for any other reason.
     pub has_ended: bool,
-    /// The position at which it has begun, in its first answer.
+    /// The position at which the subscription began. Only its first answer includes this.
     pub from: Option<u64>,
 }
 
@@ -74,13 +77,13 @@ impl Entry {
 }
 
 impl Answer {
-    /// Reads the answer to a command. Any number may be a text, and null may be an empty one.
+    /// Parses the answer to a command. A number may be written as a string, and an empty string counts as null.
     pub fn read(command: &Command, json: &Json) -> Result<Self, String> {
         let kind = match command {
             Command::Use { .. } => AnswerKind::Accepted,
             _ => command.operation().map_or(AnswerKind::Done, |row| row.answer),
         };
-        let (answer, right) = match kind {
+        let (answer, expected) = match kind {
             _ if matches!(command, Command::Acquire { .. } | Command::Renew { .. })
                 && let Some(fields) = object(json) =>
             {
@@ -111,12 +114,13 @@ impl Answer {
             AnswerKind::Accepted => (acceptance(json), "true or false"),
             AnswerKind::Done => return Ok(Self::Done),
         };
-        let wrong = || printable(&json.to_string(), 100);
-        answer
-            .ok_or_else(|| format!("the answer to `{}` must be {right}, but is {}", command.name(), wrong()))
+        answer.ok_or_else(|| {
+            let actual = printable(&json.to_string(), QUOTED_LENGTH_MAX);
+            format!("the answer to `{}` must be {expected}, but is {actual}", command.name())
+        })
     }
 
-    /// The form in histories, which [`Answer::read`] reads.
+    /// Converts the answer to the JSON that histories store and [`Answer::read`] parses.
     pub fn to_json(&self) -> Json {
         let value = |value: &Option<String>| json!(value.as_deref().map(to_json));
         match self {
@@ -164,7 +168,7 @@ impl Answer {
         self
     }
 
-    /// The form that the checkers take.
+    /// Converts the answer to the type that the history checkers use.
     pub fn checked(&self) -> checked::Answer {
         use checked::Answer as Checked;
         let value = |value: &Option<String>| value.as_deref().map_or(Value::Nil, checked_value);
@@ -190,7 +194,7 @@ impl Answer {
     }
 }
 
-/// `Some(None)` for null and for an empty text.
+/// Parses a value that may be absent. Returns `Some(None)` for null or an empty string, and `None` if `read` fails.
 fn optional<T>(json: &Json, read: fn(&Json) -> Option<T>) -> Option<Option<T>> {
     if json.is_null() || json == "" { Some(None) } else { read(json).map(Some) }
 }
@@ -207,26 +211,29 @@ fn truth(json: &Json) -> Option<bool> {
     }
 }
 
-/// Redis says `OK`, or nothing.
+/// Parses a yes-or-no answer. Besides booleans, it accepts `OK` and null, which is how Redis answers.
 fn acceptance(json: &Json) -> Option<Answer> {
     let is_ok = json.as_str().is_some_and(|text| text.eq_ignore_ascii_case("ok"));
     Some(Answer::Accepted(is_ok || optional(json, truth)?.unwrap_or(false)))
 }
 
-/// A command prints an object as text.
+/// Parses a JSON object, which may be wrapped in a string because a client command printed it.
 fn object(json: &Json) -> Option<Map<String, Json>> {
     json.as_object().cloned().or_else(|| serde_json::from_str(json.as_str()?).ok())
 }
 
-/// A part of a millisecond counts as a whole one, so that a lease with time left stays one.
+/// Parses a lease. The time is rounded up to whole milliseconds, so that a lease with any time left is still valid.
 fn stated_lease(fields: &Map<String, Json>) -> Option<Answer> {
-    fields.keys().all(|name| name == "token" || name == "valid_ms").then_some(())?;
+    if fields.keys().any(|name| name != "token" && name != "valid_ms") {
+        return None;
+    }
     let token = optional(fields.get("token").unwrap_or(&Json::Null), integer::<NonZeroU64>)?;
     let valid_ms = fields.get("valid_ms")?;
     let valid_ms = valid_ms.as_f64().or_else(|| integer(valid_ms)).filter(|it| it.is_finite())?;
     Some(Answer::Lease { token: token.map(NonZeroU64::get), valid_ms: valid_ms.ceil() as i64 })
 }
 
+/// Parses one list for each read of a transaction. A list is an array, or a string of values separated by spaces or commas.
 fn lists(json: &Json, command: &Command) -> Option<Vec<Vec<String>>> {
     let Command::Transaction { accesses } = command else { return None };
     let reads = accesses.iter().filter(|access| matches!(access, Access::Read { .. })).count();
@@ -247,13 +254,12 @@ fn entries(json: &Json) -> Option<Entries> {
     let entry =
         |json: &Json| Some(Entry::new(integer(&json["position"])?, optional(&json["value"], from_json)?));
     let is_known = |name: &String| ["entries", "trimmed", "ended", "from"].contains(&name.as_str());
-    json.as_object().filter(|fields| fields.keys().all(is_known))?;
+    if !json.as_object()?.keys().all(is_known) {
+        return None;
+    }
+    let items = optional(&json["entries"], |list| list.as_array().cloned())?.unwrap_or_default();
     Some(Entries {
-        entries: optional(&json["entries"], |list| Some(list.as_array()?.clone()))?
-            .iter()
-            .flatten()
-            .map(entry)
-            .collect::<Option<_>>()?,
+        entries: items.iter().map(entry).collect::<Option<_>>()?,
         trimmed: optional(&json["trimmed"], integer)?,
         has_ended: optional(&json["ended"], truth)?.unwrap_or(false),
         from: optional(&json["from"], integer)?,

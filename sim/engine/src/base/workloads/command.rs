@@ -1,4 +1,4 @@
-//! The operations of all workloads. Their JSON is that of scenarios and of the protocol of servers.
+//! The operations of all workloads. Scenarios and the server protocol write them as the same JSON.
 
 use super::values::{self, checked_value};
 use seaworthy_history::models::ListAccess;
@@ -79,7 +79,7 @@ pub enum Command {
         #[serde(with = "text", default, skip_serializing_if = "String::is_empty")]
         value: String,
     },
-    /// Only in histories: the server has had its time, and later reads must show all that it has acknowledged.
+    /// Marks the point in a history after which reads must show every acknowledged update. It is never sent to a server.
     #[doc(hidden)]
     Settle {},
     /// Takes a lock if it is free. Answer with [`Answer::Token`](super::Answer::Token) or
@@ -132,7 +132,7 @@ fn usual_wait() -> u32 {
 impl Command {
     /// The command's row in the table of operations, or `None` if it is never sent to a server.
     pub(crate) fn operation(&self) -> Option<&'static Operation> {
-        let of_table = match self {
+        let operation_type = match self {
             Self::Read { .. } => OperationType::Read,
             Self::Write { .. } => OperationType::Write,
             Self::Delete { .. } => OperationType::Delete,
@@ -152,10 +152,10 @@ impl Command {
             Self::Release { .. } => OperationType::Release,
             Self::Settle {} | Self::Use { .. } => return None,
         };
-        Some(of_table.row())
+        Some(operation_type.row())
     }
 
-    /// Empty unless it is about a single key.
+    /// The key that the command uses, or an empty string unless it uses exactly one.
     pub fn key(&self) -> &str {
         match self {
             Self::Read { key }
@@ -178,7 +178,7 @@ impl Command {
         self
     }
 
-    /// The form that the checkers take.
+    /// Converts the command to the type that the history checkers use.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub fn checked(&self) -> checked::Command {
         use checked::Command as Checked;
@@ -222,7 +222,7 @@ impl Command {
 
 #[doc(hidden)]
 impl Command {
-    /// Reads a command of a scenario. The error says what would be right.
+    /// Parses a command in a scenario, and rejects the commands and fields that only the simulator may use.
     pub fn parse(text: &str) -> Result<Command, String> {
         let json = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
         match Self::deserialize(json).map_err(|error| error.to_string().replace(", `settle`", ""))? {
@@ -266,7 +266,7 @@ impl Command {
         }
     }
 
-    /// The values that it stores or compares.
+    /// The values that the command stores or compares.
     pub fn values_mut(&mut self) -> Vec<&mut String> {
         match self {
             Self::Write { value, .. }

@@ -1,4 +1,4 @@
-//! A workload as a server declares it: the operations that it has, and what it promises.
+//! A workload as a server declares it: the operations that it supports, and what it promises.
 
 use super::command::{Command, Start};
 use crate::base::property::Property;
@@ -8,16 +8,16 @@ use serde::Deserialize;
 use std::num::{NonZeroU8, NonZeroU32, NonZeroU64};
 use std::ops::RangeInclusive;
 
-/// The time after which a queue delivers a message again at the latest, unless it declares another.
-const USUAL_REDELIVERY: Span = Span::seconds(60);
+/// The default limit on how long a queue takes to redeliver a message.
+const DEFAULT_REDELIVERY: Span = Span::seconds(60);
 
-/// The longest such time that a queue can declare, in microseconds: an hour.
+/// The longest redelivery time that a queue can declare, in microseconds: an hour.
 const REDELIVERY_MAX: u64 = 3_600_000_000;
 
 /// The lease of a lock that declares none, in microseconds.
-const USUAL_LEASE: u64 = 1_000_000;
+const DEFAULT_LEASE: u64 = 1_000_000;
 
-/// The leases that it can declare. The final reads wait for at least twice the longest one.
+/// The leases that a lock can declare, in microseconds. The final reads wait for at least twice the longest one.
 const LEASES: RangeInclusive<u64> = 10_000..=30_000_000;
 
 #[doc(hidden)]
@@ -39,7 +39,7 @@ pub impl Kind {
         Self::ALL.into_iter().find(|kind| kind.property() == property)
     }
 
-    /// The rule for which the final reads are made.
+    /// The rule that the workload's final reads check.
     fn rule_of_final_reads(self) -> Rule {
         self.row().rule_of_final_reads
     }
@@ -201,7 +201,7 @@ impl Workload {
 
     /// The command with which a client asks for this lock.
     pub fn acquire(&self, key: String) -> Command {
-        let millis = u32::try_from(self.options.lease.unwrap_or(USUAL_LEASE) / 1_000).ok();
+        let millis = u32::try_from(self.options.lease.unwrap_or(DEFAULT_LEASE) / 1_000).ok();
         let lease_ms = millis.and_then(NonZeroU32::new).expect("the lease has been validated");
         Command::Acquire { key, owner: None, lease_ms }
     }
@@ -216,9 +216,11 @@ impl Workload {
         self.options.stale_reads || self.options.isolation != Isolation::Strict
     }
 
-    /// Refuses an option of another workload.
+    /// Rejects options that belong to another workload, conflict with each other, or are out of range.
     pub(crate) fn validate(&self) -> Result<(), String> {
-        let (options, name, allowed) = (&self.options, self.kind.name(), option_names(self.kind));
+        let options = &self.options;
+        let name = self.kind.name();
+        let allowed = option_names(self.kind);
         let optional = Vec::from_iter(self.kind.operations().filter(|it| it.is_optional).map(|it| it.name));
         let given = [
             ("without", !options.without.is_empty()),
@@ -266,9 +268,9 @@ impl Workload {
         self.kind
     }
 
-    /// The longest time after which a queue delivers a message again that is not confirmed.
+    /// The longest that a queue takes to redeliver an unconfirmed message.
     pub fn redelivery_time(&self) -> Span {
-        self.options.redelivers_within.map_or(USUAL_REDELIVERY, |micros| Span(micros.get() * 1_000))
+        self.options.redelivers_within.map_or(DEFAULT_REDELIVERY, |micros| Span(micros.get() * 1_000))
     }
 
     /// Whether a take without an answer excuses the loss of a message, because the queue does not redeliver it.

@@ -41,13 +41,13 @@ impl Application for Workloads {
     }
 }
 
-/// How the commands and answers of the application `A` hold those of the workloads.
+/// Converts between the workloads' commands and answers and those of the application `A`, which wraps them.
 #[derive(Clone)]
 pub struct Carrier<A: Application> {
     pub pack_command: fn(Command) -> A::Command,
     pub unpack_command: fn(&A::Command) -> Command,
     pub pack_answer: fn(Answer) -> A::Answer,
-    /// The error says what the answer to this command must be.
+    /// Fails with a description of the expected answer if the answer doesn't fit the command.
     pub unpack_answer: fn(&Command, &A::Answer) -> Result<Answer, String>,
 }
 
@@ -75,7 +75,7 @@ impl Carrier<Workloads> {
 }
 
 impl Completion<Answer> {
-    /// The form that the checkers take.
+    /// Converts the completion to the type that the history checkers use.
     pub fn checked(&self) -> Outcome<seaworthy_history::workloads::Answer> {
         self.map(Answer::checked).into()
     }

@@ -1,17 +1,20 @@
-//! Values, which are text for a server. Scenarios and histories write a large one as `7_4096`: the value 7, padded to 4,096 bytes.
+//! Pads and shortens the values that workloads store.
+//!
+//! A server sees every value as text. Scenarios and histories write a large value in a short form: `7_4096` stands for
+//! the value 7, padded to 4,096 bytes.
 
 use crate::base::short_text::printable;
 use seaworthy_history::Value;
 use seaworthy_history::workloads::json::values::number;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// The most bytes of a value.
+/// The maximum size of a value, in bytes.
 pub(crate) const SIZE_MAX: u64 = 8 << 20;
 
-/// The characters that a history keeps of a damaged value.
-const SHOWN: usize = 40;
+/// How many characters of a damaged value a history keeps.
+const DAMAGED_LENGTH_MAX: usize = 40;
 
-/// The short form of the value `number` with so many bytes.
+/// The short form of the value `number` padded to `size` bytes.
 pub(crate) fn with_size(number: u64, size: u64) -> String {
     format!("{number}_{size}")
 }
@@ -33,16 +36,17 @@ pub(super) fn pad(value: &mut String) {
     value.extend(bytes.map(|byte| char::from(b'a' + byte % 26)).take(size as usize - value.len()));
 }
 
-/// Turns a padded value into its short form. One that is damaged becomes a text that no client has written.
+/// Turns a padded value into its short form. A damaged value becomes a text that no client has written.
 pub(super) fn shorten(value: &mut String) {
     let end = value.match_indices('_').nth(1).map_or(value.len(), |(position, _)| position);
     let short = value[..end].to_owned();
     if without_size(&short).is_some() {
         let mut whole = short.clone();
         pad(&mut whole);
-        *value = match whole == *value {
-            true => short,
-            false => format!("{} (damaged, {} bytes)", printable(value, SHOWN), value.len()),
+        *value = if whole == *value {
+            short
+        } else {
+            format!("{} (damaged, {} bytes)", printable(value, DAMAGED_LENGTH_MAX), value.len())
         };
     }
 }

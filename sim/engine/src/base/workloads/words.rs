@@ -1,12 +1,12 @@
-//! The operations of a server as people read them: `write b 7`.
+//! Formats a server's commands and answers for people to read, as in `write b 7`.
 
 use super::{Answer, Command, Start};
 use crate::base::short_text::printable;
 
-/// The most characters of a key.
+/// How many characters of a key are shown.
 const KEY_MAX: usize = 32;
 
-/// `command` is that of a history. One that is no command of a workload stays as it is.
+/// Formats a command from a history. Text that is not a workload's command is returned unchanged.
 pub fn command_words(command: &str) -> String {
     match serde_json::from_str::<Command>(command) {
         Ok(Command::Subscribe { from: Start::Position(from), .. }) => format!("subscribe from {from}"),
@@ -18,7 +18,7 @@ pub fn command_words(command: &str) -> String {
     }
 }
 
-/// An answer in a history. A text has no quotes there, as in expectations, unless it would read as no value.
+/// Formats an answer for a history. As in expectations, a string has no quotes, unless it would then read as `null`.
 pub fn answer_text(mut json: serde_json::Value) -> String {
     json.sort_all_objects();
     match json {
@@ -27,7 +27,7 @@ pub fn answer_text(mut json: serde_json::Value) -> String {
     }
 }
 
-/// The words for the answer to a command.
+/// Formats the answer to a command. An answer that can't be parsed is returned unchanged.
 pub fn answer_words(command: &str, answer: &str) -> String {
     let known = serde_json::from_str(command).ok().zip(serde_json::from_str(answer).ok());
     let known = known.and_then(|(command, answer)| Answer::read(&command, &answer).ok());

@@ -2,12 +2,13 @@
 
 use super::FaultKind;
 
-/// The revision of the server protocol that adds a host's machine. Only Linux programs have one.
+/// The revision of the server protocol that simulates a whole machine for each host. Only Linux programs use it.
 pub(crate) const MACHINE_REVISION: u32 = 4;
 
 /// The revision that adds rare results of system calls: interrupted waits and failed reads.
 pub(super) const RARE_RESULTS_REVISION: u32 = 5;
 
+/// One row of the table: what a fault requires of a system, what it affects, and how reports count it.
 #[derive(Clone, Copy, Debug)]
 pub struct KindFacts {
     pub(crate) of_protocol: ProtocolNeeds,
@@ -16,8 +17,8 @@ pub struct KindFacts {
     pub first_revision: Option<u32>,
     pub(crate) scope: Scope,
     pub counted_as: CountedAs,
-    /// If users would miss this fault in a sweep, the smallest cluster in which it has an effect. Variants such as `crash_at` have
-    /// none, because they would only make the list of untested faults longer.
+    /// For a main fault, which users expect in every sweep, the smallest cluster in which it has an effect. Variants such as
+    /// `crash_at` have `None`, because they would only make the list of untested faults longer.
     pub main_from_nodes: Option<u64>,
     /// Whether the fault may end a process at a chosen moment.
     pub is_aimed_ending: bool,
@@ -68,16 +69,16 @@ pub(crate) enum Scope {
     Node(&'static [FaultKind]),
 }
 
-/// What a kind in the counts of faults is.
+/// The category of an entry in a run's fault counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CountedAs {
-    /// The simulator has injected it.
+    /// A fault that the simulator injected.
     Fault,
-    /// An injected fault has caused it.
+    /// A consequence of an injected fault.
     Effect,
     /// The end of a fault, rather than a new one.
     Repair,
-    /// A behaviour that hosts have for a whole run. A run may meet one at thousands of calls.
+    /// A host behaviour that lasts for the whole run, and may affect thousands of calls.
     Setting,
 }
 
