@@ -1,4 +1,4 @@
-//! The future of a run: the world's own events, and those of its kind of nodes, in one order.
+//! The pending events of a run. One queue orders the world's own events and the events that belong to its kind of nodes.
 
 use super::event::Event;
 use super::event_queue::{Key, Queue};
@@ -8,9 +8,10 @@ use crate::interface::replica::Replica;
 /// The events that are still to come. `E` is the type of the events that only the nodes understand.
 pub struct Agenda<R: Replica, E>(Queue<Due<R, E>>);
 
+/// A pending event, together with who handles it.
 pub enum Due<R: Replica, E> {
     OfWorld(Event<R>),
-    /// Boxed, so that a large one doesn't make every entry of the queue larger.
+    /// The event is boxed, so that a large one doesn't make every entry of the queue larger.
     OfNodes(Box<E>),
 }
 

@@ -1,4 +1,5 @@
-//! The step at which `replay --break` stops. It holds for the next run of this thread, and does not change that run.
+//! Stops `replay --break` at a chosen step, for a debugger. A breakpoint applies to this thread's next run, and does not
+//! change that run.
 
 use seaworthy_core::types::NodeId;
 use std::cell::Cell;
@@ -36,7 +37,7 @@ pub fn was_reached() -> bool {
     WAS_REACHED.get()
 }
 
-/// What a thread passes to another one that makes a run for it, and gets back afterwards.
+/// The breakpoint's state, which a thread passes to another thread that executes a run for it, and gets back afterwards.
 #[derive(Clone, Copy)]
 pub struct Handover {
     requested: Option<Breakpoint>,
@@ -54,14 +55,14 @@ impl Handover {
     }
 }
 
-/// Returns the step from which on the new run must call [`announce`].
+/// Arms the requested breakpoint for a new run. Returns the first step at which the run must call [`announce`].
 pub(crate) fn begin_run() -> u64 {
     DUE.set(None);
     OF_THIS_RUN.set(REQUESTED.take());
     OF_THIS_RUN.get().map_or(u64::MAX, |breakpoint| breakpoint.step)
 }
 
-/// A node is about to take a step. The call of its code must follow [`stop_if_due`].
+/// Notes that a node is about to take a step. Call [`stop_if_due`] just before calling the node's code.
 #[cold]
 pub(crate) fn announce(number: u64, node: NodeId) {
     if let Some(breakpoint) = OF_THIS_RUN.get().filter(|_| !WAS_REACHED.get()) {
@@ -69,7 +70,7 @@ pub(crate) fn announce(number: u64, node: NodeId) {
     }
 }
 
-/// Stops this process if the step that was announced is that of the breakpoint.
+/// Stops this process if the announced step has reached the breakpoint.
 #[inline]
 pub(crate) fn stop_if_due<N, I>(node: &N, input: &I) {
     if let Some((stop, step)) = take_due_stop() {

@@ -3,7 +3,7 @@
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
 
-/// Is called around each start and each step of a node.
+/// Hooks that run before and after each start and each step of a node.
 pub trait CallWatcher: Sync {
     fn before_call(&self);
     fn after_call(&self, at: Time, node: NodeId);

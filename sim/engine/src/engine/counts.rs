@@ -30,7 +30,9 @@ impl Counts {
     /// Counts a fault that was aimed at these nodes.
     pub fn fault_at(&mut self, nodes: &[NodeId], kind: FaultKind) {
         self.fault(kind);
-        nodes.iter().for_each(|node| *self.faults_of_nodes.get_or_default((*node, kind)) += 1);
+        for node in nodes {
+            *self.faults_of_nodes.get_or_default((*node, kind)) += 1;
+        }
     }
 }
 

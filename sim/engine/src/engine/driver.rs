@@ -1,4 +1,5 @@
-//! Lets a test make a run by hand. The world hides its types behind [`LiveRun`], so that the test's side is compiled only once.
+//! Lets a test control a run step by step. The world hides its types behind [`LiveRun`], so that the test's side is
+//! compiled only once.
 
 use crate::base::history::ClientId;
 use crate::base::observation::View;
@@ -18,7 +19,7 @@ pub trait Driver: Sync {
 #[derive(Clone, Copy, Debug)]
 pub struct RunEnded;
 
-/// A world that is standing still between two events.
+/// A run that is paused between two events.
 pub trait LiveRun {
     /// The scenario, fitted to the system's design.
     fn scenario(&self) -> &Scenario;
@@ -53,6 +54,6 @@ pub trait LiveRun {
     /// Whether the client has an operation that has not ended.
     fn is_busy(&self, client: ClientId) -> bool;
 
-    /// The answer to the last operation that the client has ended, if that got one.
+    /// The answer to the client's last completed operation, if it got one.
     fn last_answer(&self, client: ClientId) -> Option<&dyn Any>;
 }

@@ -11,29 +11,23 @@ pub enum Sampler {
     /// Always the same duration.
     Constant(Span),
     /// All durations between two bounds, both included, are equally likely.
-    Uniform {
-        /// The shortest.
-        min: Span,
-        /// The longest.
-        max: Span,
-    },
+    Uniform { min: Span, max: Span },
     /// `median × 2^(slope × z)` for a standard normal z.
     ///
     /// z comes from `QUANTILES` and is cut off beyond one in 65,536 on either side, at ±4.17; the error of z
     /// is below 0.01, so that a quantile is off by less than `0.01 × slope` doublings.
     LogNormal {
-        /// The middle, in nanoseconds.
+        /// The median, in nanoseconds.
         median: u64,
         /// Doublings per standard deviation, in 65,536ths.
         slope: u64,
     },
     /// Uniform between `min` and `max`, and rarely between `max` and `tail`.
     HeavyTail {
-        /// The shortest.
         min: Span,
-        /// The longest without a delay.
+        /// The longest of the usual durations.
         max: Span,
-        /// The longest.
+        /// The longest of the rare durations.
         tail: Span,
         /// The probability of a duration above `max`, in parts per million.
         ppm: u32,
@@ -144,17 +138,18 @@ const ROOTS: [u64; 16] = {
     roots
 };
 
-/// `value` × 2^(`times` / 65,536), or divided by that unless `double`.
-fn scale(value: u64, double: bool, times: u64) -> u64 {
-    let (mut factor, mut bits): (u128, u16) = (1 << 32, times as u16);
-    // Only the bits that are set, because a branch on each would be mispredicted half of the time.
+/// Multiplies `value` by 2^(`times` / 65,536) if `is_upward` is true, and divides it by that factor otherwise.
+fn scale(value: u64, is_upward: bool, times: u64) -> u64 {
+    let mut factor: u128 = 1 << 32;
+    let mut bits = times as u16;
+    // Visit only the bits that are set, because a branch on each bit would be mispredicted half of the time.
     while bits != 0 {
         let position = bits.leading_zeros();
         factor = (u128::from(factor as u64) * u128::from(ROOTS[position as usize])) >> 32;
         bits ^= 0x8000 >> position;
     }
     let whole = u32::try_from(times >> 16).unwrap_or(u32::MAX);
-    if double {
+    if is_upward {
         // The product is below 2^98.
         let product = (u128::from(value) * factor) >> 32;
         let room = product.leading_zeros();

@@ -1,4 +1,4 @@
-//! The events of the simulation.
+//! The events that the world schedules and handles, such as messages, timers, syncs and timeline actions.
 
 use crate::base::history::ClientId;
 use crate::checking::Moment;
@@ -8,7 +8,7 @@ use seaworthy_core::raft::{Instruction, ReadMode};
 use seaworthy_core::state_machine::Request;
 use seaworthy_core::types::{NodeId, SessionId, Token};
 
-/// One event.
+/// Something that happens at one point in virtual time.
 pub enum Event<R: Replica> {
     /// The run starts: all nodes boot, clients and nemeses begin.
     Start,
@@ -72,7 +72,7 @@ pub enum Event<R: Replica> {
         /// The incarnation of the node that began the sync. Ignored if the node has restarted since.
         incarnation: u32,
     },
-    /// Work that a node does beside its steps is done.
+    /// A node's background work finishes.
     WorkFinished {
         /// The node.
         node: NodeId,
@@ -91,7 +91,7 @@ pub enum Event<R: Replica> {
         /// The node.
         node: NodeId,
     },
-    /// A time at which a client asked to act.
+    /// A client's timer fires.
     ClientWake {
         /// The client.
         client: ClientId,

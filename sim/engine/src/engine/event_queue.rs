@@ -7,7 +7,7 @@ use std::collections::BinaryHeap;
 
 /// A queue of events.
 ///
-/// It orders keys of 16 bytes, the events stay in a slab beside them: moving events would cost more than handling them.
+/// The queue orders 16-byte keys and leaves the events in a slab, because moving events would cost more than handling them.
 /// Most new events come before nearly all others, so the next few are kept sorted, and only the rest in a heap.
 ///
 /// Invariants:
@@ -16,17 +16,22 @@ use std::collections::BinaryHeap;
 /// - all keys of `soon` are below those of `later`.
 #[derive(Clone, Debug)]
 pub struct Queue<E> {
-    /// Descending, and at most [`SOON_MAX`].
+    /// The keys of the next events, in descending order. It holds at most [`SOON_MAX`] keys.
     soon: Vec<Key>,
     later: BinaryHeap<Reverse<Key>>,
     slots: Vec<Option<E>>,
     free: Vec<u32>,
+    /// How many events have ever been scheduled.
     scheduled: u64,
 }
 
-/// One number, so that two keys are compared without a branch. From the highest bit: the time; whether the event comes
-/// after all others of the same time; the number in order of scheduling; the slot, which never decides the order
-/// because that number is unique.
+/// An event's position in the queue, packed into one number so that comparing keys needs no branch.
+///
+/// From the highest bit down, it contains:
+/// - the time;
+/// - the `LAST` flag;
+/// - the event's sequence number;
+/// - the event's slot, which never decides the order because the sequence number is unique.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Key(u128);
 
@@ -51,6 +56,7 @@ impl Key {
 
 const SOON_MAX: usize = 32;
 const SLOT_BITS: u32 = 24;
+/// The flag that orders an event after all others with the same time.
 const LAST: u64 = 1 << 63;
 
 impl<E> Default for Queue<E> {
@@ -72,7 +78,7 @@ impl<E> Queue<E> {
         self.insert(at, 0, event);
     }
 
-    /// Schedules `event` for `at`, after all events that [`Queue::schedule`] adds for that time, also later ones.
+    /// Schedules `event` for `at`, after all events that [`Queue::schedule`] adds for that time, even in later calls.
     pub fn schedule_last(&mut self, at: Time, event: E) {
         self.insert(at, LAST, event);
     }
@@ -88,7 +94,7 @@ impl<E> Queue<E> {
         Some((key.at(), self.empty_slot(key)))
     }
 
-    /// Removes any future event. This looks at all of them.
+    /// Removes the event with this key, in linear time.
     pub(crate) fn remove(&mut self, key: Key) -> E {
         self.soon.retain(|other| *other != key);
         self.later.retain(|other| other.0 != key);
@@ -117,7 +123,7 @@ impl<E> Queue<E> {
         self.soon.last().or_else(|| Some(&self.later.peek()?.0)).map(|key| key.at())
     }
 
-    /// The future events, in an order that has nothing to do with their times.
+    /// The future events, in no particular order.
     pub(crate) fn events(&self) -> impl Iterator<Item = &E> {
         self.slots.iter().flatten()
     }

@@ -1,4 +1,4 @@
-//! Looks for the violation that a scenario expects behind those that other checkers find first.
+//! Reaches the violation that a scenario expects, even if another checker ends the run first.
 //!
 //! A violation ends a run. If the scenario expects another one, the run is repeated with the same random numbers and
 //! without the checker that ended it. Checkers do not influence the events, so this is the same run, only longer. If the
@@ -10,8 +10,8 @@ use crate::base::declaration::Declaration;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 
-/// The run that goes on after the violation in `first`; `None` if it does not end with an expected violation. `random` must be
-/// as it was before the first run.
+/// Repeats the run past the violation in `first`, and returns `None` unless it ends with an expected violation. `random`
+/// must be in the state that it had before the first run.
 pub(super) fn run_to_expected_violation(
     first: &RunReport,
     mut declaration: Declaration,
@@ -21,7 +21,7 @@ pub(super) fn run_to_expected_violation(
     let mut property = unexpected_violation(first)?;
     while switch_off(&mut declaration, property) {
         let (mut report, recording) = run(&declaration, &mut random.clone());
-        // These were judged, and violated.
+        // The properties that were switched off along the way were violated, so they count as judged.
         for passed in &declaration.unchecked.passed {
             report.reached.not_judged.remove(passed.name());
         }

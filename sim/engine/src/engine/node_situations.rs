@@ -1,4 +1,5 @@
-//! Follows which [`NodeSituation`] each node is in. Only a run whose timeline waits for one needs this.
+//! Tracks which [`NodeSituation`] each node is in, such as leading, cut off or catching up. Only a run whose timeline
+//! waits for one needs this.
 
 use crate::base::time::{Span, Time};
 use crate::scenarios::model::{Cluster, NodeSituation};
@@ -33,7 +34,7 @@ struct FollowedNode {
     sent: Vec<u64>,
 }
 
-/// Nodes are given by their positions.
+/// The recent history of every node. Its methods identify a node by its position in the cluster.
 pub struct NodeSituations {
     nodes: Vec<FollowedNode>,
     heartbeat: Span,
@@ -63,7 +64,9 @@ impl NodeSituations {
         if guesses_leader {
             let connected = (0..states.len()).rev().filter(|node| states[*node].is_connected);
             let busiest = connected.max_by_key(|node| self.nodes[*node].packets.iter().sum::<u64>());
-            states.iter_mut().enumerate().for_each(|(node, state)| state.leads = busiest == Some(node));
+            for (node, state) in states.iter_mut().enumerate() {
+                state.leads = busiest == Some(node);
+            }
         }
         for (node, state) in self.nodes.iter_mut().zip(states) {
             if state.incarnation != node.state.incarnation {
@@ -77,7 +80,10 @@ impl NodeSituations {
             if state.is_connected {
                 node.has_led = state.leads;
                 node.updates_while_cut_off = 0;
-                node.missed_updates *= u64::from(now <= node.was_out_at + self.heartbeat);
+                // A node counts as caught up once it has been connected for a heartbeat interval.
+                if node.was_out_at + self.heartbeat < now {
+                    node.missed_updates = 0;
+                }
             }
             node.state = state;
         }
@@ -91,7 +97,7 @@ impl NodeSituations {
         self.acknowledged = 0;
     }
 
-    /// A node has sent data to a peer, or to a client if `to` is `None`.
+    /// Counts data that a node has sent to a peer, or to a client if `to` is `None`.
     pub fn on_data(&mut self, now: Time, from: usize, to: Option<usize>, bytes: usize) {
         self.nodes[from].first_sent_at.get_or_insert(now);
         let Some(to) = to else { return };
@@ -125,7 +131,7 @@ impl NodeSituations {
         }
     }
 
-    /// `amount` is the wait's `at_least`.
+    /// Whether the node at `position` is in `situation`. `amount` is the wait's `at_least`.
     pub(crate) fn holds(&self, now: Time, position: usize, situation: NodeSituation, amount: u64) -> bool {
         let node = &self.nodes[position];
         let NodeState { runs, is_connected, leads, incarnation } = node.state;
@@ -153,7 +159,8 @@ impl NodeSituations {
         }
     }
 
-    /// Heartbeats and new updates go to every peer, and their replies come back, so they mostly cancel out.
+    /// Estimates the bytes of a bulk transfer: how much more `from` has sent to `to` than to any other peer, and than it
+    /// got back. Heartbeats and new updates go to every peer and are answered, so they mostly cancel out.
     fn transferred(&self, from: usize, to: usize) -> u64 {
         let sent = &self.nodes[from].sent;
         let to_others = sent.iter().enumerate().filter(|(other, _)| *other != to).map(|(_, bytes)| *bytes);

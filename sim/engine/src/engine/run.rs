@@ -1,4 +1,5 @@
-//! Runs one scenario in a world.
+//! The entry points that run one scenario. They choose between a world that is precompiled in the engine and one that is
+//! compiled for the user's replica type.
 
 use crate::base::declaration::Declaration;
 use crate::base::randomness::Randomness;
@@ -32,8 +33,8 @@ impl<A: Application> RunScenario<A> {
 
 /// Runs a scenario with replicas `R`, in the world that takes the least time to compile.
 ///
-/// If the engine is optimized, all replicas of an application share one world, and the engine has that of the store. Otherwise
-/// the crate of the caller compiles a world for `R`, with its own optimizations. The run is the same.
+/// If the engine is optimized, all replicas of an application share one world, and the key-value store's world is
+/// precompiled. Otherwise the caller's crate compiles a world for `R`, with its own optimizations. The run is the same.
 pub fn run_replica<R: Replica<Application: TestedApplication>>(
     context: &dyn Any,
     specification: &Specification<R::Application>,
@@ -41,16 +42,11 @@ pub fn run_replica<R: Replica<Application: TestedApplication>>(
     random: &mut Randomness,
     settings: Settings<'_>,
 ) -> (RunReport, Recording) {
-    // The compiler skips what only a false constant leads to.
+    // These conditions are constants, so only the branch that is taken gets compiled.
     if const { R::RUNTIME.0.is_some() } {
         let run = R::RUNTIME.0.and_then(<dyn Any>::downcast_ref::<RunScenario<R::Application>>);
-        run.expect("`Replica::RUNTIME` is made for its own replica").0(
-            context,
-            specification,
-            scenario,
-            random,
-            settings,
-        )
+        let RunScenario(run) = run.expect("`Replica::RUNTIME` is made for its own replica");
+        run(context, specification, scenario, random, settings)
     } else if !HAS_SHARED_WORLD {
         run_world(ReplicaType::<R>::OWN, context, specification, scenario, random, settings)
     } else {
@@ -89,7 +85,7 @@ pub fn by_application<A: TestedApplication, Arguments, T>(
     }
 }
 
-/// A value whose application is the store, in the type that says so.
+/// Casts a value that is generic over the application to its type for the key-value store.
 fn of_store<T: Any>(value: &dyn Any) -> &T {
     value.downcast_ref().expect("the application is the store")
 }
@@ -132,7 +128,7 @@ pub fn run_world<R: Replica>(
 pub type RunOnce<'a> = dyn FnMut(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + 'a;
 
 /// Fits the scenario to the system's design, and runs it. If it expects a violation but another one ends the run first, the
-/// run is repeated to look behind that one.
+/// run is repeated to continue past that violation.
 pub fn run_to_verdict(
     scenario: &Scenario,
     random: &mut Randomness,
@@ -146,7 +142,6 @@ pub fn run_to_verdict(
     let repeat = &mut |declaration: &Declaration, random: &mut Randomness| {
         run(&scenario, random, Settings { options, visibility, limit, ..Settings::of(declaration) })
     };
-    at_start
-        .and_then(|random| run_to_expected_violation(&first.0, settings.declaration.clone(), &random, repeat))
-        .unwrap_or(first)
+    let Some(random) = at_start else { return first };
+    run_to_expected_violation(&first.0, settings.declaration.clone(), &random, repeat).unwrap_or(first)
 }

@@ -25,6 +25,9 @@ use serde::de::DeserializeOwned;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
+/// How many characters of an example command an error message shows.
+const EXAMPLE_LENGTH_MAX: usize = 200;
+
 /// An [`Application`] that the simulator can test. This is implemented for the key-value store, and for any application
 /// with these derives:
 ///
@@ -82,7 +85,7 @@ pub struct Specification<A: Application> {
     pub linearizability: Arc<MakeChecker<A>>,
     pub mistakes: Option<Arc<MakeChecker<A>>>,
     pub properties: Vec<CustomProperty<A>>,
-    /// `None` unless its commands are those of the workloads of servers.
+    /// The conversion to workload commands, or `None` unless the application wraps a server's workloads.
     pub carrier: Option<Carrier<A>>,
 }
 
@@ -171,7 +174,7 @@ impl<A: Application> Specification<A> {
         }
     }
 
-    /// `None` unless the system declares workloads.
+    /// Returns the `carrier` if the system declares workloads.
     pub fn carrier_for(&self, declaration: &Declaration) -> Option<Carrier<A>> {
         let carrier =
             || self.carrier.clone().expect("a server with workloads needs the application `Workloads`");
@@ -202,7 +205,7 @@ impl<A: Application> CommandText for Specification<A> {
         }
         format!(
             "write a command of the application, such as {}",
-            shown(&self.draw(0, Wanted::LastWrite), 200)
+            shown(&self.draw(0, Wanted::LastWrite), EXAMPLE_LENGTH_MAX)
         )
     }
 
@@ -262,7 +265,7 @@ impl DefaultSpecification<Store> for ByHand {
             linearizability: Arc::new(|scenario, _| {
                 Box::new(LinearizableStore::new(scenario.has_stale_reads()))
             }),
-            // Its model is written without its code, and finds such mistakes.
+            // The store's model is written independently of its code, so it already finds the store's mistakes.
             mistakes: None,
             properties: Vec::new(),
             carrier: None,

@@ -1,4 +1,4 @@
-//! The faults of a run, as the properties of a user see them.
+//! The faults of a run, as custom properties see them.
 
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;

@@ -19,7 +19,7 @@ use std::fmt::{self, Debug};
 const ONE_TYPE: &str = "all values in a world belong to one replica";
 
 impl<A: Application> Erased<A> {
-    /// What makes a world run nodes `R`.
+    /// The constants and functions that let a type-erased world run nodes of type `R`.
     pub fn type_of<R: Replica<Application = A>>() -> &'static ReplicaType<Self> {
         &const {
             let own = ReplicaType::<R>::OWN;
@@ -65,8 +65,8 @@ struct WriteOf<R: Replica>(R::Write);
 struct DiskOf<R: Replica>(R::DurableState);
 struct FormatOf<R: Replica>(Box<dyn StorageFormat<R>>);
 
-/// The effects of the world in the type that a node takes. They go back when this is dropped, because the report of a panic
-/// has the notes and marks before it.
+/// Lends the world's effects to a node, in the node's own type. Dropping this returns them, so that the report of a panic
+/// still includes the notes and marks that came before it.
 struct LentEffects<'a, R: Replica> {
     of_node: &'a mut Effects<R>,
     of_world: &'a mut Effects<Erased<R::Application>>,

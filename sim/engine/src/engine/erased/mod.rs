@@ -1,6 +1,6 @@
-//! One [`Replica`] that stands for all those of an application, so that they share one world.
+//! A type-erased [`Replica`], which lets all replica types of an application share one compiled world.
 //!
-//! Its nodes, messages, writes and disks are boxes with the user's types in them. The crate of a user compiles only the
+//! Its nodes, messages, writes and disks are boxes with the user's types in them. A user's crate compiles only the
 //! [`adapter`], which fills and opens the boxes. A run is the same as in a world of the user's own type.
 
 mod adapter;
@@ -23,7 +23,7 @@ pub struct ErasedMessage(Box<dyn AnyMessage>);
 pub struct ErasedWrite(Box<dyn AnyWrite>);
 pub struct ErasedDisk<A: Application>(Box<dyn AnyDisk<A>>);
 
-/// The methods of [`Replica`] that get a node.
+/// The methods of [`Replica`] that take a node.
 trait AnyNode<A: Application>: Any {
     fn own(&self) -> &dyn Any;
     fn step(&mut self, now: Instant, input: InputOf<Erased<A>>, effects: &mut Effects<Erased<A>>);

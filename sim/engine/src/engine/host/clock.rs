@@ -15,7 +15,8 @@ pub struct Clock {
     rate: u64,
 }
 
-const WHOLE: u64 = 1_000_000;
+/// The rate of a clock that doesn't drift.
+const EXACT_RATE: u64 = 1_000_000;
 
 impl Clock {
     /// A clock that is `offset` ahead at the start and runs faster than virtual time by `drift_ppm` millionths.
@@ -23,28 +24,28 @@ impl Clock {
     /// # Panics
     /// If it would stand still or run backwards.
     pub fn new(offset: Span, drift_ppm: i64) -> Self {
-        let rate = WHOLE.saturating_add_signed(drift_ppm);
+        let rate = EXACT_RATE.saturating_add_signed(drift_ppm);
         assert!(0 < rate, "a clock runs forward");
         Self { offset: offset.0, rate }
     }
 
     /// The reading at `time`.
     pub fn read(&self, time: Time) -> Instant {
-        if self.rate == WHOLE {
+        if self.rate == EXACT_RATE {
             return Instant(time.0.saturating_add(self.offset));
         }
-        let ran = u128::from(time.0) * u128::from(self.rate) / u128::from(WHOLE);
-        Instant(u64::try_from(ran).unwrap_or(u64::MAX).saturating_add(self.offset))
+        let elapsed = u128::from(time.0) * u128::from(self.rate) / u128::from(EXACT_RATE);
+        Instant(u64::try_from(elapsed).unwrap_or(u64::MAX).saturating_add(self.offset))
     }
 
     /// The earliest time at which the clock reads `local` or more, unless it jumps before. `None` if virtual time
     /// never gets that far.
     pub fn earliest(&self, local: Instant) -> Option<Time> {
         let needed = local.0.saturating_sub(self.offset);
-        let time = if self.rate == WHOLE {
+        let time = if self.rate == EXACT_RATE {
             needed
         } else {
-            let time = (u128::from(needed) * u128::from(WHOLE)).div_ceil(u128::from(self.rate));
+            let time = (u128::from(needed) * u128::from(EXACT_RATE)).div_ceil(u128::from(self.rate));
             u64::try_from(time).ok()?
         };
         (local < Instant::NEVER).then_some(Time(time))

@@ -1,8 +1,8 @@
 //! How long a step keeps its host busy.
 //!
-//! The time is counted, not measured: a run stays a function of scenario and seed. It grows with what the step did, by
-//! the costs of `nanos`, and with the slowdown of the host. A simulated state has some kilobytes, a real one
-//! gigabytes, so scenarios can also let each of its bytes count as many.
+//! The time is computed rather than measured, so that a run depends only on its scenario and seed. It grows with the
+//! work that the step did, and with the host's slowdown. A simulated state takes kilobytes where a real one takes
+//! gigabytes, so a scenario can also scale up the size of the state.
 
 use crate::base::time::Span;
 use crate::interface::replica::Work;
@@ -12,7 +12,7 @@ use seaworthy_core::types::NodeId;
 /// The speed of one host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cpu {
-    /// How many times as long work takes as on the machine on which costs were measured. 0: it takes no time.
+    /// How many times as long work takes as on the machine on which costs were measured. 0 means that work takes no time.
     slowdown: u64,
     /// How many bytes each byte of a snapshot counts as.
     state_scale: u64,
@@ -39,7 +39,7 @@ impl Cpu {
 
     /// How long it takes to encode or decode a state of this size, if nothing else happens meanwhile.
     pub fn state_duration(self, bytes: u64) -> Span {
-        /// Measured as the costs of a step.
+        /// The nanoseconds per byte, measured in the same way as the costs in `nanos`.
         const STATE_BYTE: u64 = 5;
         Span(STATE_BYTE.saturating_mul(bytes).saturating_mul(self.state_scale).saturating_mul(self.slowdown))
     }
@@ -47,13 +47,14 @@ impl Cpu {
 
 /// The time that a step takes on the machine on which costs were measured, a virtual server of 2026.
 ///
-/// `cargo bench -p seaworthy-core --bench state_machine_and_journal` measured the last two: to apply an entry with a value of 100
-/// bytes; and to encode, hash and copy a byte of the log. The first is the cost of any step. It was taken from the
-/// real server, whose main thread spends 28 µs on a write: six steps at the leader, with their messages between
-/// threads.
+/// `cargo bench -p seaworthy-core --bench state_machine_and_journal` measured `APPLIED` and `BYTE`.
 fn nanos(work: Work) -> u64 {
+    /// The base cost of any step. The real server's main thread spends 28 µs on a write, which takes six steps at the
+    /// leader, with their messages between threads.
     const STEP: u64 = 4_000;
+    /// The cost of applying an entry with a 100-byte value.
     const APPLIED: u64 = 900;
+    /// The cost of encoding, hashing and copying one byte of the log.
     const BYTE: u64 = 5;
     STEP + APPLIED * work.applied + BYTE * work.bytes
 }

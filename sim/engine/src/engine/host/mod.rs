@@ -27,18 +27,19 @@ pub struct Host<R: Replica> {
     /// `None` while the node is down.
     pub replica: Option<R>,
     pub has_power: bool,
-    /// Whether the node has been asked to stop, and whether a restart waits until it has.
+    /// Whether the node has been asked to stop.
     pub is_stopping: bool,
+    /// Whether a restart is waiting for the node to stop.
     pub is_awaited: bool,
     /// Whether this is one of the limited number of hosts that may lose power.
     pub(crate) loses_power: bool,
-    /// Whether a sync has failed on the disk of a server, or it has been full or damaged, since it was last blank.
+    /// Whether a server's disk has failed a sync, filled up or been damaged since it was last blank.
     pub has_had_disk_fault: bool,
-    /// Frozen: events that arrive wait in `backlog`.
+    /// Whether the node is frozen, so that arriving events wait in `backlog`.
     pub paused: bool,
     /// The number of pauses that have begun.
     pub pauses: u32,
-    /// The node crashes in the middle of its next step that has effects.
+    /// Whether the node will crash in the middle of its next step that has effects.
     pub crash_mid_step: bool,
     /// Events that arrived during a pause and are not handled yet, in order.
     pub backlog: VecDeque<Event<R>>,
@@ -51,7 +52,7 @@ pub struct Host<R: Replica> {
     /// Whether its syncs end only when the timeline says so.
     pub(crate) holds_syncs: bool,
     pub(crate) cpu: Cpu,
-    /// The node works on its latest step until then. What arrives meanwhile waits in `backlog`, and the effects of the
+    /// When the node finishes its latest step. What arrives meanwhile waits in `backlog`, and the effects of the
     /// step follow at its end.
     pub(crate) busy_until: Time,
     pub clock: Clock,
@@ -62,9 +63,9 @@ pub struct Host<R: Replica> {
     pub(crate) held_facts: VecDeque<(WriteSeq, String, Statement)>,
     /// Replies that wait for a blocking sync.
     pub(crate) held_replies: Vec<(Token, ReplyOf<R>)>,
-    /// The last index of its log when it last became leader. Entries after it are of its own term.
+    /// The node's last log index when it last became leader. Later entries are from its own term.
     pub(crate) log_end_when_elected: LogIndex,
-    /// The number of that election among all of the run.
+    /// The sequence number of that election within the run.
     pub(crate) election: u64,
     /// When the node last became a candidate.
     pub(crate) campaigned_at: Option<Time>,
@@ -72,11 +73,11 @@ pub struct Host<R: Replica> {
     pub(crate) view: View,
     /// The requests that the replica has not answered yet.
     pub(crate) pending_requests: SortedMap<Token, PendingRequest>,
-    /// The number of pieces of work that the node does beside its steps.
+    /// The number of background tasks that the node is running.
     pub(crate) background_work: usize,
     /// The number of starts of the node.
     pub incarnation: u32,
-    /// The version as which the node starts.
+    /// The version that the node will run after its next start.
     pub next_version: Version,
     /// Whether the disk has ever lost durable data, so that the node can't count as a member under its id.
     pub(crate) wiped: bool,
@@ -89,7 +90,7 @@ pub struct Host<R: Replica> {
     pub awaits_others: bool,
 }
 
-/// The place of a server's node in its cluster. That of any other node is in its state.
+/// Whether a server's node belongs to its cluster. Other kinds of node show their membership in their own state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
     Member,
@@ -108,8 +109,8 @@ pub struct PendingRequest {
     pub is_write: bool,
 }
 
-/// The timer of a node. When the deadline moves to a later time the timer is left as it is: it fires too early once,
-/// and is armed again.
+/// A node's timer. If the deadline moves to a later time, the timer stays as it is: it fires too early once, and is then
+/// armed again.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Timer {
     armed: Option<Time>,
@@ -143,20 +144,20 @@ impl<R: Replica> Host<R> {
         self.wiped && !self.disk.holds_only_faults || self.shut_down
     }
 
-    /// The log of the node, with entries that are not durable yet.
+    /// The node's log, including the entries that are not durable yet.
     pub(crate) fn log(&self) -> Vec<EntryFact> {
         let disk = &self.disk;
         let mut log = LogFacts::default();
         R::describe_durable(disk.durable(), &mut log);
-        let mut more = LogFacts::default();
+        let mut written = LogFacts::default();
         for write in disk.pending() {
-            more.clear();
-            match R::describe_write(write, &mut more) {
+            written.clear();
+            match R::describe_write(write, &mut written) {
                 WriteFacts::HardState(_) | WriteFacts::Other => {}
                 WriteFacts::Truncate { after } => log.entries.retain(|entry| entry.id.index <= after),
                 WriteFacts::Append => {
-                    log.entries.retain(|entry| entry.id.index < more.entries[0].id.index);
-                    log.entries.append(&mut more.entries);
+                    log.entries.retain(|entry| entry.id.index < written.entries[0].id.index);
+                    log.entries.append(&mut written.entries);
                 }
                 WriteFacts::Snapshot { snapshot, compacted } => {
                     if log.entries.iter().any(|entry| entry.id == snapshot.last) {
@@ -212,11 +213,11 @@ impl Timer {
 
     /// Disarms the timer if `timer_id` is its newest id. Returns whether it was armed with that id.
     pub fn fire(&mut self, timer_id: u32) -> bool {
-        let counts = self.armed.is_some() && timer_id == self.timer_id;
-        if counts {
+        let is_current = self.armed.is_some() && timer_id == self.timer_id;
+        if is_current {
             self.armed = None;
         }
-        counts
+        is_current
     }
 
     pub(crate) fn disarm(&mut self) {

@@ -1,5 +1,7 @@
-//! Lets a run go on after its cluster has recovered: for properties that must stay true, and for a system without clients,
-//! whose recovery no answer shows.
+//! Keeps a run going without faults after its cluster has recovered.
+//!
+//! This period checks the properties that must stay true. It also gives a system without clients time to recover, because
+//! no answer can show that it has.
 
 use super::{Judge, Situation, Stop};
 use crate::base::property::Violation;
@@ -12,10 +14,11 @@ impl<R: Replica> Judge<R> {
         self.calm_since.is_some()
     }
 
-    /// Until when a run that waits for nothing else must go on. If it `has_answers`, those have already shown the recovery.
+    /// Returns the time until which a run must continue once it waits for nothing else. `has_answers` says whether answers
+    /// to clients have already shown the recovery.
     ///
     /// # Errors
-    /// If it ends now.
+    /// If the run ends now, with or without a violation.
     pub(crate) fn end_of_calm_period(
         &mut self,
         run: &Situation<'_, R>,
@@ -49,7 +52,8 @@ impl<R: Replica> Judge<R> {
 
     /// Checks the properties that must become true and stay true. Until the deadline they may change any number of times.
     pub(super) fn check_lasting_properties(&mut self, run: &Situation<'_, R>) -> Result<(), Violation> {
-        let (verdict, now) = (self.check_custom(run, When::EventuallyAlways), run.now);
+        let verdict = self.check_custom(run, When::EventuallyAlways);
+        let now = run.now;
         let Some(custom) = self.custom.as_mut().filter(|custom| custom.has(When::EventuallyAlways)) else {
             return Ok(());
         };

@@ -17,14 +17,14 @@ use std::collections::BTreeMap;
 pub struct ClientOperations<A: Application> {
     checkers: Vec<Box<dyn ApplicationChecker<A>>>,
     unchecked: Unchecked,
-    /// Whether the fields below are filled.
+    /// Whether commands are tracked at all. Only custom properties and some checkers need them.
     keeps_commands: bool,
     open: SortedMap<ClientId, OpenOperation<A>>,
     /// The writes that were sent and have not run, by session and number.
     sent: BTreeMap<(SessionId, u64), (OperationId, A::Command)>,
     /// The commands that have run, in order.
     executed: Vec<A::Command>,
-    /// The index of each of them.
+    /// The log index of each command in `executed`.
     indexes: Vec<LogIndex>,
     pub(super) answered: Vec<(A::Command, A::Answer)>,
     /// `None` unless the system is a server.
@@ -92,7 +92,7 @@ impl<A: Application> ClientOperations<A> {
         }
     }
 
-    /// Whether some attempt at a read of a server has no reply yet.
+    /// Whether any read that was sent to a server is still waiting for its reply.
     pub fn await_read(&self) -> bool {
         self.late_answers.as_ref().is_some_and(|late_answers| late_answers.await_read())
     }
@@ -114,7 +114,7 @@ impl<A: Application> ClientOperations<A> {
         }
     }
 
-    /// A node has run the command of a request. Only the first node counts.
+    /// Notes that a node has executed a request. Only the first node to execute it counts.
     pub(crate) fn on_executed(
         &mut self,
         index: LogIndex,
@@ -135,12 +135,12 @@ impl<A: Application> ClientOperations<A> {
         self.check(|checker| checker.on_end(violated))
     }
 
-    /// This key will get no more operations.
+    /// Tells the checkers that this key will get no more operations.
     pub(crate) fn on_retired(&mut self, key: &Bytes) {
         self.checkers.iter_mut().for_each(|checker| checker.on_retired(key));
     }
 
-    /// An operation without an answer can no longer take effect.
+    /// Tells the checkers that an unanswered operation can no longer take effect.
     pub fn on_expired(&mut self, operation: OperationId) {
         self.keep_input(|| CheckerInput::Expired(operation));
         self.checkers.iter_mut().for_each(|checker| checker.on_expired(operation));
@@ -156,7 +156,7 @@ impl<A: Application> ClientOperations<A> {
         self.checkers.iter_mut().for_each(|checker| checker.on_power_loss(at));
     }
 
-    /// A clock of a node is so many nanoseconds ahead.
+    /// Tells the checkers how many nanoseconds a node's clock is ahead.
     pub fn on_clock(&mut self, ahead: i64) {
         self.keep_input(|| CheckerInput::Clock(ahead));
         self.checkers.iter_mut().for_each(|checker| checker.on_clock(ahead));

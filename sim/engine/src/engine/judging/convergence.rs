@@ -1,4 +1,4 @@
-//! Shows the nodes and the clients of a convergent system to its checkers.
+//! Connects an eventually consistent system to its checkers, by giving them the nodes' values and the clients' history.
 
 use super::{Answer, ClientEvent, Judge, Situation};
 use crate::base::declaration::Declaration;
@@ -28,16 +28,16 @@ pub(super) struct Convergence<R: Replica> {
     states: States<R>,
 }
 
-/// What is known of the nodes, besides their hosts.
+/// What the checkers need to know about the nodes, in addition to their hosts.
 struct States<R: Replica> {
     guarantees: Guarantees<R>,
     roles: NodeRoles,
-    /// The replicas as they were when they crashed, the latest last.
+    /// The replicas as they were when they crashed, oldest first.
     crashed: VecDeque<(NodeId, Time, R)>,
 }
 
 impl<R: Replica> Convergence<R> {
-    /// `None` if the system promises only linearizability.
+    /// Returns `None` if the system promises only linearizability.
     pub(super) fn new(
         replica_type: &ReplicaType<R>,
         declaration: &Declaration,
@@ -75,7 +75,7 @@ impl<R: Replica> Judge<R> {
         convergence.history.on_client(event, &Nodes { hosts: run.hosts, states: &convergence.states })
     }
 
-    /// Takes the replica of a node that goes down.
+    /// Keeps the replica of a node that goes down, so that a report can say which crash lost an update.
     pub(crate) fn keep_crashed_replica(&mut self, node: NodeId, at: Time, replica: Option<R>) {
         let Some(convergence) = &mut self.convergence else { return };
         let States { roles, crashed, .. } = &mut convergence.states;
@@ -111,7 +111,7 @@ impl<R: Replica> Judge<R> {
             .map_or(Err(Excuse::NoOccasion), |(history, nodes)| history.was_judged(property, &nodes))
     }
 
-    /// Two values that differ, in words; `None` if all are equal, or the system is not a convergent one.
+    /// Describes two values that differ. Returns `None` if all values are equal, or the system is not convergent.
     pub(super) fn difference_of_values(&self, run: &Situation<'_, R>) -> Option<Sentence> {
         let (_, nodes) = self.convergent(run)?;
         Some(difference(&nodes, unequal(&nodes, &nodes.running())?))
@@ -140,13 +140,14 @@ impl<R: Replica> Judge<R> {
     }
 }
 
+/// The nodes of a run, as the convergence checkers see them.
 struct Nodes<'a, R: Replica> {
     hosts: &'a [Host<R>],
     states: &'a States<R>,
 }
 
 impl<R: Replica> Nodes<'_, R> {
-    /// None of a linearizable system, which shows no state.
+    /// The hosts that hold a copy of the state. A linearizable system has none, because it shows no state.
     fn with_state(&self) -> impl Iterator<Item = &Host<R>> {
         let States { guarantees, roles, .. } = self.states;
         self.hosts.iter().filter(|host| guarantees.state.is_some() && roles.of(host.id).has_state)

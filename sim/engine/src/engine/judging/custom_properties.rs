@@ -1,4 +1,4 @@
-//! Shows the cluster to the properties of a user.
+//! Checks a user's custom properties against the current state of the cluster.
 
 use super::{Judge, Situation, Stop};
 use crate::base::declaration::Declaration;
@@ -9,17 +9,17 @@ use crate::interface::replica::Replica;
 use seaworthy_core::Application;
 use seaworthy_core::types::LogIndex;
 
-/// The properties of a user in one run, and what is followed only for them.
+/// The custom properties of one run, and the state that is tracked only for them.
 pub(super) struct CustomProperties<A: Application> {
     checkers: CustomCheckers<A>,
     /// Every custom property, including the disabled ones.
     pub(super) all: Vec<(Property, When)>,
-    /// Whether any of them has seen the cluster.
+    /// Whether any custom property has been checked.
     pub(super) was_checked: bool,
-    /// For each node, the incarnation and the applied index that they have seen last.
+    /// For each node, the incarnation and the applied index at the last check.
     checked_states: Vec<(u32, LogIndex)>,
     pub(super) faults: Faults,
-    /// Since when all properties hold that must stay true; `None` while one does not.
+    /// Since when all `EventuallyAlways` properties have held, or `None` while one of them doesn't.
     pub(super) hold_since: Option<Time>,
 }
 
@@ -59,7 +59,7 @@ impl<R: Replica> Judge<R> {
             *checked = (host.incarnation, host.view.applied);
         }
         if run.is_healed {
-            // It is no violation before the deadline.
+            // An `Eventually` property may still be false, because its deadline hasn't passed.
             let _ = self.check_custom(run, When::Eventually);
             self.check_lasting_properties(run)?;
         }
@@ -88,10 +88,16 @@ impl<R: Replica> Judge<R> {
                 replica: (run.replica_type.own_node)(replica),
             })
         });
-        let (now, answered) = (run.now, &operations.answered);
-        (custom.faults.now, custom.was_checked) = (now, true);
-        custom
-            .checkers
-            .check(when, &Cluster { now, nodes: nodes.collect(), answered, faults: &custom.faults })
+        custom.faults.now = run.now;
+        custom.was_checked = true;
+        custom.checkers.check(
+            when,
+            &Cluster {
+                now: run.now,
+                nodes: nodes.collect(),
+                answered: &operations.answered,
+                faults: &custom.faults,
+            },
+        )
     }
 }

@@ -27,7 +27,7 @@ fn waived_rules() -> impl Iterator<Item = Rule> {
 }
 
 impl<R: Replica> Judge<R> {
-    /// A disk has just been damaged.
+    /// Waives the rules against lost updates if the cluster cannot spare the disk that has just been damaged.
     pub(crate) fn on_damage(&mut self, run: &Situation<'_, R>) {
         if run.declaration.detects_damage() && !tolerates_damaged_nodes(run) {
             self.has_lost_needed_data = true;
@@ -53,16 +53,18 @@ impl<R: Replica> Judge<R> {
         }
         let workloads = run.declaration.workloads();
         let rules = waived_rules().filter(|rule| workloads.iter().any(|it| it.kind == rule.workload()));
-        let of_sessions = [Property::READ_YOUR_WRITES, Property::MONOTONIC_READS].into_iter();
-        let of_sessions =
-            of_sessions.filter(|property| run.declaration.checks(*property)).map(|it| it.name());
-        rules.map(Rule::name).chain(of_sessions).map(|name| (name, Err(Excuse::Damage))).collect()
+        let session_guarantees = [Property::READ_YOUR_WRITES, Property::MONOTONIC_READS]
+            .into_iter()
+            .filter(|property| run.declaration.checks(*property))
+            .map(Property::name);
+        rules.map(Rule::name).chain(session_guarantees).map(|name| (name, Err(Excuse::Damage))).collect()
     }
 }
 
-/// Whether the other nodes have each acknowledged update, and are a quorum. Nothing says that of nodes with roles.
+/// Whether the undamaged nodes hold every acknowledged update, and form a quorum. That is unknown if the nodes have roles.
 fn tolerates_damaged_nodes<R: Replica>(run: &Situation<'_, R>) -> bool {
-    let (system, nodes) = (run.declaration, run.scenario.cluster.nodes as usize);
+    let system = run.declaration;
+    let nodes = run.scenario.cluster.nodes as usize;
     let damaged = run.hosts.iter().filter(|host| host.disk.faults.is_damaged).count();
     !system.converges
         && !system.lacks_guarantee

@@ -18,11 +18,11 @@ use seaworthy_core::types::NodeId;
 /// Whether a run has judged a property or a rule, or else why not.
 pub type Judged = Result<(), Excuse>;
 
-/// Who has asked the cluster for something after the last fault, and has insisted on the result.
+/// The requests that were made after the last fault and had to succeed. They decide which liveness rules were judged.
 pub struct LastRequests {
     pub(crate) of_clients: bool,
     pub of_operators: bool,
-    /// Whether an operator has never got a change of the membership.
+    /// Whether a membership change that an operator requested never finished.
     pub has_open_change: bool,
     /// The workloads with an update that nobody has read back.
     pub(crate) unread: Vec<Kind>,
@@ -30,7 +30,7 @@ pub struct LastRequests {
     pub further: FurtherChecks,
 }
 
-/// The checks that the nodes of a run have added to those of the judge.
+/// The results of the checks that a run's kind of nodes adds to the judge's own.
 #[derive(Default)]
 pub struct FurtherChecks {
     /// Why a node was allowed to end by itself, if one was.
@@ -49,7 +49,7 @@ struct Ending<'a, R: Replica> {
 }
 
 impl<R: Replica> Judge<R> {
-    /// Two leaders of one term that were no violation, because the system lacks the declaration.
+    /// Returns two leaders of one term that weren't a violation, because the system doesn't declare `one_leader_per_term`.
     pub(crate) fn two_leaders(&self, declaration: &Declaration) -> Option<TwoLeaders> {
         let (term, nodes) = self.checkers.as_ref()?.two_leaders()?;
         Some(TwoLeaders {
@@ -71,7 +71,7 @@ impl<R: Replica> Judge<R> {
         }
     }
 
-    /// What a run has not judged that has ended for this reason.
+    /// Lists what the run left unjudged, given that it ended with `stop`.
     pub(crate) fn not_judged(
         &self,
         run: &Situation<'_, R>,
@@ -104,7 +104,8 @@ impl<R: Replica> Judge<R> {
 
 impl<R: Replica> Ending<'_, R> {
     fn built_in(&self, row: &Definition) -> Judged {
-        let (declaration, property) = (self.run.declaration, row.property);
+        let declaration = self.run.declaration;
+        let property = row.property;
         if let Some((_, excuse)) = declaration.unavailable.iter().find(|(other, _)| *other == property) {
             return Err(*excuse);
         }
@@ -165,7 +166,7 @@ impl<R: Replica> Ending<'_, R> {
         self.judge.was_recovery_judged(self.run, self.stop)
     }
 
-    /// Whether any of its rules was judged that a node which is stuck would break.
+    /// Whether the run judged any liveness rule that a stuck node would break.
     fn liveness(&self) -> Judged {
         let declaration = self.run.declaration;
         let is_on = |rule| !declaration.unchecked.names(rule);
@@ -174,37 +175,44 @@ impl<R: Replica> Ending<'_, R> {
             Shows::AppliedEntries => is_on(rule::MEMBERS_CATCH_UP),
             Shows::RaftState => is_on(rule::MEMBERS_CATCH_UP) || is_on(rule::HAS_LEADER),
         };
-        match () {
-            () if shows_progress && self.by_nodes(Property::Liveness).is_ok() => self.recovery(),
-            () if !declaration.has_clients && !shows_progress => {
-                let of_rules =
-                    self.last_requests.further.liveness_rules.iter().copied().filter(|(rule, _)| is_on(rule));
-                let applicable =
-                    of_rules.map(|(_, result)| result).filter(|it| *it != Err(Excuse::NotApplicable));
-                applicable.min().unwrap_or(Err(Excuse::NotApplicable))
-            }
-            () if is_on(rule::OPERATIONS_END) => self.last_answers(),
-            () => Err(Excuse::NeedsLiveness),
+        if shows_progress && self.by_nodes(Property::Liveness).is_ok() {
+            self.recovery()
+        } else if !declaration.has_clients && !shows_progress {
+            let of_rules =
+                self.last_requests.further.liveness_rules.iter().copied().filter(|(rule, _)| is_on(rule));
+            let applicable =
+                of_rules.map(|(_, result)| result).filter(|it| *it != Err(Excuse::NotApplicable));
+            applicable.min().unwrap_or(Err(Excuse::NotApplicable))
+        } else if is_on(rule::OPERATIONS_END) {
+            self.last_answers()
+        } else {
+            Err(Excuse::NeedsLiveness)
         }
     }
 
-    /// A client of the timeline gives up, so only those of a workload show that a cluster does not answer.
+    /// Whether the run required answers after the last fault. Only a workload's clients can, because timeline clients give up.
     fn last_answers(&self) -> Judged {
         self.recovery()?;
-        match () {
-            () if !self.judge.was_asked => Err(Excuse::NoClients),
-            () if self.run.scenario.workload.is_none() => Err(Excuse::NoWorkload),
-            () => Excuse::unless_fed(self.last_requests.of_clients),
+        if !self.judge.was_asked {
+            Err(Excuse::NoClients)
+        } else if self.run.scenario.workload.is_none() {
+            Err(Excuse::NoWorkload)
+        } else {
+            Excuse::unless_fed(self.last_requests.of_clients)
         }
     }
 
-    /// Whether the final node check of a server has been made to its end.
+    /// Whether the final node check of a server ran to completion.
     fn final_node_check(&self, is_asked_for: bool) -> Judged {
         self.recovery()?;
-        match () {
-            () if !self.run.scenario.has_final_reads() || !is_asked_for => Err(Excuse::Settings),
-            () if !self.judge.was_asked => Err(Excuse::NoClients),
-            () => self.last_requests.final_answers.is_complete.then_some(()).ok_or(Excuse::ShortRun),
+        if !self.run.scenario.has_final_reads() || !is_asked_for {
+            Err(Excuse::Settings)
+        } else if !self.judge.was_asked {
+            Err(Excuse::NoClients)
+        } else if !self.last_requests.final_answers.is_complete {
+            Err(Excuse::ShortRun)
+        } else {
+            Ok(())
         }
     }
 
@@ -214,24 +222,33 @@ impl<R: Replica> Ending<'_, R> {
         }
         self.final_node_check(true)?;
         let silent = self.last_requests.final_answers.silent.iter();
-        let excuse = |node| match self.run.hosts[position(node)].has_had_disk_fault {
-            true => Excuse::AwaitsOperator,
-            false => Excuse::Standby,
+        let excuse = |node| {
+            if self.run.hosts[position(node)].has_had_disk_fault {
+                Excuse::AwaitsOperator
+            } else {
+                Excuse::Standby
+            }
         };
         silent.map(|(node, _)| excuse(*node)).min().map_or(Ok(()), Err)
     }
 
-    /// `None` if the system has no operator.
+    /// Whether the run required operator requests to succeed. Returns `None` if the system has no operator.
     fn operators(&self) -> Option<Judged> {
-        self.run.declaration.has_operator().then(|| match () {
-            () if !self.run.declaration.replies_to_operators() => Err(Excuse::NotShown),
-            () if self.last_requests.has_open_change => Err(Excuse::OpenRequest),
-            () if self.last_requests.of_operators => self.recovery(),
-            () => self.recovery().and(Err(Excuse::Settings)),
+        self.run.declaration.has_operator().then(|| {
+            if !self.run.declaration.replies_to_operators() {
+                Err(Excuse::NotShown)
+            } else if self.last_requests.has_open_change {
+                Err(Excuse::OpenRequest)
+            } else if self.last_requests.of_operators {
+                self.recovery()
+            } else {
+                self.recovery().and(Err(Excuse::Settings))
+            }
         })
     }
 
-    /// The rules of properties that are checked: those that are switched off, and those that need requests after the last fault.
+    /// The results for individual rules of checked properties: rules that are switched off or excused, and rules that need
+    /// requests after the last fault.
     fn rules(&self) -> Vec<(&'static str, Judged)> {
         let declaration = self.run.declaration;
         let unchecked = &declaration.unchecked;
@@ -245,10 +262,14 @@ impl<R: Replica> Ending<'_, R> {
             self.last_requests.unread.iter().map(|kind| (kind.rule_of_final_reads(), Excuse::NoReadBack));
         for (rule, excuse) in self.judge.operations.excused().into_iter().chain(unread) {
             let row = PropertyRule::named(rule.name()).expect("the table has each rule of a workload");
-            results.extend(declaration.checks(row.property).then_some((row.name, Err(excuse))));
+            if declaration.checks(row.property) {
+                results.push((row.name, Err(excuse)));
+            }
         }
         if declaration.checks(Property::Liveness) {
-            results.extend(declaration.has_clients.then(|| (rule::OPERATIONS_END.name, self.last_answers())));
+            if declaration.has_clients {
+                results.push((rule::OPERATIONS_END.name, self.last_answers()));
+            }
             if declaration.server.is_some() && declaration.has_clients {
                 results.push((rule::MEMBERS_SERVE.name, self.members_serve()));
             }
@@ -258,14 +279,9 @@ impl<R: Replica> Ending<'_, R> {
                     self.final_node_check(self.run.scenario.has_last_updates()),
                 ));
             }
-            results.extend(
-                self.last_requests
-                    .further
-                    .liveness_rules
-                    .iter()
-                    .copied()
-                    .map(|(rule, result)| (rule.name, result)),
-            );
+            for (rule, result) in &self.last_requests.further.liveness_rules {
+                results.push((rule.name, *result));
+            }
             results.extend(self.operators().map(|result| (rule::OPERATORS_ARE_OBEYED.name, result)));
         }
         results

@@ -11,15 +11,16 @@ use crate::scenarios::evaluate_expectations::{Missed, RunState, check};
 use crate::scenarios::model::{Expectation, Predicate, Scenario};
 use std::collections::BTreeMap;
 
-/// How far the expectations of a scenario are checked.
+/// The progress of checking a scenario's expectations.
 pub(super) struct Expectations {
-    /// For each, whether it was checked.
+    /// Whether each expectation has been checked.
     pub(super) checked: Vec<bool>,
     /// `None` if the scenario has no time limits.
     pub(super) waits: Option<Waits>,
-    /// The position of the one that was not met.
+    /// The position of the expectation that was not met.
     pub(super) missed: Option<usize>,
-    /// `None` until the final reads begin. Expectations are about the scenario's own operations, so later answers do not count.
+    /// The answers as they were when the final reads began. Expectations are about the scenario's own operations, so later
+    /// answers do not count.
     pub(super) before_final_reads: Option<Answers>,
 }
 
@@ -59,13 +60,13 @@ impl<R: Replica> Judge<R> {
         verdict.map_err(|what| {
             self.expectations.missed = Some(position);
             let difference = self.difference_of_values(run).filter(|_| *that == Predicate::Converged(true));
-            Stop::Missed(
-                difference
-                    .map_or(what, |difference| {
-                        Missed::whole(format!("expected equal values: {difference}").about(&[&difference]))
-                    })
-                    .into(),
-            )
+            let missed = match difference {
+                Some(difference) => {
+                    Missed::whole(format!("expected equal values: {difference}").about(&[&difference]))
+                }
+                None => what,
+            };
+            Stop::Missed(missed.into())
         })
     }
 

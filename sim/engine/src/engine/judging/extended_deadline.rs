@@ -32,7 +32,7 @@ struct Indexes {
     applied: LogIndex,
     /// The highest match index that a leader has for the node.
     matched: LogIndex,
-    /// The end of its log, which shows its progress if leaders don't report their match indexes.
+    /// The end of the node's log, which shows its progress if leaders don't report their match indexes.
     last: LogIndex,
 }
 

@@ -1,4 +1,4 @@
-//! Follows the faults of a run for the properties of a user, and for the excuses of a server. Without these, nothing is followed.
+//! Tracks which faults are active in a run. Custom properties and a server's excuses need this, and other runs skip it.
 
 use super::{Judge, Situation};
 use crate::base::time::{Span, Time};
@@ -10,13 +10,13 @@ use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> Judge<R> {
-    /// Whether the functions below do anything.
+    /// Whether this run tracks its faults. If not, the other methods in this file do nothing.
     #[inline(always)]
     pub(crate) fn follows_faults(&self) -> bool {
         self.custom.is_some()
     }
 
-    /// Notes a fault that may be over before the event is.
+    /// Records a fault that lasts until `end`. A scan after the event would miss it if it is brief.
     pub fn note_fault(&mut self, fault: ActiveFault, end: Time) {
         if let Some(custom) = &mut self.custom {
             custom.faults.add_until(fault, end);
@@ -57,14 +57,16 @@ impl<R: Replica> Judge<R> {
         end.is_none_or(|end| Time::ZERO < end && run.now <= end + within)
     }
 
-    /// Looks at all hosts and links.
+    /// Scans all hosts and links, and records the faults that are active at `at`.
     #[inline(never)]
     pub(super) fn find_faults(&mut self, run: &Situation<'_, R>, at: Time) {
         let Some(custom) = &mut self.custom else { return };
-        let (limit, mut found) = (self.grading.thresholds.custom_delay, Vec::new());
+        let limit = self.grading.thresholds.custom_delay;
+        let mut found = Vec::new();
         let usual_latency = Sampler::from(&run.scenario.network.latency).longest();
         for host in run.hosts {
-            let (id, usual_sync) = (host.id, base_sync(run.scenario, host.id).longest());
+            let id = host.id;
+            let usual_sync = base_sync(run.scenario, id).longest();
             let drifts =
                 run.scenario.clocks.iter().any(|clock| clock.node == id.get() && clock.drift_ppm != 0);
             let of_host = [

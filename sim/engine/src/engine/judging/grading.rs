@@ -1,4 +1,5 @@
-//! Grades the hosts and links for the checkers of progress, and tells them of mishaps.
+//! Grades the health of hosts and links, and reports transient faults, so that the progress checkers know when they may
+//! require progress.
 
 use super::{Judge, Situation, Stop};
 use crate::base::excuse::Excuse;
@@ -13,14 +14,17 @@ use crate::scenarios::Scenario;
 use crate::scenarios::scalar::Ppm;
 use seaworthy_core::types::NodeId;
 
-/// What the next grades depend on, besides the situation.
+/// How many blocking syncs a message may have to wait for, in addition to one for each client.
+const EXTRA_BLOCKING_SYNCS: u64 = 4;
+
+/// The state that is needed to keep the grades up to date.
 pub(super) struct Grading {
     pub(super) thresholds: Thresholds,
-    /// The latest ones. Their `touched` collects the hosts for the next.
+    /// The latest grades. Their `touched` field collects hosts for the next grading.
     grades: Grades,
     /// For each link, what rules and its capacity have done to it lately. Empty until they have done anything.
     interferences: Vec<Option<Interference>>,
-    /// When a grade may change without an event. [`Time::ZERO`] if it may have changed in the current one.
+    /// When a grade may change without an event. [`Time::ZERO`] if it may have changed in the current event.
     pub(super) due_at: Time,
     /// Like `due_at`, for the grades of links, which are more expensive to compute.
     links_due_at: Time,
@@ -34,13 +38,14 @@ pub(super) struct Grading {
     healthy_since: Option<Time>,
 }
 
-/// A series of messages on one link that were not lost or delayed by chance. A rule may pick just those that matter.
+/// A series of messages that a rule or a full link dropped or delayed. Unlike random loss, a rule may hit exactly the
+/// messages that matter.
 #[derive(Clone, Copy)]
 struct Interference {
     since: Time,
     /// When its last message was lost, or arrives.
     last: Time,
-    /// Until when the next one is expected. A sender may wait twice as long as it has tried so far.
+    /// Until when the next message is expected. A sender may wait twice as long as it has tried so far.
     until: Time,
     delay: Span,
     drops: bool,
@@ -72,9 +77,12 @@ impl Grading {
         let point_ends = run.effects.fault_points.triggers.iter().map(|trigger| trigger.times.end);
         self.due_at = point_ends.filter(|end| at < *end).fold(self.links_due_at, Time::min);
         let drifts = run.scenario.clocks.iter().any(|clock| Thresholds::DRIFT_PPM < clock.drift_ppm.abs());
-        let mut unrest = match () {
-            () if drifts || !self.are_links_calm => Some(Excuse::Settings),
-            () => (!run.operators_are_idle).then_some(Excuse::MembershipChange),
+        let mut unrest = if drifts || !self.are_links_calm {
+            Some(Excuse::Settings)
+        } else if !run.operators_are_idle {
+            Some(Excuse::MembershipChange)
+        } else {
+            None
         };
         self.grades.hosts.clear();
         for host in run.hosts {
@@ -91,10 +99,12 @@ impl Grading {
     }
 
     fn grade_links<R: Replica>(&mut self, run: &Situation<'_, R>, at: Time) {
-        let (limits, count) = (self.thresholds, run.hosts.len());
+        let limits = self.thresholds;
+        let count = run.hosts.len();
         let rule_changes = run.scenario.rules.iter().flat_map(|rule| [rule.after, rule.before]).flatten();
         let later_changes = rule_changes.map(|span| Time::ZERO + span).filter(|change| at < *change);
-        (self.links_due_at, self.are_links_calm) = (later_changes.min().unwrap_or(Time::NEVER), true);
+        self.links_due_at = later_changes.min().unwrap_or(Time::NEVER);
+        self.are_links_calm = true;
         self.grades.links.resize(count * count, (LinkGrade::Reliable, Span::ZERO));
         for host in run.hosts {
             let is_held_up = run.is_held_up_by_disk(host, &limits);
@@ -117,15 +127,18 @@ impl Grading {
         (from, to): (NodeId, NodeId),
         place: usize,
     ) -> (LinkGrade, Span) {
-        let (link, limit) = (run.network.link_state(from, to), self.thresholds.usual_latency);
-        let (mut latency, mut drops) = (link.usual_latency, Thresholds::LOSS_PPM < link.loss.get());
+        let link = run.network.link_state(from, to);
+        let limit = self.thresholds.usual_latency;
+        let mut latency = link.usual_latency;
+        let mut drops = Thresholds::LOSS_PPM < link.loss.get();
         let mut is_blocked = link.is_cut || link.loss == Ppm::ONE;
         if let Some(Some(interference)) = self.interferences.get(place) {
             let end =
                 if run.network.may_interfere(at, from, to) { interference.until } else { interference.last };
             is_blocked |= run.network.is_blocked(at, from, to);
             if at <= end {
-                (latency, drops) = (latency.max(interference.delay), drops || interference.drops);
+                latency = latency.max(interference.delay);
+                drops |= interference.drops;
                 self.links_due_at = self.links_due_at.min(end + Span(1));
             }
         }
@@ -134,17 +147,21 @@ impl Grading {
         if is_behind && latency <= limit {
             self.links_due_at = self.links_due_at.min(Time(link.ordered_until.0 - limit.0));
         }
-        let grade = match () {
-            () if is_blocked => LinkGrade::Blocked,
-            () if drops || run.network.holds.may_apply_to(from, to) => LinkGrade::Leaky,
-            () if is_behind || limit < latency => LinkGrade::Slow,
-            () if link.loss == Ppm::ZERO => LinkGrade::Reliable,
-            () => LinkGrade::Lossy,
+        let grade = if is_blocked {
+            LinkGrade::Blocked
+        } else if drops || run.network.holds.may_apply_to(from, to) {
+            LinkGrade::Leaky
+        } else if is_behind || limit < latency {
+            LinkGrade::Slow
+        } else if link.loss == Ppm::ZERO {
+            LinkGrade::Reliable
+        } else {
+            LinkGrade::Lossy
         };
         (grade, latency)
     }
 
-    /// A rule or the capacity of a link has dropped a message, or has delayed it until `arrival`.
+    /// Records that a rule or a full link has dropped a message, or delayed it until `arrival`.
     fn interfere(&mut self, place: usize, sent: Time, arrival: Option<Time>, timeout: Span) {
         self.interferences.resize(self.interferences.len().max(place + 1), None);
         let old = self.interferences[place].filter(|old| sent <= old.until);
@@ -155,7 +172,8 @@ impl Grading {
         let until = last + timeout + (sent - since) + (sent - since);
         self.interferences[place] = Some(Interference { since, last, until, delay, drops });
         if old.is_none_or(|old| (old.drops, old.delay) != (drops, delay)) {
-            (self.due_at, self.links_due_at) = (Time::ZERO, Time::ZERO);
+            self.due_at = Time::ZERO;
+            self.links_due_at = Time::ZERO;
         }
     }
 }
@@ -168,14 +186,16 @@ impl<R: Replica> Judge<R> {
 
     /// Notes something that may have changed the grade of a link.
     pub fn note_change_of_links(&mut self) {
-        (self.grading.due_at, self.grading.links_due_at) = (Time::ZERO, Time::ZERO);
+        self.grading.due_at = Time::ZERO;
+        self.grading.links_due_at = Time::ZERO;
     }
 
     /// Notes something that has happened to these hosts whatever their grades: a crash, a start, a jump of the clock, a
     /// fault point, or an instruction of an operator.
     pub(crate) fn touch(&mut self, hosts: NodeSet, now: Time) {
         self.grading.grades.touched |= hosts;
-        (self.grading.due_at, self.grading.touched_at) = (Time::ZERO, now);
+        self.grading.due_at = Time::ZERO;
+        self.grading.touched_at = now;
         if hosts != NodeSet::MAX {
             self.grading.disturbed_at = now;
         }
@@ -219,7 +239,8 @@ impl<R: Replica> Judge<R> {
         route: Route,
     ) -> Result<(), Stop> {
         self.note_route(run, from, to, route);
-        let (place, limits) = (position(from) * run.hosts.len() + position(to), self.grading.thresholds);
+        let place = position(from) * run.hosts.len() + position(to);
+        let limits = self.grading.thresholds;
         let timeout = run.scenario.cluster.election_timeout_max;
         let arrival = match route.arrival {
             Ok(arrival) => arrival,
@@ -241,14 +262,16 @@ impl<R: Replica> Judge<R> {
         if route.decided_by_rule && run.network.delays_by_rule(sent, from, to) {
             self.grading.interfere(place, sent, Some(arrival), timeout);
         }
-        match () {
-            () if limits.delay < delay => self.on_mishap(Mishap::LateMessage { from, to }, sent, arrival),
-            () if limits.heartbeat_delay < delay => self.on_mishap(Mishap::SlowHeartbeat, sent, arrival),
-            () => Ok(()),
+        if limits.delay < delay {
+            self.on_mishap(Mishap::LateMessage { from, to }, sent, arrival)
+        } else if limits.heartbeat_delay < delay {
+            self.on_mishap(Mishap::SlowHeartbeat, sent, arrival)
+        } else {
+            Ok(())
         }
     }
 
-    /// A host has begun a sync that `takes` so long.
+    /// Reports a transient fault if the sync that a host has just begun takes too long.
     #[inline(always)]
     pub(crate) fn on_sync(&mut self, host: &Host<R>, takes: Span) -> Result<(), Stop> {
         let limits = &self.grading.thresholds;
@@ -263,7 +286,7 @@ impl<R: Replica> Judge<R> {
         )
     }
 
-    /// A host has begun to encode or decode a state, which `takes` so long.
+    /// Reports a transient fault if a host takes too long to encode or decode a state.
     pub(crate) fn on_work(&mut self, node: NodeId, now: Time, takes: Span) -> Result<(), Stop> {
         if takes <= self.grading.thresholds.work {
             Ok(())
@@ -306,7 +329,8 @@ impl<R: Replica> Situation<'_, R> {
         if !self.declaration.design.blocking_sync {
             return false;
         }
-        let syncs = 4 + u64::from(self.scenario.workload.as_ref().map_or(0, |workload| workload.clients));
+        let syncs = EXTRA_BLOCKING_SYNCS
+            + u64::from(self.scenario.workload.as_ref().map_or(0, |workload| workload.clients));
         let sync = &host.disk.sync;
         host.holds_syncs
             || limits.usual_sync.0 < sync.longest().0.max(sync.usual_longest().0.saturating_mul(syncs))

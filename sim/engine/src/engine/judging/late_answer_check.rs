@@ -12,15 +12,17 @@ use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
 
-/// The most characters of a command or an answer in a sentence.
+/// How many characters of a command or an answer a report quotes.
 const TEXT_MAX: usize = 80;
 
 impl<A: Application> LateAnswers<A> {
-    /// A client has one operation at a time, so each late answer of a round belongs to a client of its own.
+    /// An unused client id for the late answer at `place` in a round. Each needs its own, because a client runs one
+    /// operation at a time.
     fn stand_in(&self, place: usize) -> ClientId {
-        ClientId(self.last_of_clients.keys().map(|client| client.0).max().unwrap_or(0) + 1 + place as u32)
+        ClientId(self.latest_operations.keys().map(|client| client.0).max().unwrap_or(0) + 1 + place as u32)
     }
 
+    /// Replays the history to `checkers`, with the answers in `round` instead of the ones that ended their operations.
     fn check_round(
         &self,
         round: &[LateAnswer<A>],
@@ -103,7 +105,7 @@ impl<A: Application> LateAnswers<A> {
 }
 
 impl<R: Replica> Judge<R> {
-    /// The last check of a run in which nothing else has failed.
+    /// Checks the late answers. Call this last, and only if nothing else in the run has failed.
     pub(crate) fn check_late_answers(&mut self, run: &Situation<'_, R>) -> Result<(), Violation> {
         let is_on =
             self.operations.has_checkers() && !run.declaration.unchecked.names(rule::LATE_READS_ARE_RIGHT);

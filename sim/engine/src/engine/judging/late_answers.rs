@@ -20,20 +20,24 @@ pub struct LateAnswers<A: Application> {
     pub(super) specification: Specification<A>,
     pub carrier: Option<Carrier<A>>,
     pub inputs: Vec<CheckerInput<A>>,
+    /// The smallest and the largest clock offset so far, in nanoseconds.
     clocks: Option<(i64, i64)>,
-    /// By the number of the operation.
+    /// Every operation, indexed by its id.
     pub operations: Vec<KnownOperation<A>>,
-    pub(super) last_of_clients: SortedMap<ClientId, OperationId>,
+    pub(super) latest_operations: SortedMap<ClientId, OperationId>,
     /// The attempts whose host has not replied.
     attempts: BTreeMap<Token, OperationId>,
-    /// Each list has at most one answer per operation, in the order of their arrival.
+    /// The late answers, split into rounds that are checked separately. A round has at most one answer per operation, in
+    /// order of arrival.
     pub(super) rounds: Vec<Vec<LateAnswer<A>>>,
-    /// The late answers to operations other than plain reads. They may have changed what their client holds.
+    /// The number of late answers to operations other than plain reads. They aren't checked, because they may have changed
+    /// what their client holds.
     pub(super) others: u64,
-    /// All answers, whether late or not.
+    /// The number of answers, whether late or not.
     pub(super) total: u64,
 }
 
+/// One recorded call to the checkers.
 pub enum CheckerInput<A: Application> {
     Client(ClientEvent<A>),
     Expired(OperationId),
@@ -57,7 +61,7 @@ pub(super) struct LateAnswer<A: Application> {
     pub(super) answer: A::Answer,
     pub(super) from: NodeId,
     pub(super) at: Time,
-    /// The number of inputs before it.
+    /// How many checker inputs came before the answer.
     pub(super) position: usize,
 }
 
@@ -69,7 +73,7 @@ impl<A: Application> LateAnswers<A> {
             inputs: Vec::new(),
             clocks: None,
             operations: Vec::new(),
-            last_of_clients: SortedMap::new(),
+            latest_operations: SortedMap::new(),
             attempts: BTreeMap::new(),
             rounds: Vec::new(),
             others: 0,
@@ -80,7 +84,7 @@ impl<A: Application> LateAnswers<A> {
     pub(super) fn note(&mut self, input: CheckerInput<A>) {
         match &input {
             CheckerInput::Client(HistoryEvent::Invoked { operation, client, command, .. }) => {
-                self.last_of_clients.insert(*client, *operation);
+                self.latest_operations.insert(*client, *operation);
                 self.operations.push(KnownOperation {
                     client: *client,
                     command: command.clone(),
@@ -112,12 +116,13 @@ impl<A: Application> LateAnswers<A> {
         self.inputs.push(input);
     }
 
-    /// A needless copy of an answered request is sent before the next operation begins, so it belongs to the last one too.
+    /// Assigns an attempt to the client's latest operation. That is also right for a redundant copy of an answered request,
+    /// because the copy is sent before the next operation begins.
     pub(super) fn on_sent(&mut self, client: ClientId, token: Token) {
-        self.attempts.extend(self.last_of_clients.get(&client).map(|operation| (token, *operation)));
+        self.attempts.extend(self.latest_operations.get(&client).map(|operation| (token, *operation)));
     }
 
-    /// Comes before the client gets the reply. `answer` is `None` for a refusal.
+    /// Records a reply just before the client receives it. `answer` is `None` for a refusal.
     pub(super) fn on_reply(&mut self, token: Token, from: NodeId, at: Time, answer: Option<&A::Answer>) {
         let Some((operation, answer)) = self.attempts.remove(&token).zip(answer) else { return };
         self.total += 1;
@@ -158,7 +163,7 @@ impl<A: Application> LateAnswers<A> {
         A::is_read(command) && !self.carrier.as_ref().is_some_and(is_of_subscription)
     }
 
-    /// The history has a long value without its padding.
+    /// Removes the padding from long values, as the history does.
     fn as_in_history(&self, command: &A::Command, answer: &A::Answer) -> A::Answer {
         let shortened = self.carrier.as_ref().and_then(|carrier| {
             let unpacked = (carrier.unpack_answer)(&(carrier.unpack_command)(command), answer).ok()?;

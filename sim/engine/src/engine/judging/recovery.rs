@@ -1,4 +1,4 @@
-//! Whether a cluster has recovered after the last fault.
+//! Decides whether a cluster has recovered after the last fault.
 
 use super::{Judge, Situation};
 use crate::base::capabilities::Feature;
@@ -21,15 +21,16 @@ impl<R: Replica> Judge<R> {
         self.checkers.as_ref().is_some_and(Checkers::awaits_reply)
     }
 
-    /// Whether a run that has converged by the rules that are on should go on, because it would fail at its end, and a rule
-    /// that is switched off would have given it more time. Switching off a rule must not make a run fail.
+    /// Whether the run should continue although it has converged by the enabled rules. That is the case if it would fail
+    /// now, and a disabled rule would have given it more time. Switching off a rule must not make a run fail.
     pub(crate) fn needs_full_recovery(&mut self, run: &Situation<'_, R>) -> bool {
         let is_complete = self.checkers.as_ref().is_none_or(Checkers::has_converged_by_all_rules)
             && self.have_values_converged_by_all_rules(run);
         !is_complete && (self.would_miss_expectation(run) || self.check_custom(run, When::AtEnd).is_err())
     }
 
-    /// The time to recover is over. So many operations are `open`, and an `instruction` may not have been carried out.
+    /// Checks the cluster at its recovery deadline. `open` is the number of unanswered operations, and `instruction` describes
+    /// an operator's instruction that was not carried out.
     pub(crate) fn check_recovery(
         &mut self,
         run: &Situation<'_, R>,
@@ -40,28 +41,29 @@ impl<R: Replica> Judge<R> {
             let verdict = missing.map_or(Ok(()), |(rule, missing)| Err(rule.violation(None, missing)));
             run.declaration.unchecked.filter(verdict)
         };
-        // Operators send their instructions only when all else holds.
-        liveness(self.missing_for_convergence(open))
-            .and_then(|()| self.check_convergence(run))
-            .and_then(|()| self.check_custom(run, When::Eventually))
-            .and_then(|()| liveness(instruction.map(|text| (rule::OPERATORS_ARE_OBEYED, text))))
+        liveness(self.missing_for_convergence(open))?;
+        self.check_convergence(run)?;
+        self.check_custom(run, When::Eventually)?;
+        // This comes last, because operators send their instructions only when everything else holds.
+        liveness(instruction.map(|text| (rule::OPERATORS_ARE_OBEYED, text)))
     }
 
-    /// The clients have given up a request of the final reads or of the final node check.
+    /// Judges a request that the clients gave up on during the final reads or the final node check.
     pub fn on_standstill(&mut self, run: &Situation<'_, R>, standstill: Violation) -> Result<(), Violation> {
         let verdict = run.declaration.unchecked.filter(Err(standstill));
         if self.checkers.is_none() || self.excuses_standstill(run) { Ok(()) } else { verdict }
     }
 
-    /// Excuses a standstill if the members that have kept their disks are too few. Returns whether it has.
+    /// Excuses a standstill if too few members have kept their disks. Returns whether it is excused.
     pub(crate) fn excuses_standstill(&mut self, run: &Situation<'_, R>) -> bool {
         let declaration = run.declaration;
         let newest = run.hosts.iter().map(|host| &host.view).max_by_key(|view| view.commit);
         let voters = &newest.expect("a cluster has a node").membership.voters;
         let is_left = |node| !run.hosts.iter().any(|host| host.id == node && host.wiped && host.shut_down);
-        let are_enough_left = match declaration.capabilities.has(Feature::MinorityDown) {
-            true => declaration.design.quorums.is_reached(Quorum::Both, voters, is_left),
-            false => run.hosts.iter().all(|host| is_left(host.id) || !voters.contains(host.id)),
+        let are_enough_left = if declaration.capabilities.has(Feature::MinorityDown) {
+            declaration.design.quorums.is_reached(Quorum::Both, voters, is_left)
+        } else {
+            run.hosts.iter().all(|host| is_left(host.id) || !voters.contains(host.id))
         };
         let suffices = are_enough_left
             && !self.is_held_up_by_damage(run)

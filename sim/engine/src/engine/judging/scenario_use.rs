@@ -23,7 +23,7 @@ use std::fmt::Debug;
 #[derive(Debug)]
 pub struct ScenarioUse {
     unused: Unused,
-    /// Whether the kinds of messages are noted.
+    /// Whether the run records which kinds of message are sent and delivered.
     pub watches_kinds: bool,
     /// `None` unless the scenario names a kind that Raft does not have, or a search reads the records of the run.
     pub(crate) inner_kinds: Option<InnerKinds>,
@@ -111,7 +111,7 @@ impl ScenarioUse {
         }
     }
 
-    /// Checks a statement about what has occurred so far; `None` if it is of another kind.
+    /// Checks an expectation about a mark, a delivery or an installed snapshot. Returns `None` for any other expectation.
     pub(super) fn has_occurred<R: Replica>(
         &self,
         run: &Situation<'_, R>,
@@ -172,13 +172,11 @@ impl ScenarioUse {
         }
         let triggers = run.effects.fault_points.triggers.iter().enumerate();
         for (position, trigger) in triggers.clone() {
-            let parts = [
-                (PlaceUse::Missing, UnusedPart::PlaceGone(position)),
-                (PlaceUse::Found, UnusedPart::PlaceNotReached(position)),
-            ];
-            unused.parts.extend(
-                parts.into_iter().filter(|(used, _)| trigger.place_use == Some(*used)).map(|(_, part)| part),
-            );
+            match trigger.place_use {
+                Some(PlaceUse::Missing) => unused.parts.push(UnusedPart::PlaceGone(position)),
+                Some(PlaceUse::Found) => unused.parts.push(UnusedPart::PlaceNotReached(position)),
+                _ => {}
+            }
         }
         let silent = triggers.filter(|(_, trigger)| !trigger.fired && trigger.times.start <= run.now);
         unused.parts.extend(silent.map(|(position, _)| UnusedPart::FaultPoint(position)));
@@ -196,16 +194,16 @@ impl ScenarioUse {
             }
         }
         for (position, expectation) in run.scenario.expect.iter().enumerate() {
-            unused
-                .parts
-                .extend(run.not_shown(&expectation.that).map(|help| UnusedPart::NotShown(position, help)));
+            if let Some(help) = run.not_shown(&expectation.that) {
+                unused.parts.push(UnusedPart::NotShown(position, help));
+            }
         }
         unused
     }
 }
 
 impl<R: Replica> Judge<R> {
-    /// For a system without clients, whether the run has had nothing to judge it by.
+    /// Whether the run checked nothing at all. Returns `None` for a system that has clients or shows its Raft state.
     pub(crate) fn has_checked_nothing(&self, run: &Situation<'_, R>) -> Option<bool> {
         let declaration = run.declaration;
         (!declaration.has_clients && !declaration.capabilities.shows_raft_state()).then(|| {
@@ -218,7 +216,7 @@ impl<R: Replica> Judge<R> {
 }
 
 impl<R: Replica> Situation<'_, R> {
-    /// What the system lacks, if the verdict on `predicate` says nothing about it.
+    /// Returns advice if the system doesn't show what `predicate` is about, which makes the expectation meaningless.
     fn not_shown(&self, predicate: &Predicate) -> Option<&'static str> {
         use Predicate::*;
         let capabilities = &self.declaration.capabilities;
@@ -253,7 +251,7 @@ impl<R: Replica> Situation<'_, R> {
     }
 }
 
-/// The kinds of messages in the rules and the expectations, each with the part that says that its name is too short.
+/// The message kinds that rules and expectations name, each with the warning to give if its name is incomplete.
 fn named_kinds(scenario: &Scenario) -> impl Iterator<Item = (MessageKind, UnusedPart)> {
     let rules = scenario.rules.iter().enumerate();
     let of_rules =

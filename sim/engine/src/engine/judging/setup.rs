@@ -15,6 +15,13 @@ use seaworthy_core::config::Config;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 
+/// The rate of a clock that doesn't drift, in parts per million.
+const EXACT_RATE: u64 = 1_000_000;
+
+/// How many of the longest election timeouts an undisturbed cluster gets to elect a leader, and to answer a request.
+const TIMEOUTS_PER_ELECTION: u64 = 10;
+const TIMEOUTS_PER_ANSWER: u64 = 4;
+
 /// The checkers of the clients' operations.
 pub(super) fn operations<A: Application>(
     specification: &Specification<A>,
@@ -86,11 +93,12 @@ fn leases(scenario: &Scenario, declaration: &Declaration) -> Leases {
     } else if declaration.supports(FaultKind::ClockJump) && declaration.supports(FaultKind::Pause) {
         Leases::RuledOut
     } else {
-        Leases::Hidden(patience(scenario).answer / 4)
+        Leases::Hidden(patience(scenario).answer / TIMEOUTS_PER_ANSWER)
     }
 }
 
-/// `None` if the scenario has no leases, or if its clocks jump or drift more than leases tolerate.
+/// The timing that leases rely on. Returns `None` if the scenario has no leases, or if its clocks jump or drift more
+/// than leases tolerate.
 fn lease_timing(scenario: &Scenario) -> Option<LeaseTiming> {
     let cluster = &scenario.cluster;
     let drift = u64::from(cluster.lease_drift?.get());
@@ -98,36 +106,36 @@ fn lease_timing(scenario: &Scenario) -> Option<LeaseTiming> {
         heartbeat: cluster.heartbeat_interval,
         election_min: cluster.election_timeout_min,
         election_max: cluster.election_timeout_max,
-        rates: [1_000_000; _],
+        rates: [EXACT_RATE; _],
     };
     for clock in &scenario.clocks {
-        timing.rates[clock.node as usize - 1] = 1_000_000_u64.saturating_add_signed(clock.drift_ppm);
+        timing.rates[clock.node as usize - 1] = EXACT_RATE.saturating_add_signed(clock.drift_ppm);
     }
     let rates = &timing.rates[..cluster.servers() as usize];
-    let keeps_to_bound = rates.iter().max()? * 1_000_000 <= rates.iter().min()? * (1_000_000 + drift);
+    let keeps_to_bound = rates.iter().max()? * EXACT_RATE <= rates.iter().min()? * (EXACT_RATE + drift);
     (keeps_to_bound && !scenario.enabled_faults().contains(&FaultKind::ClockJump)).then_some(timing)
 }
 
-/// How long a cluster may take to elect a leader and to answer a request if nothing disturbs it: ten and four of the
-/// longest election timeouts. Nodes measure them by their own clocks.
+/// How long a cluster may take to elect a leader and to answer a request if nothing disturbs it. Nodes measure timeouts by
+/// their own clocks, so the slowest clock counts.
 pub fn patience(scenario: &Scenario) -> Patience {
     let slowest = scenario.clocks.iter().map(|clock| clock.drift_ppm).min().unwrap_or(0).min(0);
-    let rate = 1_000_000_u64.saturating_add_signed(slowest);
-    let timeouts = |count| Span(count * scenario.cluster.election_timeout_max.0 / rate * 1_000_000);
-    Patience { election: timeouts(10), answer: timeouts(4) }
+    let rate = EXACT_RATE.saturating_add_signed(slowest);
+    let timeouts = |count| Span(count * scenario.cluster.election_timeout_max.0 / rate * EXACT_RATE);
+    Patience { election: timeouts(TIMEOUTS_PER_ELECTION), answer: timeouts(TIMEOUTS_PER_ANSWER) }
 }
 
 /// What the checkers of progress may expect of a system in a scenario.
 fn progress_settings(scenario: &Scenario, declaration: &Declaration) -> ProgressSettings {
-    let (cluster, system) = (&scenario.cluster, &declaration.capabilities);
+    let cluster = &scenario.cluster;
+    let system = &declaration.capabilities;
     let fastest = scenario.clocks.iter().map(|clock| clock.drift_ppm).max().unwrap_or(0).max(0);
-    let by_fastest_clock =
-        |span: Span| Span(span.0 / 1_000_000_u64.saturating_add_signed(fastest) * 1_000_000);
+    let by_fastest_clock = |span: Span| Span(span.0 / EXACT_RATE.saturating_add_signed(fastest) * EXACT_RATE);
     let clients = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
     // A client has one operation at a time, but may send it twice, and repeat it.
     let reads = 4 * clients.max(4);
     ProgressSettings {
-        timeout: Span(patience(scenario).answer.0 / 4),
+        timeout: Span(patience(scenario).answer.0 / TIMEOUTS_PER_ANSWER),
         shortest_timeout: by_fastest_clock(cluster.election_timeout_min),
         timeout_spread: by_fastest_clock(Span(
             cluster.election_timeout_max.0 - cluster.election_timeout_min.0,

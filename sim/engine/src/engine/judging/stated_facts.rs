@@ -1,4 +1,4 @@
-//! Checks that the facts which nodes state agree. Each kind of fact is a cause of its own, with its own switch.
+//! Checks that the facts which nodes state agree. Each kind of fact is reported, and can be switched off, separately.
 
 use super::Judge;
 use crate::base::declaration::Declaration;
@@ -13,7 +13,7 @@ impl<R: Replica> Judge<R> {
         self.facts.is_repeated(key, statement)
     }
 
-    /// A fact that a node has stated waits for no write any more. The error comes with its evidence.
+    /// Checks a stated fact once the writes that it waits for are durable. The error includes the two conflicting statements.
     pub(crate) fn on_statement(
         &mut self,
         declaration: &Declaration,

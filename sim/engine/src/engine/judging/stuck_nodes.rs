@@ -8,26 +8,34 @@ use crate::interface::replica::Replica;
 use seaworthy_core::journal::RecoveryError;
 use seaworthy_core::types::{LogIndex, NodeId};
 
-/// The most timeouts of a node without any progress of time or of its applied index.
+/// How often a node may time out while neither time nor its applied index advances.
 const TIMEOUTS_MAX: u32 = 10_000;
 
-/// The time and the applied index of a node's last timeout, and the number of timeouts with both.
+/// A streak of timeouts that a node had at the same time and applied index.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct RepeatedTimeouts((Time, LogIndex), u32);
+pub(super) struct RepeatedTimeouts {
+    at: Time,
+    applied: LogIndex,
+    count: u32,
+}
 
 impl<R: Replica> Judge<R> {
-    /// The deadline of a node has passed.
+    /// Counts a node's timeout, and fails if the node is timing out in an endless loop.
     pub(crate) fn on_timeout(&mut self, node: NodeId, now: Time, applied: LogIndex) -> Result<(), Stop> {
-        let RepeatedTimeouts(last, count) = &mut self.timeouts[position(node)];
-        (*last, *count) = ((now, applied), if *last == (now, applied) { *count + 1 } else { 1 });
-        if *count <= TIMEOUTS_MAX {
+        let streak = &mut self.timeouts[position(node)];
+        if streak.at == now && streak.applied == applied {
+            streak.count += 1;
+        } else {
+            *streak = RepeatedTimeouts { at: now, applied, count: 1 };
+        }
+        if streak.count <= TIMEOUTS_MAX {
             return Ok(());
         }
         let detail = format!("{node} times out again and again: a timeout must move its deadline forward");
         Err(rule::NO_ENDLESS_LOOP.violation(node, detail).into())
     }
 
-    /// The recovery of a node has refused its disk. That is right only if a fault has `corrupted` it.
+    /// Judges a node whose recovery refused its disk, which is allowed only if a fault has `corrupted` the disk.
     pub(crate) fn on_refused_disk(node: NodeId, why: RecoveryError, corrupted: bool) -> Result<(), Stop> {
         if corrupted {
             return Ok(());

@@ -1,4 +1,4 @@
-//! The expectations `answered_within` and `leaderless_at_most`, which are checked at every step.
+//! Checks the expectations `answered_within` and `leaderless_at_most` at every step.
 
 use super::{Judge, Situation, Stop};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
@@ -12,12 +12,12 @@ use crate::scenarios::evaluate_expectations::Missed;
 use crate::scenarios::model::Predicate;
 use seaworthy_core::role::Role;
 
-/// The answers and the leader that are missing.
+/// Tracks how long the run has been waiting for answers, and for a leader.
 #[derive(Debug, Default)]
 pub(super) struct Waits {
     /// The operations without an answer, the oldest first.
     unanswered: SortedMap<OperationId, (ClientId, Time)>,
-    /// The first of them that has ended, and when.
+    /// The first operation that ended without an answer, and when it ended.
     given_up: Option<(OperationId, Time)>,
     leaderless_since: Option<Time>,
 }
@@ -41,7 +41,7 @@ impl Waits {
         self.leaderless_since = (!exists).then(|| self.leaderless_since.unwrap_or(now));
     }
 
-    /// If `predicate` is a time limit that is exceeded: since when, and what was expected and found.
+    /// If `predicate` is a time limit that has been exceeded, returns when that happened and what was missed.
     fn exceeded(&self, predicate: &Predicate, now: Time) -> Option<(Time, Missed)> {
         match *predicate {
             Predicate::AnsweredWithin(limit) => {
@@ -96,6 +96,7 @@ impl<R: Replica> Judge<R> {
 }
 
 impl<R: Replica> Situation<'_, R> {
+    /// Whether `leader` leads, and can exchange messages with a commit quorum of nodes that would follow it.
     fn leads_majority(&self, leader: &Host<R>, at: Time) -> bool {
         let passes = |from, to| from == to || !self.network.is_blocked(at, from, to);
         let follows = |host: &Host<R>| {

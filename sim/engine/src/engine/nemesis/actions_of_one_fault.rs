@@ -23,7 +23,7 @@ pub(super) enum Undo {
     Nothing,
     /// The fault ends by applying these actions.
     Act(Vec<Action>),
-    /// A restart of this node, after a crash if the one that was planned has not happened yet.
+    /// The fault ends by restarting this node. If the planned crash hasn't happened yet, the node is crashed first.
     RestartAfterCrash(NodeId),
 }
 

@@ -1,4 +1,4 @@
-//! A campaign against a running leader, at a time at which another node is disturbed.
+//! Plans the fault `rival_campaign`: a voter campaigns against a running leader while another node is disturbed.
 //!
 //! Many rare bugs need three nodes: a leader, a voter that does not hear it and so may campaign, and another voter that
 //! decides the election and restarts, has a slow disk or loses the leader, too, within the same election timeout. By
@@ -12,6 +12,16 @@ use crate::base::time::Span;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::{Target, targets};
 use seaworthy_core::types::NodeId;
+
+/// The chance that only one of the other voters is disturbed, rather than all of them.
+const ONE_OTHER_VOTER_PPM: u32 = 500_000;
+/// The chance that the disturbed voters have slow disks.
+const SLOW_DISKS_PPM: u32 = 400_000;
+/// The weights of the second fault: none, restarting the other voters, restarting the leader, pausing the leader,
+/// transferring leadership to the rival, and taking a snapshot.
+const SECOND_FAULT_WEIGHTS: [u32; 6] = [3, 3, 1, 1, 1, 1];
+/// The chance that the rival campaigns immediately after its link is cut.
+const IMMEDIATE_CAMPAIGN_PPM: u32 = 500_000;
 
 /// Cuts the link between the leader and one voter. After a while that voter campaigns, at the same time as another
 /// fault of the leader or of the other voters.
@@ -30,13 +40,14 @@ pub(super) fn rival_campaign(
     if others.is_empty() {
         return None;
     }
-    if random.chance(stream, 500_000) {
+    if random.chance(stream, ONE_OTHER_VOTER_PPM) {
         others = sample(others, 1, random, stream);
     }
-    let apart = |nodes: &[NodeId]| Action::Sever { between: targets(&[leader]), and: targets(nodes) };
-    let mut actions = vec![apart(&[rival])];
+    let sever_from_leader =
+        |nodes: &[NodeId]| Action::Sever { between: targets(&[leader]), and: targets(nodes) };
+    let mut actions = vec![sever_from_leader(&[rival])];
     let mut undo = vec![Action::Heal {}];
-    if random.chance(stream, 400_000) {
+    if random.chance(stream, SLOW_DISKS_PPM) {
         for [slow, usual] in others.iter().map(|other| baseline.slow_disk_and_usual(*other)) {
             actions.push(slow);
             undo.push(usual);
@@ -45,10 +56,10 @@ pub(super) fn rival_campaign(
     // The other voters may lose the leader, too: in one direction, in both, or, in half of the cases, not at all.
     let mut then = match random.below(stream, 4) {
         0 => vec![Action::Cut { from: targets(&[leader]), to: targets(&others) }],
-        1 => vec![apart(&others)],
+        1 => vec![sever_from_leader(&others)],
         _ => Vec::new(),
     };
-    match random.weighted(stream, &[3, 3, 1, 1, 1, 1]) {
+    match random.weighted(stream, &SECOND_FAULT_WEIGHTS) {
         0 => {}
         1 => then.extend(restart(&others)),
         2 => then.extend(restart(&[leader])),
@@ -61,7 +72,8 @@ pub(super) fn rival_campaign(
     }
     then.push(Action::Campaign(Target::from(rival)));
     // At first the rival still has the whole log. After a while it lacks entries, and would campaign anyway.
-    let longest = if random.chance(stream, 500_000) { 0 } else { baseline.election_timeout_min.0 * 2 };
+    let longest =
+        if random.chance(stream, IMMEDIATE_CAMPAIGN_PPM) { 0 } else { baseline.election_timeout_min.0 * 2 };
     let wait = Span(random.between(stream, 0, longest));
     Some(FaultPlan::in_two_stages(actions, (wait, then), undo))
 }

@@ -10,6 +10,30 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, CRASH_POINTS, CrashPoint, Distribution, Fault};
 use crate::scenarios::scalar::{Ppm, Target, targets};
 use seaworthy_core::types::NodeId;
+use std::ops::RangeInclusive;
+
+/// The probability of loss during a burst. Above 0.8 hardly any message arrives, which would be a partition instead.
+const BURST_LOSS_PPM: RangeInclusive<u64> = 300_000..=800_000;
+/// The probability of duplication during a burst.
+const BURST_DUPLICATE_PPM: RangeInclusive<u64> = 300_000..=900_000;
+/// The probability that a message is a straggler. It is low enough for the cluster to make progress.
+const STRAGGLER_PPM: RangeInclusive<u64> = 10_000..=200_000;
+/// The longest delay of a straggler, in election timeouts. Meanwhile a leader may be deposed and elected again.
+const STRAGGLER_TIMEOUTS: RangeInclusive<u64> = 1..=10;
+/// How many of a node's restarts `kill_at` interrupts.
+const KILLED_STARTS: RangeInclusive<u64> = 0..=12;
+/// The weights of what follows a kill: no crash, a crash at a random point, and a crash at the point of the kill.
+const CRASH_AFTER_KILL_WEIGHTS: [u32; 3] = [1, 1, 2];
+/// The chance that `crash_at` hits a node while it starts.
+const CRASH_DURING_START_PPM: u32 = 333_333;
+/// The weights of the one-way cuts: all links to a node, all links from a node, and random links.
+const ONE_WAY_WEIGHTS: [u32; 3] = [1, 1, 2];
+/// The chance that each link is among the random ones.
+const RANDOM_CUT_PPM: u32 = 300_000;
+/// The chance that a client is cut off from a single node, rather than from a random set.
+const CUT_CLIENT_FROM_ONE_PPM: u32 = 500_000;
+/// The chance that a fault aims at the leader, rather than at a random node.
+const AIM_AT_LEADER_PPM: u32 = 500_000;
 
 impl Baseline {
     /// Plans a fault; `None` if no node fits now.
@@ -60,13 +84,12 @@ impl Baseline {
                 self.burst(fault, random, stream)
             }
             Fault::JumpClock => {
-                // From less than an election timeout to several, so that timers fire early or all at once.
-                let (least, most) = (self.election_timeout_min.0 / 2, self.election_timeout_max.0 * 4);
+                // The jump ranges from half an election timeout to several, so that timers fire early or all at once.
+                let least = self.election_timeout_min.0 / 2;
+                let most = self.election_timeout_max.0 * 4;
                 let by = Span(random.between(stream, least, most));
-                FaultPlan::instant(Action::JumpClock {
-                    node: Target::from(self.any(status, random, stream)?),
-                    by,
-                })
+                let node = Target::from(self.any(status, random, stream)?);
+                FaultPlan::instant(Action::JumpClock { node, by })
             }
             Fault::Campaign => FaultPlan::instant(Action::Campaign(Target::from(one(Target::Any)?))),
             Fault::Reconfigure => FaultPlan::instant(reconfigure::change(status, random, stream)?),
@@ -133,12 +156,11 @@ impl Baseline {
     fn burst(&self, fault: Fault, random: &mut Randomness, stream: Stream) -> FaultPlan {
         match fault {
             Fault::LossBurst => {
-                // Above 0.8 hardly any message arrives, which is a partition: another fault.
-                let ppm = random.between(stream, 300_000, 800_000) as u32;
+                let ppm = draw_from(BURST_LOSS_PPM, random, stream) as u32;
                 FaultPlan::reversible(Action::Loss(Ppm::new(ppm)), Action::Loss(self.loss))
             }
             Fault::DuplicateBurst => {
-                let ppm = random.between(stream, 300_000, 900_000) as u32;
+                let ppm = draw_from(BURST_DUPLICATE_PPM, random, stream) as u32;
                 FaultPlan::reversible(Action::Duplicate(Ppm::new(ppm)), Action::Duplicate(self.duplicate))
             }
             Fault::LatencyBurst => {
@@ -151,13 +173,11 @@ impl Baseline {
                 FaultPlan::reversible(Action::Latency(slow), Action::Latency(self.latency.clone()))
             }
             Fault::Stragglers => {
-                // So late that a leader may have been deposed and elected again, so rare that the cluster makes
-                // progress.
                 let late = Distribution::HeavyTail {
                     min: Span(self.heartbeat_interval.0 / 20),
                     max: Span(self.heartbeat_interval.0 / 4),
-                    tail: Span(self.election_timeout_max.0 * random.between(stream, 1, 10)),
-                    probability: Ppm::new(random.between(stream, 10_000, 200_000) as u32),
+                    tail: Span(self.election_timeout_max.0 * draw_from(STRAGGLER_TIMEOUTS, random, stream)),
+                    probability: Ppm::new(draw_from(STRAGGLER_PPM, random, stream) as u32),
                 };
                 FaultPlan::reversible(Action::Latency(late), Action::Latency(self.latency.clone()))
             }
@@ -171,7 +191,7 @@ impl Baseline {
         let kill = |point| vec![Action::KillAt { node: Target::from(node), point }];
         let first = crash_point(random, stream);
         let mut starts = crash_after_kill(node, first, random, stream);
-        for _ in 0..random.between(stream, 0, 12) {
+        for _ in 0..draw_from(KILLED_STARTS, random, stream) {
             let point = crash_point(random, stream);
             starts.extend(during_start(node, kill(point)));
             starts.extend(crash_after_kill(node, point, random, stream));
@@ -184,12 +204,11 @@ impl Baseline {
     /// Cuts a client off from the leader, from some nodes, or from all.
     fn cut_client(&self, status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> FaultPlan {
         let client = random.between(stream, 1, self.clients.into()) as u32;
-        let from = match random.chance(stream, 500_000) {
-            true => vec![leader_or_any(status, random, stream)],
-            false => {
-                let size = random.between(stream, 1, status.nodes.len() as u64) as usize;
-                sample(status.all(), size, random, stream)
-            }
+        let from = if random.chance(stream, CUT_CLIENT_FROM_ONE_PPM) {
+            vec![leader_or_any(status, random, stream)]
+        } else {
+            let size = random.between(stream, 1, status.nodes.len() as u64) as usize;
+            sample(status.all(), size, random, stream)
         };
         cut(Action::CutClient { client, from: targets(&from) })
     }
@@ -213,16 +232,21 @@ fn partition(status: &ClusterStatus, random: &mut Randomness, stream: Stream) ->
 /// node is often the leader, because CheckQuorum is there for a leader that can send but not receive (thesis §6.2).
 fn one_way(status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> FaultPlan {
     let all = status.all();
-    let style = random.weighted(stream, &[1, 1, 2]);
+    let style = random.weighted(stream, &ONE_WAY_WEIGHTS);
     let mut actions = Vec::new();
     if style < 2 {
         let node = [leader_or_any(status, random, stream)];
-        let (from, to) = (targets(&node), targets(&without(&all, &node)));
-        actions.push(if style == 0 { Action::Cut { from: to, to: from } } else { Action::Cut { from, to } });
+        let chosen = targets(&node);
+        let others = targets(&without(&all, &node));
+        actions.push(if style == 0 {
+            Action::Cut { from: others, to: chosen }
+        } else {
+            Action::Cut { from: chosen, to: others }
+        });
     } else {
         for from in &all {
             let others = without(&all, &[*from]).into_iter();
-            let to = others.filter(|_| random.chance(stream, 300_000)).collect::<Vec<_>>();
+            let to = others.filter(|_| random.chance(stream, RANDOM_CUT_PPM)).collect::<Vec<_>>();
             if !to.is_empty() {
                 actions.push(Action::Cut { from: targets(&[*from]), to: targets(&to) });
             }
@@ -255,7 +279,7 @@ fn bridge(status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> Fa
 
 /// The leader with a probability of one half, otherwise a random node.
 fn leader_or_any(status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> NodeId {
-    let leader = status.leader().filter(|_| random.chance(stream, 500_000));
+    let leader = status.leader().filter(|_| random.chance(stream, AIM_AT_LEADER_PPM));
     leader.unwrap_or_else(|| sample(status.all(), 1, random, stream)[0])
 }
 
@@ -270,13 +294,13 @@ fn kill(nodes: &[NodeId]) -> FaultPlan {
 /// Crashes a node at a random point of its disk operations, in one of three cases while it starts.
 fn crash_at(node: NodeId, random: &mut Randomness, stream: Stream) -> FaultPlan {
     let mut actions = vec![Action::CrashAt { node: Target::from(node), point: crash_point(random, stream) }];
-    if random.chance(stream, 333_333) {
+    if random.chance(stream, CRASH_DURING_START_PPM) {
         actions = during_start(node, actions);
     }
     FaultPlan::new(actions, Undo::RestartAfterCrash(node))
 }
 
-/// In three of four cases restarts a node that was killed, and crashes its host during this start. A start repeats the
+/// Usually restarts a node that was killed, and crashes its host during this start. A start repeats the
 /// operations that were interrupted, so the crash mostly comes at the same point as the kill.
 fn crash_after_kill(
     node: NodeId,
@@ -284,12 +308,16 @@ fn crash_after_kill(
     random: &mut Randomness,
     stream: Stream,
 ) -> Vec<Action> {
-    let point = match random.weighted(stream, &[1, 1, 2]) {
+    let point = match random.weighted(stream, &CRASH_AFTER_KILL_WEIGHTS) {
         0 => return Vec::new(),
         1 => crash_point(random, stream),
         _ => killed_at,
     };
     vec![Action::CrashAt { node: Target::from(node), point }, Action::Restart(targets(&[node]))]
+}
+
+fn draw_from(range: RangeInclusive<u64>, random: &mut Randomness, stream: Stream) -> u64 {
+    random.between(stream, *range.start(), *range.end())
 }
 
 fn crash_point(random: &mut Randomness, stream: Stream) -> CrashPoint {

@@ -33,9 +33,9 @@ pub struct Nemeses {
 #[derive(Clone, Debug)]
 struct State {
     fault: Fault,
-    /// From the end of one fault to the beginning of the next.
+    /// The time from the end of one fault to the beginning of the next.
     every: Sampler,
-    /// From the beginning of one fault to its end.
+    /// How long each fault lasts.
     duration: Sampler,
     /// The current fault; `None` between faults.
     plan: Option<FaultPlan>,
@@ -65,10 +65,8 @@ impl Nemeses {
     /// Leaves out the fault that a nemesis would begin now. Returns the time of its next wake.
     pub(crate) fn skip(&self, position: usize, now: Time, random: &mut Randomness) -> Time {
         // A nemesis without a pause between its faults would otherwise wake every microsecond.
-        now + self.each[position]
-            .every
-            .draw(random, Stream::Nemesis(position))
-            .max(self.baseline.heartbeat_interval)
+        let pause = self.each[position].every.draw(random, Stream::Nemesis(position));
+        now + pause.max(self.baseline.heartbeat_interval)
     }
 
     /// The time of the first wake of each nemesis. A nemesis whose fault needs more nodes than there are never wakes.
@@ -111,7 +109,7 @@ impl Nemeses {
                 }
             },
             None => match self.baseline.plan(state.fault, status, random, stream) {
-                // No node fits now, as during an election there is no leader: try again soon.
+                // No node fits now, for example because there is no leader during an election. Try again soon.
                 None => self.baseline.heartbeat_interval,
                 Some(plan) => {
                     actions.extend(plan.actions.iter().cloned());

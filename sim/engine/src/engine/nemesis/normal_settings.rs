@@ -1,4 +1,4 @@
-//! The settings of a scenario without faults.
+//! A scenario's normal settings, which a nemesis uses to size a fault and restores when the fault ends.
 
 use crate::base::time::Span;
 use crate::scenarios::Scenario;

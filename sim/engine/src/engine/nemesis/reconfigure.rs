@@ -1,4 +1,4 @@
-//! Random changes of the membership, such as an operator may safely request.
+//! Plans random membership changes that a careful operator might request.
 //!
 //! A voter with an intact disk always remains, and no server is added that has ever lost its disk: it must come back
 //! under a new id.
@@ -12,11 +12,15 @@ use seaworthy_core::types::NodeId;
 /// The largest number of voters after a change. More voters make runs slower and find no more bugs.
 const MOST_VOTERS: usize = 7;
 
+/// The weights of the changes: add a voter, remove a voter, replace voters, demote a voter, add a learner, and remove
+/// several voters.
+const CHANGE_WEIGHTS: [u32; 6] = [3, 3, 4, 2, 2, 1];
+
 /// Adds, removes, replaces, promotes or demotes one or several members; `None` if the change that was drawn is not
 /// possible now.
 pub(super) fn change(status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> Option<Action> {
     let roles = Roles::of(status);
-    let style = random.weighted(stream, &[3, 3, 4, 2, 2, 1]);
+    let style = random.weighted(stream, &CHANGE_WEIGHTS);
     let mut add = Vec::new();
     let mut learn = Vec::new();
     let mut remove = Vec::new();
@@ -37,11 +41,11 @@ pub(super) fn change(status: &ClusterStatus, random: &mut Randomness, stream: St
             remove = sample(roles.voters.clone(), size, random, stream);
         }
     }
-    let going = remove.len() + learn.iter().filter(|node| roles.voters.contains(node)).count();
+    let leaving = remove.len() + learn.iter().filter(|node| roles.voters.contains(node)).count();
     let voters = roles.voters.len() + add.len();
-    let sensible =
-        going < voters && voters - going <= MOST_VOTERS && !(add.is_empty() && going + learn.len() == 0);
-    sensible.then(|| membership_change(&add, &learn, &remove, None))
+    let has_valid_size = leaving < voters && voters - leaving <= MOST_VOTERS;
+    let changes_nothing = add.is_empty() && leaving + learn.len() == 0;
+    (has_valid_size && !changes_nothing).then(|| membership_change(&add, &learn, &remove, None))
 }
 
 /// Sends a change to a node that leads or believes so, and cuts all its links but one, or all. So its entry reaches
@@ -69,8 +73,8 @@ pub(super) fn change_and_isolate(
     Some(vec![change, Action::Sever { between: targets(&[leader]), and: targets(&others) }])
 }
 
-/// Makes a voter lose its disk, and replaces it by another server. Only one voter at a time: with a second lost disk a
-/// majority could be gone.
+/// Makes a voter lose its disk, and replaces it by another server. This hits only one voter at a time, because a second
+/// lost disk could destroy a majority.
 pub(super) fn lose_disk_and_replace(
     lose: impl FnOnce(Target) -> Action,
     status: &ClusterStatus,
@@ -91,7 +95,7 @@ pub(super) fn lose_disk_and_replace(
 struct Roles {
     voters: Vec<NodeId>,
     learners: Vec<NodeId>,
-    /// Servers that are no members and can become members.
+    /// The servers that aren't members, but could join.
     non_members: Vec<NodeId>,
     /// Whether a server that lost its disk is still a member.
     has_lost_members: bool,

@@ -1,4 +1,4 @@
-//! The holds that a timeline has put on messages.
+//! Decides which messages the timeline's `hold` and `release` actions keep from being delivered.
 
 use crate::interface::replica::MessageFacts;
 use crate::scenarios::model::Messages;
@@ -37,6 +37,7 @@ impl Holds {
         self.0.drain(..releases);
     }
 
+    /// Whether this message is held.
     pub(crate) fn apply_to(&self, message: &MessageFacts) -> bool {
         let last = self.0.iter().rfind(|decision| decision.messages.matches(message));
         last.is_some_and(|decision| decision.is_hold)

@@ -1,4 +1,4 @@
-//! The rules of a scenario for single messages.
+//! Applies a scenario's message rules, which drop, delay or duplicate the messages that they match.
 
 use crate::base::time::{Span, Time};
 use crate::interface::replica::MessageFacts;
@@ -155,8 +155,10 @@ impl Rules {
 
     /// The positions of the rules that have not matched a message yet.
     pub(crate) fn unmatched(&self) -> impl Iterator<Item = usize> {
-        (0..self.rules.len())
-            .filter(|position| self.rules[*position].1 < self.rules[*position].0.nth.unwrap_or(1))
+        (0..self.rules.len()).filter(|position| {
+            let (rule, seen) = &self.rules[*position];
+            *seen < rule.nth.unwrap_or(1)
+        })
     }
 
     /// Removes all rules.

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// With fewer tries, faults alone may explain why none succeeded.
 const TRIES_MIN: u64 = 3;
 
-/// With so many tries and no success, an operation counts as never exercised.
+/// With this many tries and no success, an operation counts as never exercised.
 const TRIES_FOR_VERDICT: u64 = 10;
 
 /// An operation is hardly tested if it takes more than this many tries per answer, over at least `RARE_TRIES_MIN` tries. Faults and
@@ -24,12 +24,14 @@ const TRIES_FOR_VERDICT: u64 = 10;
 const TRIES_PER_ANSWER_MAX: u64 = 10;
 const RARE_TRIES_MIN: u64 = 100;
 
-/// A node that serves is unreliable if it leaves at least so many requests without an answer, and more than this many per answer.
+/// A node that serves is unreliable if it leaves more than `UNANSWERED_MIN` requests unanswered, and more than
+/// `UNANSWERED_PER_ANSWER` for each one that it answers.
 const UNANSWERED_MIN: u64 = 20;
 const UNANSWERED_PER_ANSWER: u64 = 3;
 
-/// The most characters of the name of a command.
+/// How many characters of a command's name, and of a `ready` command's failure, a report quotes.
 const NAME_MAX: usize = 60;
+const FAILURE_MAX: usize = 1_000;
 
 /// The counts of one run, or their sum over several runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,9 +93,11 @@ impl Activity {
         for node in final_answers.absent.iter().filter(|_| final_answers.is_complete) {
             self.silent_nodes.insert(node.to_string(), 1);
         }
-        let (tried, succeeded) = (final_answers.later_requests, final_answers.later_answers);
+        let tried = final_answers.later_requests;
+        let succeeded = final_answers.later_answers;
         if UNANSWERED_MIN.max(UNANSWERED_PER_ANSWER * succeeded) < tried - succeeded {
-            (self.unreliable_runs, self.unreliable_requests) = (1, Tries { tried, succeeded });
+            self.unreliable_runs = 1;
+            self.unreliable_requests = Tries { tried, succeeded };
         }
     }
 
@@ -134,7 +138,9 @@ impl Activity {
         self.late_starts += other.late_starts;
         self.runs_with_assertions.add(other.runs_with_assertions);
         self.unready_nodes.retain(|node, failure| {
-            other.unready_nodes.get(node).map(|other| *failure = other.min(failure).clone()).is_some()
+            let Some(other) = other.unready_nodes.get(node) else { return false };
+            *failure = other.min(failure).clone();
+            true
         });
         self.unplanned_faults.retain(|name| other.unplanned_faults.contains(name));
     }
@@ -148,16 +154,16 @@ impl Activity {
         listed(of_nodes.keys().map(|node| self.name_of(node)))
     }
 
-    /// `None` if the `ready` command succeeded on every node that ran it.
+    /// Reports the nodes on which the `ready` command never succeeded, if there are any.
     pub fn gap_of_readiness(&self) -> Option<Gap> {
         let failure = self.unready_nodes.values().next()?;
         Some(Gap {
             what: format!("the `ready` command never succeeded on {}", self.names_in(&self.unready_nodes)),
-            remedy: format!("It {}", printable(failure, 1_000)),
+            remedy: format!("It {}", printable(failure, FAILURE_MAX)),
         })
     }
 
-    /// What these counts show to be hardly tested. They are the sum over `runs` runs.
+    /// Lists what was hardly tested, given that these counts are the sum over `runs` runs.
     pub fn gaps(&self, runs: u64, choice: ExchangeChoice) -> Vec<Gap> {
         let of_runs = |count: u64| of_runs(count, runs);
         let mut gaps = Vec::from_iter(self.gap_of_readiness());
@@ -207,7 +213,7 @@ impl Activity {
         self.tests.iter().flat_map(TestCounts::routine_gaps).chain(self.late_answers.gaps())
     }
 
-    /// What a search of so many `runs` never got to work.
+    /// Lists what never worked in a search of `runs` runs.
     pub(super) fn unexercised(&self, runs: u64) -> Vec<Gap> {
         let mut gaps = self.failing_requests(TRIES_FOR_VERDICT, TRIES_FOR_VERDICT);
         gaps.extend(self.gap_of_late_starts(runs).filter(|_| runs <= self.late_starts));
@@ -223,7 +229,7 @@ impl Activity {
         })
     }
 
-    /// The operations and operator commands that were tried at least so often, and never succeeded.
+    /// The operations and operator commands that were tried at least the given number of times, and never succeeded.
     fn failing_requests(&self, operations_min: u64, commands_min: u64) -> Vec<Gap> {
         // If nothing at all was answered, another gap says so.
         let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);

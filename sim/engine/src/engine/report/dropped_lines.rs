@@ -1,4 +1,4 @@
-//! What the caps have kept out of a sweep's list of the lines that were logged only under faults.
+//! Counts the log lines that size limits kept out of a sweep's list of lines that appear only under faults.
 
 use super::Gap;
 use seaworthy_printed::log_lines::LineClass;
@@ -20,7 +20,7 @@ impl DroppedLines {
         *self == Self::default()
     }
 
-    /// A host has dropped a line in the current run.
+    /// Notes that a host has dropped a line in the current run.
     pub fn note(&mut self, class: LineClass) {
         self.runs = 1;
         if class == LineClass::PossibleError {

@@ -1,4 +1,5 @@
-//! Which exchanges between services no fault has interrupted, and which work could not be compared with its usual effects.
+//! Reports what a sweep left untested in the exchanges (requests and replies) between services: which ones no fault
+//! interrupted, and which work could not be compared with its fault-free effects.
 
 use super::not_judged::{Gap, is_zero};
 use super::suite_counts::counted;
@@ -7,11 +8,14 @@ use crate::base::short_text::{first_items, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most names in one list. Requests with random words in their paths could make it endless.
+/// The maximum number of names in one list. Requests with random words in their paths could otherwise make it endless.
 const NAMES_MAX: usize = 2_000;
 
-/// About the most characters of the names in one gap.
+/// Roughly how many characters the names in one gap may take.
 const NAMES_WIDTH: usize = 300;
+
+/// How many characters of a request's or a write's label are shown.
+const LABEL_MAX: usize = 100;
 
 /// The counts of one run, or the sum of several.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,17 +98,18 @@ impl ExchangeCounts {
     }
 
     pub fn note_uncompared(&mut self, (service, kind): (&str, &str)) {
-        insert_within_limit(&mut self.uncompared, format!("`{}` at {service}", printable(kind, 100)));
+        insert_within_limit(&mut self.uncompared, format!("`{}` at {service}", printable(kind, LABEL_MAX)));
     }
 
     pub fn note_background_writes(&mut self, service: &str) {
         self.background_writers.insert(service.to_owned());
     }
 
-    /// Call it once the run's unexplained writes are noted.
+    /// Notes that a service's jobs were checked. Call this after noting the run's unexplained background writes.
     pub fn note_checked_jobs(&mut self, service: &str) {
-        self.explained_writers
-            .extend((!self.background_writers.contains(service)).then(|| service.to_owned()));
+        if !self.background_writers.contains(service) {
+            self.explained_writers.insert(service.to_owned());
+        }
     }
 
     pub fn note_shared_write(&mut self, service: &str, label: &str) {
@@ -125,15 +130,18 @@ impl ExchangeCounts {
     }
 
     pub(super) fn add(&mut self, other: &Self) {
-        other.kinds.iter().for_each(|(name, kind)| self.note_exchange(name.clone(), *kind));
-        other.uncompared.iter().for_each(|name| insert_within_limit(&mut self.uncompared, name.clone()));
+        for (name, kind) in &other.kinds {
+            self.note_exchange(name.clone(), *kind);
+        }
+        for name in &other.uncompared {
+            insert_within_limit(&mut self.uncompared, name.clone());
+        }
         self.unreadable.extend(other.unreadable.iter().cloned());
         self.background_writers.extend(other.background_writers.iter().cloned());
         self.explained_writers.extend(other.explained_writers.iter().cloned());
-        other
-            .shared_writes
-            .iter()
-            .for_each(|name| insert_within_limit(&mut self.shared_writes, name.clone()));
+        for name in &other.shared_writes {
+            insert_within_limit(&mut self.shared_writes, name.clone());
+        }
         for name in &other.marks_of_failed_jobs {
             insert_within_limit(&mut self.marks_of_failed_jobs, name.clone());
         }
@@ -208,7 +216,7 @@ impl ExchangeCounts {
 }
 
 fn name_of_write(service: &str, label: &str) -> String {
-    format!("`{}` by {service}", printable(label, 100))
+    format!("`{}` by {service}", printable(label, LABEL_MAX))
 }
 
 fn insert_within_limit(names: &mut BTreeSet<String>, name: String) {

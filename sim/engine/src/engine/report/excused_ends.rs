@@ -1,4 +1,4 @@
-//! The ends of processes that were no violations. Users read them to see whether their server has meant each one.
+//! Counts the process exits that weren't violations. Reports list them, so that users can check that each was intended.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ impl EndExcuse {
     }
 }
 
-/// The number of ends by their excuse and their place, in one run or in many. A plain exit after SIGTERM is none of them.
+/// The number of exits by excuse and location, in one run or in many. A clean exit after SIGTERM is not counted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExcusedEnds(BTreeMap<EndExcuse, BTreeMap<String, u64>>);
 

@@ -86,7 +86,7 @@ impl Findings {
 
 #[doc(hidden)]
 impl RunReport {
-    /// What a command has found in this run, or else what the run shows by itself.
+    /// The findings that a command has attached to this run, or else the findings of the run alone.
     pub fn findings(&self) -> Findings {
         if let Some(findings) = &self.reached.findings_of_command {
             return (**findings).clone();

@@ -64,7 +64,7 @@ impl FoundViolation {
     }
 
     /// What violations with the same cause have in common: the rule or the property, the place of a panic, and the kind of a
-    /// fact. One bug often breaks a rule in many different words, so these do not count.
+    /// fact. The detail text is left out, because one bug often produces many different texts.
     pub fn cause(&self) -> String {
         let Self { property, evidence, .. } = self;
         match *property {
@@ -86,7 +86,7 @@ impl FoundViolation {
 }
 
 impl fmt::Display for FoundViolation {
-    /// `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
+    /// Writes, for example, `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { property, at, step, detail, evidence, .. } = self;
         let first = detail.lines().next().unwrap_or_default();
@@ -96,7 +96,8 @@ impl fmt::Display for FoundViolation {
     }
 }
 
-/// The first line with `#` for each number; if that is only a word such as `AssertionError`, also the first line of its stack.
+/// Returns a panic's first line with `#` for each number. If the message is a single word such as `AssertionError`, the
+/// first line of its stack is added.
 /// This must not change, because the id of a failure without a signature is made from it.
 pub fn kind_of_panic(text: &str) -> String {
     let line = text.lines().next().unwrap_or_default();
@@ -120,7 +121,7 @@ pub(crate) fn violation_by_panic(panic: &Panic) -> Violation {
         .with_message(template(message.lines().next().unwrap_or_default()))
 }
 
-/// For a panic that has left a run without a report.
+/// Builds the evidence for a panic that left a run without a report.
 pub fn evidence_of_panic(panic: &Panic) -> Evidence {
     *FoundViolation::new(violation_by_panic(panic), Time::ZERO, 0).evidence
 }

@@ -1,4 +1,4 @@
-//! A run as a JSON object.
+//! The JSON form of a run's result, and the versioning of that format.
 
 use super::{
     Cutoff, FoundViolation, MessageCounts, Missed, OperationCounts, RunReport, Verdict, evidence_in,
@@ -93,7 +93,7 @@ impl<V> RunRecord<V> {
         }
     }
 
-    /// What the run's failure rests on.
+    /// The evidence for the run's failure.
     pub fn evidence(&self) -> &Evidence {
         evidence_in(self.violation.as_ref(), self.missed.as_ref())
     }
@@ -118,12 +118,12 @@ impl Serialize for FoundViolation {
     }
 }
 
-/// The system of a file that names none.
+/// The system to assume for a file that names none.
 fn own_system() -> String {
     "seaworthy-core".to_owned()
 }
 
-/// Accepts the `schema_version` of a stored file unless it is newer than this program. The error is a whole clause.
+/// Accepts the `schema_version` of a stored file unless it is newer than this program.
 pub fn check_schema_version(found: u64) -> Result<(), String> {
     check_against(found, SCHEMA_VERSION.into())
 }
@@ -152,8 +152,8 @@ impl std::str::FromStr for Fingerprint {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let right = text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let number = if right { u64::from_str_radix(text, 16).ok() } else { None };
+        let is_valid = text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let number = if is_valid { u64::from_str_radix(text, 16).ok() } else { None };
         number.map(Self).ok_or_else(|| format!("a fingerprint has 16 hexadecimal digits, unlike {text:?}"))
     }
 }

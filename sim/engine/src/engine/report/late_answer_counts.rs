@@ -1,4 +1,4 @@
-//! The answers of a server that arrived after their operation had ended, and that no checker has seen.
+//! Counts a server's answers that arrived after their operation had ended, and that no checker has seen.
 
 use super::not_judged::Gap;
 use super::suite_counts::counted;

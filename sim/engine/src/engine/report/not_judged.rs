@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most names that a line has for one excuse.
+/// How many names a report lists for one excuse. With more, it only gives their number.
 const NAMES_MAX: usize = 8;
 
 /// The name of a property or a rule.
@@ -42,7 +42,8 @@ pub(super) fn is_zero(count: &u64) -> bool {
 impl NotJudged {
     /// Collects the excuses of one run. If a property has several, the first one counts.
     pub fn of_run(excuses: impl Iterator<Item = (&'static str, Excuse)>, lacks_answer: bool) -> Self {
-        let (mut all, mut never) = (BTreeMap::new(), BTreeSet::new());
+        let mut all = BTreeMap::new();
+        let mut never = BTreeSet::new();
         for (name, excuse) in excuses {
             if never.insert(Cow::Borrowed(name)) {
                 all.entry(Cow::Borrowed(name)).or_insert_with(BTreeMap::new).insert(excuse, 1);
@@ -56,7 +57,7 @@ impl NotJudged {
         }
     }
 
-    /// What looked like a violation has turned out to be a limit, which is then why the run was too short.
+    /// Replaces the excuse `ShortRun` with `Undecided`, after an apparent violation has turned out to be an exceeded limit.
     pub fn blame_limit(&mut self) {
         for counts in self.excuses.values_mut() {
             if let Some(count) = counts.remove(&Excuse::ShortRun) {
@@ -69,16 +70,22 @@ impl NotJudged {
     pub(crate) fn remove(&mut self, name: &'static str) {
         self.passed.push(name);
         self.excuses.remove(name);
-        self.never.iter_mut().for_each(|never| _ = never.remove(name));
+        if let Some(never) = &mut self.never {
+            never.remove(name);
+        }
     }
 
     pub(super) fn add(&mut self, other: &Self) {
         for (name, counts) in &other.excuses {
             match self.excuses.get_mut(name) {
                 Some(sums) => {
-                    counts.iter().for_each(|(excuse, count)| *sums.entry(*excuse).or_default() += count)
+                    for (excuse, count) in counts {
+                        *sums.entry(*excuse).or_default() += count;
+                    }
                 }
-                None => drop(self.excuses.insert(name.clone(), counts.clone())),
+                None => {
+                    self.excuses.insert(name.clone(), counts.clone());
+                }
             }
         }
         if let Some(others) = &other.never {
@@ -95,7 +102,7 @@ impl NotJudged {
         })
     }
 
-    /// Whether the runs have counted their excuses. Those of the first releases have not.
+    /// Whether the runs counted their excuses. Results stored by the earliest releases did not.
     pub fn is_counted(&self) -> bool {
         self.never.is_some()
     }

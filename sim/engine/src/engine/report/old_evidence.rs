@@ -1,4 +1,4 @@
-//! Gives a failure from a file its evidence back. Only the readers of stored files call this.
+//! Restores the evidence of a failure that was read from a file. Only the readers of stored files call this.
 //!
 //! Releases up to 0.1.4 stored only a text, so the evidence is parsed from it. The words here are the ones that those releases
 //! wrote, and never change.
@@ -54,7 +54,7 @@ impl Missed {
     }
 }
 
-/// For a panic that has left a run without a report.
+/// Parses the evidence from the stored text of a panic that left a run without a report.
 pub fn evidence_in_old_panic(text: &str) -> Evidence {
     evidence_in_violation(Property::NoPanic, text)
 }

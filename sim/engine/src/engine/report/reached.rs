@@ -1,4 +1,5 @@
-//! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
+//! The statistics of a run or a sweep: which marks and fault points it reached, which parts of its scenario had no effect,
+//! and which checks it could not make. Reports derive their "Not tested" section from them.
 
 use super::dropped_lines::DroppedLines;
 use super::excused_ends::ExcusedEnds;
@@ -15,6 +16,9 @@ use crate::scenarios::model::EndedWait;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+
+/// Ignored campaigns are reported if they occur in at least one of this many runs. A correct Raft ignores one now and then.
+const RUNS_PER_IGNORED_CAMPAIGN: u64 = 20;
 
 /// How often marks and fault points were reached, summed over all nodes. A run's counts include only the names that it
 /// reached. A sweep's counts also include the other declared names, with a count of 0.
@@ -93,7 +97,7 @@ pub struct Reached {
     #[serde(skip)]
     #[doc(hidden)]
     pub ended_waits: Vec<EndedWait>,
-    /// Empty for a sweep.
+    /// What the nodes of a run answered after its last fault. Empty for a sweep.
     #[serde(skip)]
     #[doc(hidden)]
     pub final_answers: FinalAnswers,
@@ -105,7 +109,7 @@ pub struct Reached {
     #[serde(skip)]
     #[doc(hidden)]
     pub doubted_ends: Vec<NodeId>,
-    /// `None` unless the run has started a suite.
+    /// What the suite did, or `None` if the run started no suite.
     #[serde(skip)]
     #[doc(hidden)]
     pub suite_course: Option<Box<SuiteCourse>>,
@@ -170,7 +174,7 @@ impl Reached {
         gaps
     }
 
-    /// What makes the "ok" of so many runs worth little, the most important first.
+    /// Lists what `runs` runs left untested, the most important first.
     pub fn gaps(&self, runs: u64) -> Vec<Gap> {
         self.gaps_with(runs, ExchangeChoice::Random)
     }
@@ -194,9 +198,11 @@ impl Reached {
         of_server.chain(self.dropped_lines.gap()).collect()
     }
 
-    /// A correct Raft ignores a campaign now and then, so a few such runs mean nothing.
+    /// Warns if the nodes ignored every `campaign` action in many of the `runs`.
     pub fn gap_of_campaigns(&self, runs: u64) -> Option<Gap> {
-        let ignored = self.ignored_campaigns.filter(|ignored| runs <= ignored.saturating_mul(20))?;
+        let ignored = self
+            .ignored_campaigns
+            .filter(|ignored| runs <= ignored.saturating_mul(RUNS_PER_IGNORED_CAMPAIGN))?;
         Some(Gap::new(
             format!("the nodes ignored every `campaign` in {}", counted(ignored, "run", "runs")),
             "Start an election when a node is told to campaign, because scenarios choose their leaders that way.",
@@ -225,7 +231,9 @@ impl Reached {
         }
         if let Some(sdk) = &other.sdk {
             self.sdk.get_or_insert_default().add(sdk);
-            sdk.marks.keys().for_each(|name| _ = self.marks.entry(name.clone()).or_default());
+            for name in sdk.marks.keys() {
+                self.marks.entry(name.clone()).or_default();
+            }
         }
         match (&mut self.activity, &other.activity) {
             (Some(sum), Some(activity)) => sum.add(activity),
@@ -240,7 +248,9 @@ impl Reached {
             for (name, count) in counts {
                 match sums.get_mut(name) {
                     Some(sum) => *sum += count,
-                    None => drop(sums.insert(name.clone(), *count)),
+                    None => {
+                        sums.insert(name.clone(), *count);
+                    }
                 }
             }
         }
@@ -260,7 +270,7 @@ impl Reached {
         Self { marks: self.marks, sdk: self.sdk, ..Self::default() }
     }
 
-    /// No counts yet, for these declared names.
+    /// Creates statistics in which each of these declared names has a count of 0.
     pub fn declared(marks: &[&str], fault_points: &[&str]) -> Self {
         let zeros = |names: &[&str]| tree_of(names.iter().map(|name| ((*name).to_owned(), 0)));
         Self {

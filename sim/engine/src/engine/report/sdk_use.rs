@@ -1,11 +1,17 @@
-//! What programs have declared through the SDKs of Antithesis. Unlike the names of a system file, these are known only from runs.
+//! Counts the assertions and marks that programs declare through an Antithesis SDK. Unlike the names in a system file,
+//! these only become known while the programs run.
 
 use super::not_judged::{Gap, is_zero};
 use crate::base::short_text::{first_items, grouped, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// From this many runs on, a sweep is expected to reach every required assertion.
 const RUNS_TO_REACH_ALL: u64 = 100;
+
+/// How many characters of one assertion's name are shown, and roughly how many the whole list may take.
+const NAME_MAX: usize = 60;
+const NAMES_WIDTH: usize = 400;
 
 /// What programs declared through the SDKs, in one run or summed over several.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,7 +23,7 @@ pub struct SdkUse {
     pub assertions: BTreeMap<String, u64>,
     /// The assertions that at least one run should check.
     pub required: BTreeSet<String>,
-    /// The declared marks of a run, with what its table of marks has had no room for. Empty for a sweep.
+    /// The marks that a run declared, each with the hits that didn't fit into the run's table of marks. Empty for a sweep.
     #[serde(skip)]
     pub marks: BTreeMap<String, u64>,
     /// The causes that a sweep found behind a false assertion, by their ids.
@@ -59,13 +65,13 @@ impl SdkUse {
         }
         self.unfinished_runs = self.unfinished_runs.saturating_add(other.unfinished_runs);
         for (cause, failure) in &other.hidden_failures {
-            let sum = self.hidden_failures.get(cause).map_or_else(
-                || failure.clone(),
-                |known| HiddenFailure {
+            let sum = match self.hidden_failures.get(cause) {
+                Some(known) => HiddenFailure {
                     runs: known.runs.saturating_add(failure.runs),
                     ..known.min(failure).clone()
                 },
-            );
+                None => failure.clone(),
+            };
             self.hidden_failures.insert(cause.clone(), sum);
         }
     }
@@ -95,9 +101,9 @@ impl SdkUse {
     }
 
     fn gap_of_unreached(&self) -> Option<Gap> {
-        let names = Vec::from_iter(self.unreached().map(|name| printable(name, 60)));
+        let names = Vec::from_iter(self.unreached().map(|name| printable(name, NAME_MAX)));
         (!names.is_empty()).then(|| Gap {
-            what: format!("assertions never reached: {}", first_items(&names, 400, "--format json")),
+            what: format!("assertions never reached: {}", first_items(&names, NAMES_WIDTH, "--format json")),
             remedy:
                 "Make more runs, or disable those that cannot be reached with --without assertion='MESSAGE'."
                     .to_owned(),

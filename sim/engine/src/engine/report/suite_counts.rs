@@ -1,4 +1,4 @@
-//! What the passes of an ordinary suite have left untested, in one run or in several.
+//! Reports what a user's test suite left untested although it passed, for example because it skipped or cached its tests.
 
 use super::not_judged::Gap;
 use crate::base::service::Tries;
@@ -7,7 +7,10 @@ use seaworthy_printed::TestTally;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Each number counts runs, unless its comment says otherwise.
+/// How many characters of a service's name are shown.
+const NAME_MAX: usize = 100;
+
+/// How a suite passed, in one run or in several. Each number counts runs, unless its comment says otherwise.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SuiteCounts {
@@ -23,7 +26,7 @@ pub struct SuiteCounts {
     /// The suite failed after the faults before it passed, and the number of these failures.
     recoveries: u64,
     excused_failures: u64,
-    /// By service: some replica took part in no pass after the faults.
+    /// For each service, the runs in which one of its replicas took part in no pass after the faults.
     unreached_replicas: BTreeMap<String, u64>,
 }
 
@@ -38,7 +41,8 @@ pub enum EmptyPass {
 }
 
 impl EmptyPass {
-    /// `None` if the suite has tested something. `has_sent` says whether it can have reached another service.
+    /// Returns why a pass was empty, or `None` if the suite tested something. `has_sent` says whether it may have
+    /// reached another service.
     pub fn of(tally: TestTally, has_sent: bool) -> Option<Self> {
         match tally {
             TestTally { passed: 0, cached: 1.., .. } => Some(Self::Cached),
@@ -90,7 +94,7 @@ impl SuiteCounts {
         *self.empty_passes.entry(why).or_default() += 1;
     }
 
-    /// The suite has ended with a `streak` of passes, after so many `failures`. `tally` is that of the last pass.
+    /// Counts a run whose suite failed `failures` times, and then passed `streak` times. `tally` describes the last pass.
     pub fn count_pass<'a>(
         &mut self,
         streak: u32,
@@ -128,7 +132,8 @@ impl SuiteCounts {
         self.empty_passes.keys().map(|why| why.gap())
     }
 
-    /// `verdicts` are the runs in which the suite had a real verdict. `load` is `None` if other tests check the time of the faults.
+    /// Lists what the suite left untested. `verdicts` counts the runs in which it reached a real verdict. `load` counts its
+    /// starts during the faults, and is `None` if other tests cover that period.
     pub(super) fn gaps(&self, verdicts: Tries, load: Option<Tries>) -> Vec<Gap> {
         let in_runs = |count: u64| self.in_runs(count, verdicts);
         let mut gaps = Vec::new();
@@ -157,7 +162,7 @@ impl SuiteCounts {
             add(recovery_only(load), STRONGER_CHECK);
         }
         for (service, count) in &self.unreached_replicas {
-            let service = printable(service, 100);
+            let service = printable(service, NAME_MAX);
             add(
                 format!(
                     "the suite did not reach every replica of `{service}` after the faults{}",
@@ -221,6 +226,7 @@ fn recovery_only(load: Tries) -> String {
     }
 }
 
+/// Formats a count with its noun, as in `1 run` or `1,200 runs`.
 pub(super) fn counted(count: u64, one: &str, several: &str) -> String {
     format!("{} {}", grouped(count), if count == 1 { one } else { several })
 }

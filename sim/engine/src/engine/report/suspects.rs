@@ -5,7 +5,7 @@ use crate::base::property::{Evidence, PropertyRule, rule};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// A program that puts random words into its errors could otherwise add a suspect with every line.
+/// How many suspects are kept. A program that puts random words into its errors could otherwise add one with every line.
 const SUSPECTS_MAX: usize = 100;
 
 /// One kind of suspicious event, however often it happened.
@@ -52,7 +52,7 @@ pub struct Suspects {
     has_more: bool,
 }
 
-/// Users commit these ids to their files of known causes, so the inputs of the hash must not change.
+/// Computes a suspect's id. Users commit these ids to their files of known causes, so the inputs of the hash must not change.
 pub fn suspect_id(rule: &PropertyRule, evidence: &Evidence) -> String {
     let role = evidence.role.as_deref().unwrap_or_default();
     let templates = evidence.templates.0.as_deref().unwrap_or_default().join("\n");
@@ -60,7 +60,7 @@ pub fn suspect_id(rule: &PropertyRule, evidence: &Evidence) -> String {
     format!("{}-{hash:08x}", rule.name)
 }
 
-/// `None` unless an earlier release gave this suspect another id.
+/// Returns the id that an earlier release gave this suspect, if it was different.
 pub fn former_suspect_id(rule: &PropertyRule, evidence: &Evidence) -> Option<String> {
     evidence.former.0.as_ref().map(|former| suspect_id(rule, &former.evidence))
 }
@@ -137,7 +137,7 @@ impl Suspects {
         suspects
     }
 
-    /// `None` if the user has listed every suspect as known.
+    /// The reason why these suspects leave the verdict undecided, or `None` if the user has listed all of them as known.
     pub fn doubt(&self) -> Option<Gap> {
         match self.ranked.iter().filter(|suspect| suspect.known.is_none()).count() {
             0 => self.gap(),

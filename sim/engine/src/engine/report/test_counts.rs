@@ -1,4 +1,4 @@
-//! What the test commands have done in one run, or in several.
+//! Counts how often a system's test commands started and passed, and reports the ones that never reached a verdict.
 
 use super::Extent;
 use super::not_judged::Gap;
@@ -9,23 +9,25 @@ use seaworthy_terms::{SUITE, TestKind};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// About the most characters of the names in one gap.
+/// How many characters of one command's name are shown, and roughly how many all the names in one gap may take.
+const NAME_MAX: usize = 100;
 const NAMES_WIDTH: usize = 400;
 
 const NEEDS_DRIVER: &str = "An `eventually_` or `finally_` command needs a driver in its template, and `finally_` also waits for all other commands to exit.";
 
+/// The counts of one run, or their sum over several runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TestCounts {
-    /// For each command of the nodes, how often it has begun, and has ended with 0.
+    /// For each test command, how often it started, and how often it exited with 0.
     pub commands: BTreeMap<String, Tries>,
     /// The commands that need not pass for a sweep to have exercised them: each has failed, or the user has switched it off.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub failed_or_ignored: BTreeSet<String>,
-    /// The starts of the suite as load, and those that have ended with 0.
+    /// How often the suite started as load during the faults, and how often it then exited with 0.
     #[serde(skip_serializing_if = "is_unused")]
     pub suite_as_load: Tries,
-    /// The runs in which the suite had to pass after the faults, and those in which it has.
+    /// The runs in which the suite had to pass after the faults, and the runs in which it did.
     #[serde(skip_serializing_if = "is_unused")]
     pub suite_after_faults: Tries,
     #[serde(skip_serializing_if = "SuiteCounts::is_empty")]
@@ -44,25 +46,25 @@ pub struct TestCounts {
     /// Whether a program has checked an assertion after the `first_` of a template without drivers.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_main_process_checked: bool,
-    /// The commands that have ended by themselves, without `first_`.
+    /// How many commands exited by themselves, not counting `first_` commands.
     pub ended: u64,
-    /// The commands that have run during or after a fault.
+    /// How many commands ran during or after a fault.
     pub after_fault: u64,
     /// The runs that were meant to have a fault.
     pub runs_for_faults: u64,
     pub incomplete_setups: u64,
-    /// The last commands that a run should have begun.
+    /// The `eventually_` and `finally_` commands that a run should have started.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub due_checks: BTreeSet<String>,
+    /// Whether every node runs test commands, so that none can be killed.
     pub are_on_all_nodes: bool,
 }
 
 impl TestCounts {
     pub(super) fn add(&mut self, other: &Self) {
-        other
-            .commands
-            .iter()
-            .for_each(|(name, tries)| self.commands.entry(name.clone()).or_default().add(*tries));
+        for (name, tries) in &other.commands {
+            self.commands.entry(name.clone()).or_default().add(*tries);
+        }
         self.failed_or_ignored.extend(other.failed_or_ignored.iter().cloned());
         self.due_checks.extend(other.due_checks.iter().cloned());
         self.suite_as_load.add(other.suite_as_load);
@@ -84,7 +86,7 @@ impl TestCounts {
         self.are_on_all_nodes |= other.are_on_all_nodes;
     }
 
-    /// Why the commands show nothing, or else those that a search has left without a verdict.
+    /// Explains why the commands tested nothing at all. Otherwise, lists the commands that a search left without a verdict.
     pub(super) fn unexercised(&self, extent: Extent) -> Vec<Gap> {
         match (self.gap_of_all_commands(), extent) {
             (Some(gap), _) => vec![gap],
@@ -125,8 +127,10 @@ impl TestCounts {
     }
 
     fn never_passed(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Gap> {
-        let all =
-            self.commands.iter().filter(|(name, it)| 0 < it.tried && it.succeeded == 0 && is_wanted(name));
+        let all = self
+            .commands
+            .iter()
+            .filter(|(name, tries)| 0 < tries.tried && tries.succeeded == 0 && is_wanted(name));
         Some(Gap::new(
             format!("{} never exited with 0", names(all.map(|(name, _)| name))?),
             "A killed command gives no verdict. Replay a run with --trace to see its output.",
@@ -207,6 +211,6 @@ fn is_unused(tries: &Tries) -> bool {
 }
 
 fn names<'a>(all: impl Iterator<Item = &'a String>) -> Option<String> {
-    let names = Vec::from_iter(all.map(|name| format!("`{}`", printable(name, 100))));
+    let names = Vec::from_iter(all.map(|name| format!("`{}`", printable(name, NAME_MAX))));
     (!names.is_empty()).then(|| first_items(&names, NAMES_WIDTH, ""))
 }

@@ -1,4 +1,4 @@
-//! The result of a run as text.
+//! Formats the headline of a run's result, and the line that identifies the run.
 
 use super::{Conclusion, Fingerprint, FoundViolation, Gap, RunReport, VERSION, Verdict};
 use crate::base::property::Property;

@@ -1,4 +1,4 @@
-//! Which values of a system file's settings the runs have tried, alone and in pairs.
+//! Tracks which values of a system file's settings the runs have tried, alone and in pairs, and reports the untried ones.
 
 use super::not_judged::Gap;
 use crate::base::safe_text::Shell;
@@ -7,10 +7,10 @@ use crate::base::short_text::{first_items, grouped, listed, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Roughly the most characters of the list in one gap.
+/// Roughly how many characters the list in one gap may take.
 const LIST_WIDTH: usize = 400;
 
-/// The most characters of one value.
+/// How many characters of one value are shown.
 const VALUE_MAX: usize = 100;
 
 /// The most combinations that are kept from undecided runs. With more, the settings are unlikely to be the cause.
@@ -112,12 +112,13 @@ impl TriedSettings {
         })
     }
 
-    /// `None` if no run has used this value.
+    /// The values of later settings that were used together with this value, or `None` if no run used it.
     fn partners_of(&self, name: &str, value: &str) -> Option<&Values> {
         self.tried.get(name)?.get(value)
     }
 
-    /// Each as `A=1 with B=2`. A value that was never used at all has a gap of its own, so its pairs are left out.
+    /// Lists the pairs that no run used, each as `A=1 with B=2`. A value that was never used at all has a gap of its
+    /// own, so its pairs are left out.
     fn missing_pairs(&self) -> Vec<String> {
         let all =
             self.declared.iter().flat_map(|(name, values)| values.iter().map(move |value| (name, value)));

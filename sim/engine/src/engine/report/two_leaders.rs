@@ -1,4 +1,4 @@
-//! Two leaders of one term, in a system that has not asked for that check.
+//! Warns about two leaders of one term in a system that doesn't declare `one_leader_per_term`.
 
 use super::Gap;
 use crate::base::short_text::grouped;
@@ -16,12 +16,12 @@ pub struct TwoLeaders {
 }
 
 impl TwoLeaders {
-    /// The result does not depend on the order of the runs.
+    /// Combines the counts. It keeps the smaller example, so that the result doesn't depend on the order of the runs.
     pub(super) fn add(self, other: Self) -> Self {
         Self { runs: self.runs.saturating_add(other.runs), ..self.min(other) }
     }
 
-    /// The warning for so many runs.
+    /// The warning for a report that covers `runs` runs.
     pub(super) fn gap(&self, runs: u64) -> Gap {
         let Self { term, nodes: [first, second], .. } = self;
         let example = format!("n{first} and n{second} were both leaders of term {term}");
@@ -30,9 +30,10 @@ impl TwoLeaders {
             _ => format!("a term had two leaders in {} of {} runs", grouped(self.runs), grouped(runs)),
         };
         let what = format!("{what}: election_safety is off for this system");
-        let line = match self.in_rust {
-            true => "add `fn design() -> Design { Design::new().one_leader_per_term() }` to your `Replica`",
-            false => "declare `one_leader_per_term` (see `explain declarations`)",
+        let line = if self.in_rust {
+            "add `fn design() -> Design { Design::new().one_leader_per_term() }` to your `Replica`"
+        } else {
+            "declare `one_leader_per_term` (see `explain declarations`)"
         };
         let remedy = format!(
             "To make this a failure, {line}. If two leaders are legal, \

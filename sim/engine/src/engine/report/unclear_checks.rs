@@ -8,10 +8,10 @@ use crate::base::short_text::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The most characters of a property's name.
+/// How many characters of a property's name are shown.
 const NAME_MAX: usize = 60;
 
-/// By the name of the property.
+/// The unclear checks of one run or of several, by the name of their property.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnclearChecks(BTreeMap<String, UnclearCheck>);
 
@@ -50,7 +50,7 @@ impl UnclearChecks {
     }
 }
 
-/// `place` says where or how often it happened, and `code` is `None` if the check timed out.
+/// Describes an unclear check. `place` says where or how often it happened, and `code` is `None` if the check timed out.
 pub fn gap_of_unclear_check(property: &str, code: Option<i32>, place: &str) -> Gap {
     let property = printable(property, NAME_MAX);
     Gap {

@@ -1,4 +1,4 @@
-//! How often the timeline's waits reached their situations.
+//! Counts how often the timeline's `wait_until` actions reached the situation that they waited for.
 
 use super::not_judged::Gap;
 use crate::base::serialized_name::serialized_name;

@@ -1,5 +1,5 @@
-//! Messages between nodes, as arrows of the timeline. Combines the line of the trace at which a message is sent with
-//! the line at which it arrives or is lost.
+//! Turns the messages in a trace into the arrows of the timeline page, by pairing the line at which each message is sent
+//! with the line at which it arrives or is lost.
 
 use super::record::route;
 use super::waiting_messages::WaitingMessages;
@@ -23,7 +23,7 @@ pub(crate) enum MessageOutcome {
     LostAtEnd,
 }
 
-/// A message.
+/// One message, from its sending to its outcome.
 #[derive(Clone, Debug)]
 pub struct Arrow {
     message: MessageFacts,
@@ -43,11 +43,12 @@ pub struct Arrow {
 pub struct DrawnArrow(u64, u64, u64, u64, usize, Option<usize>, MessageOutcome, String, usize);
 
 impl DrawnArrow {
-    /// For a line whose two nodes have these names in place of `n1`, `n2` and so on.
+    /// Moves the caption's position for a line that uses these node names instead of `n1`, `n2` and so on.
     pub fn with_names(mut self, names: &[String]) -> Self {
-        for node in [self.0, self.1] {
+        let Self(from, to, .., caption) = &mut self;
+        for node in [*from, *to] {
             if let Some(name) = names.get(node as usize - 1) {
-                self.8 = self.8 + name.encode_utf16().count() - format!("n{node}").len();
+                *caption = *caption + name.encode_utf16().count() - format!("n{node}").len();
             }
         }
         self
@@ -118,7 +119,7 @@ impl Arrows {
         });
     }
 
-    /// Makes the message that was `sent` at this time the next of its equals to end.
+    /// Moves the message that was `sent` at this time ahead of all equal messages, so that it is the next one to end.
     fn selected(&mut self, message: MessageFacts, sent: Time) {
         if let Some(order @ (_, position)) = self.find(&message, sent) {
             self.in_transit.remove(&message, order);
@@ -126,7 +127,7 @@ impl Arrows {
         }
     }
 
-    /// Adds a second arrow for the message that was `sent` at this time, which is the next of its equals to end.
+    /// Adds a second arrow for the message that was `sent` at this time, ahead of all equal messages.
     fn copied(&mut self, message: MessageFacts, sent: Time) {
         if let Some((_, position)) = self.find(&message, sent) {
             self.sent(self.arrows[position].line, sent, message, Time::ZERO);
@@ -162,7 +163,9 @@ impl Arrows {
     fn end(&mut self, line: usize, at: Time, message: MessageFacts, outcome: MessageOutcome) -> bool {
         let Some((_, position)) = self.in_transit.take_first(&message, at.0) else { return false };
         let arrow = &mut self.arrows[position];
-        (arrow.arrival, arrow.end, arrow.outcome) = (at, Some(line), outcome);
+        arrow.arrival = at;
+        arrow.end = Some(line);
+        arrow.outcome = outcome;
         true
     }
 }

@@ -47,8 +47,11 @@ pub(super) struct Group<'a> {
 
 impl Outline {
     pub(super) fn of(text: &str) -> Self {
-        let (bytes, mut marks, mut open) = (text.as_bytes(), Vec::<Mark>::new(), Vec::new());
-        let (mut position, mut is_quoted) = (0, false);
+        let bytes = text.as_bytes();
+        let mut marks = Vec::<Mark>::new();
+        let mut open = Vec::new();
+        let mut position = 0;
+        let mut is_quoted = false;
         count_work();
         while position < bytes.len() {
             let byte = bytes[position];
@@ -96,17 +99,23 @@ impl<'a> Part<'a> {
 
     /// The parts between the commas that are outside of all brackets.
     pub(super) fn items(self) -> Vec<Self> {
-        let (mut items, mut rest, mut next) = (Vec::new(), self, 0);
+        let mut items = Vec::new();
+        let mut rest = self;
+        let mut next = 0;
         while next < rest.marks.len() {
             if rest.marks[next].byte == b',' {
                 let (item, _, after) = rest.split_at(next);
                 items.push(item.trimmed());
-                (rest, next) = (after, 0);
+                rest = after;
+                next = 0;
             } else {
                 next = (next + 1).saturating_add(rest.marks[next].length);
             }
         }
-        items.extend(Some(rest.trimmed()).filter(|last| !last.text.is_empty()));
+        let last = rest.trimmed();
+        if !last.text.is_empty() {
+            items.push(last);
+        }
         items
     }
 
@@ -139,7 +148,7 @@ impl<'a> Group<'a> {
         self.open == '[' || self.open == '{' && !name.is_some_and(|name| name.starts_with(char::is_uppercase))
     }
 
-    /// For a client's request: the text before it, its id, and its operation.
+    /// If the group is a client's request, returns the text before it, its id, and its operation.
     pub(super) fn request(&self) -> Option<(&'a str, RequestId, &'a str)> {
         let before =
             self.before.strip_suffix("Request ").filter(|before| !before.ends_with(char::is_alphanumeric))?;
@@ -148,7 +157,7 @@ impl<'a> Group<'a> {
     }
 }
 
-/// The fields of a text that is one struct, and else the parts between its commas.
+/// Splits a text into the fields of its struct or, if it is not a single struct, at its top-level commas.
 pub fn fields(text: &str) -> Vec<&str> {
     let is_struct = |group: &Group<'_>| {
         group.open == '{'
@@ -166,7 +175,7 @@ pub(crate) fn requests(text: &str) -> Vec<RequestId> {
     text.split(REQUEST).skip(1).filter_map(|rest| Some(request_id(rest)?.0)).collect()
 }
 
-/// `s1.2` for request 2 of session 1.
+/// Formats a request's id, as in `s1.2` for request 2 of session 1.
 pub fn request_text((session, sequence): RequestId) -> String {
     format!("s{session}.{sequence}")
 }

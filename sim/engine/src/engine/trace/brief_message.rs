@@ -1,4 +1,4 @@
-//! The `Debug` form of a message, cut down for a report that shows dozens of them. The trace has more of each.
+//! Condenses the `Debug` form of a message for a report that shows dozens of them. The trace shows each in more detail.
 
 use super::bracketed_text::{Outline, Part};
 use super::shortened::{Width, fitted};
@@ -20,8 +20,10 @@ pub fn brief_message(message: &MessageFacts, text: &str) -> Option<String> {
     let outline = Outline::of(text);
     let group =
         outline.whole().first_group().filter(|group| group.after.text.is_empty() && group.open != '[')?;
-    let outer =
-        Some(split_type(group.before)).filter(|(before, name)| before.is_empty() && !name.is_empty())?.1;
+    let (before_type, outer) = split_type(group.before);
+    if !before_type.is_empty() || outer.is_empty() {
+        return None;
+    }
     let inner = wrapped_kind(outer, text);
     let mut fields = Vec::new();
     add_fields(&mut fields, message, group.inside, inner.as_deref());
@@ -30,7 +32,7 @@ pub fn brief_message(message: &MessageFacts, text: &str) -> Option<String> {
         if fields.iter().any(|item| field(item).is_some()) { (" { ", " }") } else { ("(", ")") };
     let content =
         if fields.is_empty() { String::new() } else { format!("{open}{}{close}", fields.join(", ")) };
-    // The name marks it as a struct, whose fields all stay.
+    // The placeholder name makes the text a struct, so that shortening keeps all of its fields.
     let flat = Outline::of(&format!("Flat{content}"));
     let line = WIDTHS.into_iter().find_map(|width| fitted(flat.whole(), &[], width))?;
     let kind = message.kind.to_string();

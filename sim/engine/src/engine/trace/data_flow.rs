@@ -1,12 +1,13 @@
-//! Where the values of clients are in the packets and files of a server, as details of a recording.
+//! Records where the values that clients wrote appear in a server's packets and files, so that an explanation can follow
+//! a lost value.
 
 use seaworthy_core::types::NodeId;
 use seaworthy_terms::HostId;
 
-/// What has happened to some values at the line before it.
+/// What happened to some values at the preceding line of the trace.
 #[derive(Clone, Debug)]
 pub enum DataFlow {
-    /// A packet with these values leaves, or has arrived. One with data for a client is noted even if it has none.
+    /// A packet with these values leaves, or has arrived. A packet with data for a client is noted even without values.
     Packet { from: HostId, to: HostId, has_arrived: bool, values: Vec<u64> },
     /// A packet that contains the request of an addition leaves, or has arrived. Each addition is given as its key and amount, because
     /// equal ones look the same.
@@ -22,7 +23,7 @@ pub enum DataFlow {
 pub struct FileCopy {
     /// Identifies the copy within the run.
     pub id: u64,
-    /// `None` for the last bytes of a write, which stand for all that has no unique value.
+    /// The value, or `None` for the last bytes of a write, which stand in for all data without a unique value.
     pub value: Option<u64>,
     /// Whether the server can read it, in a file that has a name.
     pub is_readable: bool,
@@ -31,7 +32,7 @@ pub struct FileCopy {
 }
 
 impl DataFlow {
-    /// About the memory that it takes.
+    /// Roughly how much heap memory this takes.
     pub(super) fn bytes(&self) -> usize {
         match self {
             Self::Packet { values, .. } => size_of_val(&values[..]),

@@ -49,7 +49,7 @@ pub enum Detail {
     },
     /// The state of a node in the words of its system has changed.
     StateText(NodeId, String),
-    /// A node that is no Raft starts from its disk, or the oldest of its pending writes becomes durable.
+    /// A node of a system other than Raft starts from its disk, or the oldest of its pending writes becomes durable.
     Disk {
         node: NodeId,
         is_write: bool,
@@ -81,7 +81,7 @@ pub enum Detail {
     SupervisedExit(NodeId),
     /// Values in the packets or files of a server.
     Data(DataFlow),
-    /// A node at the line from which a recording is complete.
+    /// The state of a node at the first line that a shortened recording keeps in full.
     SoFar(NodeId, Box<NodeSoFar>),
 }
 
@@ -94,7 +94,7 @@ pub enum MessageLabel {
     Round(u64),
 }
 
-/// The sum of the details of a node that a recording leaves out.
+/// A node's state, accumulated from the details that a shortened recording leaves out.
 #[derive(Clone, Debug, Default)]
 pub struct NodeSoFar {
     pub is_up: bool,
@@ -103,7 +103,7 @@ pub struct NodeSoFar {
     pub durable_log: WrittenLog,
     pub state_text: Option<String>,
     pub disk_text: Option<String>,
-    /// The numbers of [`Detail::Wrote`] and of [`Detail::WriteText`] that are not durable.
+    /// How many [`Detail::Wrote`] and [`Detail::WriteText`] writes are not durable yet.
     pub pending_writes: usize,
     pub pending_texts: usize,
 }
@@ -114,7 +114,8 @@ impl NodeSoFar {
         match detail {
             Detail::SoFar(node, state) => *nodes.get_or_default(node) = *state,
             Detail::Booted { node, snapshot, entries } => {
-                let (log, node) = (WrittenLog::new(snapshot, &entries), nodes.get_or_default(node));
+                let log = WrittenLog::new(snapshot, &entries);
+                let node = nodes.get_or_default(node);
                 *node = Self {
                     durable_log: log.clone(),
                     log,
@@ -162,7 +163,7 @@ impl Detail {
         }
     }
 
-    /// What a fact adds to the trace, if anything.
+    /// Converts an observation to a detail, if it adds anything to the trace.
     pub(crate) fn of(fact: &Observation<'_>) -> Option<Self> {
         let ids = |log: &LogFacts| log.entries.iter().map(|entry| entry.id).collect();
         let entries = |log: &LogFacts| Write::Entries {

@@ -7,10 +7,10 @@ use crate::base::short_text::debug_up_to;
 use crate::interface::replica::{MessageKind, MessageName};
 use std::fmt::{self, Debug, Write};
 
-/// The bytes of a message in which its label is looked for.
+/// How many bytes of a message's `Debug` form are searched for its label.
 const LABELLED_BYTES: usize = 512;
 
-/// The most beginnings that a run remembers. Those with a text before their kind may all differ.
+/// How many message beginnings the cache holds. Messages with a string before their kind may all begin differently.
 const KNOWN_MAX: usize = 64;
 
 /// The kind of a message as traces print it, such as `Message(Append)`.
@@ -31,20 +31,20 @@ pub(super) fn beginning_of(message: &dyn Debug) -> String {
     text
 }
 
-/// A cache of [`whole_kind`], which takes as long as many steps of a run. A message that begins like an earlier one, apart from
-/// numbers, is formatted only up to its inner kind.
+/// A cache for [`whole_kind`], because one call costs as much as many steps of a run. A message that begins like an
+/// earlier one, apart from numbers, is formatted only up to its inner kind.
 #[derive(Debug, Default)]
 pub(crate) struct InnerKinds {
     /// The kinds that the scenario names.
     named: Vec<MessageKind>,
     /// The kinds that have wrapped nothing, and are not looked into again. The scenario names no kind inside them.
     plain: Vec<MessageKind>,
-    known: Vec<Known>,
+    known: Vec<KnownBeginning>,
     buffer: Vec<u8>,
 }
 
 #[derive(Debug)]
-struct Known {
+struct KnownBeginning {
     outer: MessageKind,
     /// The `Debug` form without its numbers, up to the character after the inner kind.
     beginning: Vec<u8>,
@@ -76,7 +76,8 @@ impl InnerKinds {
             }
             return kind;
         };
-        let (name, whole) = (inner.as_str(), kind.wrapping(inner));
+        let name = inner.as_str();
+        let whole = kind.wrapping(inner);
         // Another message with the same beginning may have a further kind inside this one.
         if !name.ends_with("Message") && self.known.len() < KNOWN_MAX {
             let mut prefixes =
@@ -84,17 +85,17 @@ impl InnerKinds {
             if let Some(prefix) = prefixes.find(|prefix| inner_kind(kind, prefix) == Some(inner)) {
                 let mut beginning = Vec::new();
                 push_without_numbers(&mut beginning, prefix);
-                self.known.push(Known { outer: kind, beginning, whole });
+                self.known.push(KnownBeginning { outer: kind, beginning, whole });
             }
         }
         whole
     }
 }
 
-/// Takes the `Debug` form of a message until it has a known beginning, or cannot have one.
+/// A writer that consumes a message's `Debug` form, and stops as soon as it matches a known beginning or no longer can.
 struct Lookup<'a> {
     kind: MessageKind,
-    known: &'a [Known],
+    known: &'a [KnownBeginning],
     text: &'a mut Vec<u8>,
     found: Option<MessageKind>,
 }
@@ -102,7 +103,7 @@ struct Lookup<'a> {
 impl Write for Lookup<'_> {
     fn write_str(&mut self, text: &str) -> fmt::Result {
         push_without_numbers(self.text, text);
-        let agrees = |known: &&Known| {
+        let agrees = |known: &&KnownBeginning| {
             let length = known.beginning.len().min(self.text.len());
             known.beginning[..length] == self.text[..length] && known.outer == self.kind
         };
@@ -115,7 +116,7 @@ impl Write for Lookup<'_> {
     }
 }
 
-/// The digits in a name such as `Phase2` stay.
+/// Appends `text` without its numbers. Digits that are part of a name, such as `Phase2`, are kept.
 fn push_without_numbers(bytes: &mut Vec<u8>, text: &str) {
     for byte in text.bytes() {
         let is_in_word = |last: &u8| last.is_ascii_alphanumeric() || *last == b'_' || !last.is_ascii();

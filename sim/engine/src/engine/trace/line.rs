@@ -11,7 +11,7 @@ use std::time::Duration;
 pub struct TraceLine {
     /// The virtual time.
     pub at: Time,
-    /// The number of its step. An event between two steps, such as a fault of the network, has that of the earlier one.
+    /// The number of the line's step. An event between two steps, such as a network fault, belongs to the earlier one.
     pub step: u64,
     /// The node at which it happened; `None` for events of clients and of the whole network.
     pub node: Option<NodeId>,

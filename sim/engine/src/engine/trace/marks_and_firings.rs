@@ -1,4 +1,4 @@
-//! The lines of a trace for marks, stated facts and fault points.
+//! Adds trace lines for marks, stated facts and fault points.
 
 use super::{Trace, TraceEvent, logged_text};
 use crate::base::time::Time;

@@ -25,11 +25,11 @@ pub struct RecordingLimit {
     pub has_whole_values: bool,
 }
 
-/// Compresses a list from a position on.
+/// Compresses the items of a list, starting at the given position.
 type Pack<T> = fn(&[T], usize) -> Vec<u8>;
 
 impl RecordingLimit {
-    /// Up to about 100 MB, with the explanation and the page.
+    /// A limit that needs up to about 100 MB, including the explanation and the page.
     pub const END_ONLY: Self = Self {
         lines: 80_000,
         value_bytes: 32 << 20,
@@ -38,8 +38,8 @@ impl RecordingLimit {
         has_whole_values: false,
     };
 
-    /// Up to about 650 MB, for a recording that loses most of its use without its beginning. The explanation of a server follows
-    /// a value back to its write, and the shrinker turns a whole run into a timeline.
+    /// Raises the limit to about 650 MB, for a recording that loses most of its use without its beginning. The
+    /// explanation of a server follows a value back to its write, and the shrinker turns a whole run into a timeline.
     pub fn enlarged(self) -> Self {
         Self { lines: 600_000, value_bytes: 256 << 20, ..self }
     }
@@ -49,7 +49,9 @@ impl Recording {
     /// Replaces the details before the line `start`. An action stays with the lines of its time that are `carried` over.
     fn omit_details(&mut self, start: usize, carried: &[usize]) -> usize {
         let count = self.details.partition_point(|placed| placed.lines_before <= start);
-        let (mut nodes, mut kept, mut actions) = (SortedMap::new(), Vec::new(), Vec::new());
+        let mut nodes = SortedMap::new();
+        let mut kept = Vec::new();
+        let mut actions = Vec::new();
         for placed in self.details.drain(..count) {
             if !matches!(placed.detail, Detail::Action) {
                 NodeSoFar::add(&mut nodes, placed.detail);
@@ -60,7 +62,9 @@ impl Recording {
             let stays = carried.get(lines_before).is_some_and(|line| self.trace[*line].at == placed.at);
             self.omitted.faults += usize::from(is_fault && !stays);
             actions.push(stays);
-            kept.extend(stays.then_some(PlacedDetail { lines_before, ..placed }));
+            if stays {
+                kept.push(PlacedDetail { lines_before, ..placed });
+            }
         }
         for line in carried {
             match self.trace[*line].record {
@@ -81,9 +85,7 @@ impl Recording {
         self.details.splice(..0, kept);
         count
     }
-}
 
-impl Recording {
     /// The first line from `line` on that begins a step, or else `line`.
     pub fn start_of_step(&self, line: usize) -> usize {
         let begins = |line: &TraceLine| {
@@ -97,14 +99,18 @@ impl Recording {
 
     /// Leaves out what comes before the line `start`. Returns the former position of the first detail that stays.
     pub fn omit_before(&mut self, start: usize, pack_history: Option<Pack<RecordedEvent>>) -> usize {
-        let (old, until) = (&self.trace[..start], self.trace[start].at);
+        let old = &self.trace[..start];
+        let until = self.trace[start].at;
         // The lines of clients correspond to the events of the history, in the same order.
         let is_of_client = |line: &usize| old[*line].record.is_none() && old[*line].node.is_none();
         let client_lines = Vec::from_iter((0..start).filter(is_of_client).take(self.history.len()));
         let old_events = &self.history[..client_lines.len()];
         self.omitted.history.extend(pack_history.map(|pack| pack(old_events, self.omitted.carried_events)));
-        let (mut lines, events) = (lasting_lines(old), lasting_events(old_events));
-        client_lines.iter().zip(&events).for_each(|(line, is_carried)| lines[*line] = *is_carried);
+        let mut lines = lasting_lines(old);
+        let events = lasting_events(old_events);
+        for (line, is_carried) in client_lines.iter().zip(&events) {
+            lines[*line] = *is_carried;
+        }
         let carried = Vec::from_iter((0..start).filter(|line| lines[*line]));
         let first_detail = self.omit_details(start, &carried);
         retain(&mut self.trace, &lines);
@@ -112,14 +118,16 @@ impl Recording {
         self.omitted.faults += self.firings.extract_if(.., |firing| firing.at < until).count();
         self.omitted.operations += omitted_events / 2;
         self.omitted.carried_events = events.len() - omitted_events;
-        (self.omitted.carried_lines, self.omitted.until) = (carried.len(), Some(until));
+        self.omitted.carried_lines = carried.len();
+        self.omitted.until = Some(until);
         first_detail
     }
 }
 
 /// For each line, whether it is the last start, role or fault of its kind at its node, or a cut that is not healed.
 fn lasting_lines(lines: &[TraceLine]) -> Vec<bool> {
-    let (mut latest, mut cuts) = (Vec::new(), Vec::new());
+    let mut latest = Vec::new();
+    let mut cuts = Vec::new();
     for (line, record) in lines.iter().enumerate().filter_map(|(line, traced)| Some((line, traced.record?))) {
         match record {
             Record::Sent { .. }
@@ -148,17 +156,20 @@ fn lasting_lines(lines: &[TraceLine]) -> Vec<bool> {
         latest.push((line, kind));
     }
     let mut lasting = vec![false; lines.len()];
-    latest
-        .iter()
-        .map(|(line, _)| line)
-        .chain(cuts.iter().map(|(line, ..)| line))
-        .for_each(|line| lasting[*line] = true);
+    for (line, _) in latest {
+        lasting[line] = true;
+    }
+    for (line, ..) in cuts {
+        lasting[line] = true;
+    }
     lasting
 }
 
 /// For each event, whether its operation is open or one of the last.
 fn lasting_events(events: &[RecordedEvent]) -> Vec<bool> {
-    let (mut ended, mut count, mut lasting) = (SortedMap::new(), 0, vec![true; events.len()]);
+    let mut ended = SortedMap::new();
+    let mut count = 0;
+    let mut lasting = vec![true; events.len()];
     for (event, is_lasting) in events.iter().zip(&mut lasting).rev() {
         match event {
             HistoryEvent::Completed { operation, .. } => {
@@ -172,9 +183,10 @@ fn lasting_events(events: &[RecordedEvent]) -> Vec<bool> {
     lasting
 }
 
-/// Removes those of the first items for which `stays` is false, and returns their number.
+/// Removes each item whose entry in `stays` is false, and returns how many it removed. Items beyond `stays` are kept.
 fn retain<T>(items: &mut Vec<T>, stays: &[bool]) -> usize {
-    let (before, mut stays) = (items.len(), stays.iter());
+    let before = items.len();
+    let mut stays = stays.iter();
     items.retain(|_| stays.next() != Some(&false));
     before - items.len()
 }

@@ -49,7 +49,7 @@ pub enum Record {
     Booted { node: NodeId, hard_state: HardStateFact, last: EntryId },
     /// A node was frozen.
     Paused { node: NodeId },
-    /// A node goes on.
+    /// A paused node resumed.
     Resumed { node: NodeId },
     /// A fault that no other code needs to recognize, so it has no record of its own. `text` follows the node's name in the trace.
     Fault { node: NodeId, kind: FaultKind, text: &'static str },
@@ -258,9 +258,7 @@ impl Record {
             Self::Copied { message, sent } => put(46, message.from, &message_words(&message, sent.0)),
         }
     }
-}
 
-impl Record {
     /// Whether the record is a step's input, which is recorded before the step is counted.
     pub fn is_input(&self) -> bool {
         matches!(
@@ -382,12 +380,12 @@ fn write_selection(
     write!(f, "{verb} the {kind} that {from} sent to {to} at {}", sent.since_start())
 }
 
-/// What the line of a message has before its content: `n1@3 → n2 `.
+/// Formats the part of a message's line before its content, as in `n1@3 → n2 `.
 pub(super) fn route(message: &MessageFacts, arrow: char, has_system_text: bool) -> impl fmt::Display {
     fmt::from_fn(move |f| write!(f, "{} {arrow} {} ", sender(message, has_system_text), message.to))
 }
 
-/// `n1@3`. A message that Raft does not have may carry no term.
+/// Formats the sender, as in `n1@3`. The term is left out if it is 0 and the message is not one of Raft's.
 fn sender(message: &MessageFacts, has_system_text: bool) -> impl fmt::Display {
     let is_optional = has_system_text || matches!(message.kind, MessageKind::Other(_));
     fmt::from_fn(move |f| match message.term {
@@ -396,6 +394,7 @@ fn sender(message: &MessageFacts, has_system_text: bool) -> impl fmt::Display {
     })
 }
 
+/// Writes a message's kind and its most important numbers, as in `AppendEntries prev 7@2 +3`.
 pub fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) -> fmt::Result {
     let about = message.about;
     // The facts have zeros for the numbers that a message does not carry.

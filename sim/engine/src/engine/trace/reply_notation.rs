@@ -1,4 +1,6 @@
-//! Tells a reply about an empty log from one that names no entry. The facts of both have zeros.
+//! Distinguishes an `AppendReply` about an empty log from one that names no entry at all.
+//!
+//! Both have `0@0` in their facts. If other replies in the run name an entry, the zero is real, and the trace prints it.
 
 use super::{Record, TraceLine};
 use crate::base::observation::Promise;
@@ -14,7 +16,7 @@ pub struct ReplyNotation {
 impl ReplyNotation {
     pub fn of(trace: &[TraceLine]) -> Self {
         let mut messages = trace.iter().filter_map(|line| message(line.record.as_ref()?));
-        Self { names_entries: messages.any(|it| only_accepts(it) && it.about != EntryId::ZERO) }
+        Self { names_entries: messages.any(|reply| only_accepts(reply) && reply.about != EntryId::ZERO) }
     }
 
     /// Adds the entry 0 to the text of a message that names it.

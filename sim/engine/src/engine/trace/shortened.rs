@@ -1,5 +1,5 @@
 //! Shortens a value so that what differs stays visible: all fields of structs, the ends of lists, and the first place at
-//! which a list or a string differs from that in similar values. Names go before any number does.
+//! which a list or a string differs from similar values. Names are dropped before any number is.
 
 use super::bracketed_text::{Group, Outline, Part, request_text, requests};
 use super::value_names::{Names, are_fields, is_body, split_type};
@@ -18,7 +18,7 @@ struct Level {
     item_max: usize,
 }
 
-/// From all to least. The first is used at which the value fits without its names.
+/// The levels, from the most detailed to the least. The first one at which the value fits without its names is used.
 const LEVELS: [Level; 12] = [
     Level { ends: (100, 100), differences: 0, string_max: 1_000, item_max: ANY },
     Level { ends: (100, 100), differences: 0, string_max: 60, item_max: ANY },
@@ -36,14 +36,20 @@ const LEVELS: [Level; 12] = [
 const ANY: usize = usize::MAX;
 const SMALL: usize = 48;
 
-/// The most brackets around anything that is shown.
+/// The first levels keep nearly every item. They are skipped for a text that is this many times too wide, because dropping
+/// names never shrinks a text that much.
+const FULL_LEVELS: usize = 2;
+const NAMES_FACTOR_MAX: usize = 16;
+
+/// How deeply nested a part can be and still be shown.
 const DEPTH_MAX: usize = 20;
 
-/// About the most characters of a value in a line.
+/// Roughly how many characters a value may take in a line.
 #[derive(Clone, Copy)]
 pub struct Width {
-    /// Without the names of its types and fields.
+    /// The limit without the names of types and fields.
     pub bare: usize,
+    /// The limit including those names.
     pub named: usize,
 }
 
@@ -54,7 +60,7 @@ impl Width {
     }
 }
 
-/// `text` as one printable line. `others` are the values with which a reader will compare it.
+/// Shortens `text` to one printable line. `others` are the values with which a reader will compare it.
 pub fn shortened(text: &str, others: &[&str], width: Width) -> String {
     if is_short(text, width) {
         return printable(text, usize::MAX);
@@ -68,7 +74,8 @@ pub fn shortened(text: &str, others: &[&str], width: Width) -> String {
 
 /// Like `shortened`, for texts that have already been parsed into outlines.
 pub(super) fn shortened_outline(outline: &Outline, others: &[Outline], width: Width) -> String {
-    let (text, others) = (outline.whole(), Vec::from_iter(others.iter().map(Outline::whole)));
+    let text = outline.whole();
+    let others = Vec::from_iter(others.iter().map(Outline::whole));
     if is_short(text.text, width) {
         return printable(text.text, usize::MAX);
     }
@@ -80,7 +87,7 @@ pub(super) fn shortened_outline(outline: &Outline, others: &[Outline], width: Wi
     printable(&line, usize::MAX)
 }
 
-/// A value with all its fields; `None` if those alone are too wide.
+/// Shortens a value but keeps all of its fields. Returns `None` if the fields alone are too wide.
 pub(super) fn fitted(text: Part<'_>, others: &[Part<'_>], width: Width) -> Option<String> {
     let named = |level| {
         let fitting =
@@ -93,8 +100,8 @@ pub(super) fn fitted(text: Part<'_>, others: &[Part<'_>], width: Width) -> Optio
         ];
         Some(choices.into_iter().find_map(fitting).unwrap_or(bare))
     };
-    // Names do not make a text longer by this factor.
-    LEVELS.iter().skip(if 16 * width.bare < text.text.len() { 2 } else { 0 }).find_map(named)
+    let is_far_too_wide = NAMES_FACTOR_MAX * width.bare < text.text.len();
+    LEVELS.iter().skip(if is_far_too_wide { FULL_LEVELS } else { 0 }).find_map(named)
 }
 
 fn written(level: &Level, names: Names, text: Part<'_>, others: &[Part<'_>]) -> String {
@@ -116,8 +123,9 @@ fn fits(line: &str, width: usize) -> bool {
 struct Writer<'a> {
     level: &'a Level,
     names: Names,
-    /// The number of brackets around the part, and of those that are not round.
+    /// The number of brackets around the part.
     depth: usize,
+    /// Like `depth`, but without counting parentheses.
     nesting: usize,
 }
 
@@ -171,7 +179,9 @@ impl Writer<'_> {
         } else {
             let mut next = 0;
             for position in self.level.kept(group, &own, &others) {
-                parts.extend((next < position).then(|| format!("… {} more", position - next)));
+                if next < position {
+                    parts.push(format!("… {} more", position - next));
+                }
                 let at_position: Vec<Part<'_>> =
                     others.iter().filter_map(|other| other.get(position).copied()).collect();
                 let mut part = String::new();
@@ -180,7 +190,9 @@ impl Writer<'_> {
                 next = position + 1;
             }
             let at_least = if group.close.is_none() { "at least " } else { "" };
-            parts.extend((next < own.len()).then(|| format!("… {at_least}{} more", own.len() - next)));
+            if next < own.len() {
+                parts.push(format!("… {at_least}{} more", own.len() - next));
+            }
         }
         let drops_type = self.names.drops_type(group, 0 < around);
         *line += &self.plain(if drops_type { split_type(group.before).0 } else { group.before });
@@ -221,7 +233,7 @@ impl Level {
             (0..own.len()).find(|at| other.get(*at).is_none_or(|it| it.text != own[*at].text))
         });
         let mut kept: Vec<usize> = differences.collect();
-        // Among equal items, such as zeros, the one that stands out.
+        // If the list starts with equal items, such as zeros, keep the first one that stands out.
         if own.len() > 2 && own[0].text == own[1].text {
             kept.extend(own.iter().position(|item| item.text != own[0].text));
         }
@@ -235,7 +247,7 @@ impl Level {
     }
 }
 
-/// `Set("a", "1")` for `Command(Set { key: "a", value: "1" })`. The line of its client has the command in full.
+/// Turns `Command(Set { key: "a", value: "1" })` into `Set("a", "1")`. The client's line shows the command in full.
 fn without_field_names(operation: &str) -> String {
     let command =
         operation.strip_prefix("Command(").and_then(|rest| rest.strip_suffix(')')).unwrap_or(operation);
@@ -251,14 +263,15 @@ fn without_field_names(operation: &str) -> String {
     }
 }
 
-/// The beginning and the end of a long text, and the first place at which it differs from another one. A number stays or
-/// goes as a whole, because a part of it is another number.
+/// Keeps the beginning and the end of a long text, and the first place at which it differs from `others`. A number is kept
+/// or dropped as a whole, because part of it would read as a different number.
 fn cut(text: &str, others: &[&str], length_max: usize) -> String {
     if text.chars().count() <= length_max {
         return text.to_owned();
     }
     let characters: Vec<char> = text.chars().collect();
-    let (third, length) = (length_max / 3, characters.len());
+    let third = length_max / 3;
+    let length = characters.len();
     let common =
         |other: &&str| characters.iter().zip(other.chars()).take_while(|(own, other)| *own == other).count();
     let difference = others.iter().map(common).filter(|at| (third..length - third).contains(at)).min();

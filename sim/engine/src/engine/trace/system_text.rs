@@ -1,4 +1,4 @@
-//! Turns the messages, writes and states of a system into parts of lines.
+//! Turns the messages, writes and states of a system into text for trace lines, shortening the long ones.
 
 use super::Record;
 use super::bracketed_text::Outline;
@@ -9,13 +9,15 @@ use crate::interface::replica::MessageName;
 use seaworthy_core::types::{NodeId, Term};
 use std::fmt::Debug;
 
-/// The most characters of a value in a line.
+/// How many characters a value may take in a line.
 pub const VALUE_WIDTH: usize = 200;
 
-/// The bytes of a value that are always formatted, and the most.
-const FORMATTED: (usize, usize) = (2 << 10, 1 << 20);
+/// How many bytes of a value are always formatted, and how many at most.
+const FORMATTED_MIN: usize = 2 << 10;
+const FORMATTED_MAX: usize = 1 << 20;
 
-/// The bytes beyond that which all values of a run share, so that large messages do not make its recording slow.
+/// The budget for bytes beyond `FORMATTED_MIN`. All values of a run share it, so that large messages can't slow down the
+/// recording.
 const SHARED_BYTES: usize = 32 << 20;
 
 /// Where a value appears. It is compared with the one before it at the same place.
@@ -41,14 +43,14 @@ pub(crate) struct Values {
 impl Values {
     /// The `Debug` form of a value, cut off if it is very long.
     pub(crate) fn format(&mut self, value: &dyn Debug) -> String {
-        let limit = (FORMATTED.0 + SHARED_BYTES.saturating_sub(self.shared_bytes_used)).min(FORMATTED.1);
+        let limit = (FORMATTED_MIN + SHARED_BYTES.saturating_sub(self.shared_bytes_used)).min(FORMATTED_MAX);
         let limit = if self.are_whole { usize::MAX } else { limit };
         let text = guarded(&|| Some(debug_up_to(&value, limit))).unwrap_or_default();
-        self.shared_bytes_used += text.len().saturating_sub(FORMATTED.0);
+        self.shared_bytes_used += text.len().saturating_sub(FORMATTED_MIN);
         text
     }
 
-    /// A value as a part of a line.
+    /// Shortens a value for a line, keeping visible how it differs from the previous value at the same place.
     pub(crate) fn shorten(&mut self, place: Place, text: &str) -> String {
         if text.len() <= VALUE_WIDTH || self.are_whole {
             return self.shorten_beside(text, &[]);
@@ -71,7 +73,7 @@ impl Values {
     }
 }
 
-/// A text that the system makes. Only recorded runs ask for it, so a panic must not end the run.
+/// Asks the system for a description, and catches any panic. Only recorded runs do this, so a panic must not end the run.
 pub(crate) fn guarded(text: &dyn Fn() -> Option<String>) -> Option<String> {
     catch_panic(text).unwrap_or_else(|panic| Some(format!("(its description panics: {panic})")))
 }

@@ -1,8 +1,8 @@
-//! The names of types and fields in the text of a value: in its `Debug` form, in JSON, or as Go and Java print it.
+//! Recognizes the names of types and fields in the text of a value: in its `Debug` form, in JSON, or as Go and Java print it.
 
 use super::bracketed_text::{Group, Outline, Part};
 
-/// An object with more keys is a map.
+/// An object with more keys than this is treated as a map rather than a struct.
 const FIELDS_MAX: usize = 32;
 
 /// The fields in which an envelope holds its message.
@@ -15,36 +15,44 @@ const ROUND_FIELDS: [&str; 6] = ["round", "read_round", "seq", "seqno", "read_se
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Names {
     All,
-    /// `term: 3` for `term: Some(Term(3))` and for `"term":3`.
+    /// Wrapper types and quotes go, so `term: Some(Term(3))` and `"term":3` both become `term: 3`.
     WithoutWrappers,
-    /// Besides, only the outermost struct names its fields.
+    /// In addition, only the outermost struct keeps its field names.
     OuterFields,
-    /// Only the outermost types, which are the kind of a message.
+    /// Only the outermost type names stay, because they are the kind of a message.
     OuterTypes,
 }
 
 impl Names {
-    /// A text without brackets, with the names of fields that stay. It `is_nested` in a field of the outermost struct.
+    /// Removes the field names that don't stay from a text without brackets. `is_nested` says whether the text is inside a
+    /// field of the outermost struct.
     pub(super) fn of_fields(self, text: &str, is_nested: bool) -> String {
         if self == Self::All {
             return text.to_owned();
         }
         let stays = self == Self::WithoutWrappers || self == Self::OuterFields && !is_nested;
-        let (mut kept, mut rest) = (String::new(), text);
+        let mut kept = String::new();
+        let mut rest = text;
         loop {
             if let Some((name, value)) = field(rest) {
-                kept.extend([name, ": "].into_iter().filter(|_| stays));
+                if stays {
+                    kept.extend([name, ": "]);
+                }
                 rest = value;
             }
             // Go separates fields by spaces.
             match rest.split_once(' ').filter(|(value, _)| !value.contains('"')) {
-                Some((value, others)) => (kept, rest) = (kept + value + " ", others),
+                Some((value, others)) => {
+                    kept.extend([value, " "]);
+                    rest = others;
+                }
                 None => return kept + rest,
             }
         }
     }
 
-    /// Whether the name before a group goes. It may be that of a variant, which is a value, unless its field repeats it.
+    /// Whether to drop the type name before a group. The name may be an enum variant, which is data, so it usually stays
+    /// unless the field's name repeats it.
     pub(super) fn drops_type(self, group: &Group<'_>, is_nested: bool) -> bool {
         let (before, name) = split_type(group.before);
         if self == Self::All || name.is_empty() {
@@ -60,7 +68,7 @@ impl Names {
     }
 }
 
-/// `("last: ", "Position")` for `last: Position `. The name is empty if the text ends with none.
+/// Splits a trailing type name off a text: `last: Position ` becomes `("last: ", "Position")`. The name may be empty.
 pub(super) fn split_type(before: &str) -> (&str, &str) {
     let start = before.trim_end().trim_end_matches(is_in_name).len();
     let name = before[start..].trim_end();
@@ -90,7 +98,8 @@ fn is_in_name(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
 }
 
-/// `Append` for a message of the kind `Raft` in `Raft(Append { .. })` or in `Raft { from: 1, body: Append { .. } }`.
+/// Finds the kind that a message wraps. For the kind `Raft`, both `Raft(Append { .. })` and
+/// `Raft { from: 1, body: Append { .. } }` give `Append`.
 pub(super) fn wrapped_kind(kind: &str, message: &str) -> Option<String> {
     let outline = Outline::of(message);
     let outer = outline.whole().first_group().filter(|outer| outer.before.trim_end() == kind)?;
@@ -132,7 +141,7 @@ pub(super) fn round(message: &str) -> Option<u64> {
     rounds.first().copied().filter(|first| rounds.iter().all(|other| other == first))
 }
 
-/// The 7 in `7` or in `Some(Round(7))`.
+/// Extracts the number from a value such as `7` or `Some(Round(7))`.
 fn number_in(value: &str) -> Option<u64> {
     let value = value.trim_start_matches(|c: char| c.is_alphabetic() || c == '(');
     value[..value.find(|c: char| !c.is_ascii_digit()).unwrap_or(value.len())].parse().ok()

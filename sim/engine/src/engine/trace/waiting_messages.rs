@@ -13,7 +13,7 @@ pub struct WaitingMessages {
 
 type Order = (u64, usize);
 
-/// All facts of a message.
+/// All facts of a message, in a form that can be ordered.
 type Key = ([u64; 10], MessageKind);
 
 impl WaitingMessages {
@@ -49,9 +49,19 @@ fn key(message: &MessageFacts) -> Key {
         Promise::Lead => [3, 0, 0],
         Promise::Nothing => [4, 0, 0],
     };
-    let (from, to, entries, granted) = (from.get(), to.get(), entries.into(), granted.into());
-    let (index, about_term) = (about.index.0, about.term.0);
-    ([from, to, term.0, index, about_term, entries, granted, promise, promised_index, promised_term], kind)
+    let numbers = [
+        from.get(),
+        to.get(),
+        term.0,
+        about.index.0,
+        about.term.0,
+        entries.into(),
+        granted.into(),
+        promise,
+        promised_index,
+        promised_term,
+    ];
+    (numbers, kind)
 }
 
 /// In tests each comparison counts as work, so that they notice a search through all messages.

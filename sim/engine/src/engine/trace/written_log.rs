@@ -1,4 +1,4 @@
-//! The log of a node, rebuilt from its writes.
+//! Rebuilds a node's log from its recorded writes, so that an explanation can show the log at any step.
 
 use crate::base::observation::HardStateFact;
 use seaworthy_core::membership::Membership;
@@ -60,7 +60,7 @@ impl WrittenLog {
 }
 
 impl fmt::Display for WrittenLog {
-    /// `[snapshot 4@1] 5..7@2 8@4`.
+    /// Writes, for example, `[snapshot 4@1] 5..7@2 8@4`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.snapshot, self.entries.as_slice()) {
             (EntryId::ZERO, []) => f.write_str("empty"),
@@ -71,7 +71,7 @@ impl fmt::Display for WrittenLog {
     }
 }
 
-/// Entries by term, as in `5..7@2 8@4`. Of many terms, the first one and the last ones are named.
+/// Formats entries by term, as in `5..7@2 8@4`. If there are many terms, only the first and the last few are shown.
 pub fn entries_text(entries: &[EntryId]) -> String {
     const LAST_TERMS: usize = 3;
     let text = |run: &[EntryId]| match run {

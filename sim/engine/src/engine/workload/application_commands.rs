@@ -1,4 +1,4 @@
-//! The commands of any application, made from random bytes.
+//! Generates the clients' commands for a user's application, by passing random bytes to its generator.
 
 use super::command_source::{CommandSource, NextFinalRead, Wanted};
 use crate::base::history::{ClientId, Completion};
@@ -17,22 +17,22 @@ pub(crate) type Generate<A> = dyn Fn(&mut Unstructured<'_>, &[<A as Application>
     + Sync;
 
 /// The number of random bytes for one command.
-const BYTES: usize = 128;
+const BYTES_PER_COMMAND: usize = 128;
 
 /// The number of answers that a generator sees.
-const ANSWERS: usize = 16;
+const ANSWERS_KEPT: usize = 16;
 
-/// The most different reads that the final reads repeat.
-const READS: usize = 8;
+/// How many distinct reads the final reads repeat.
+const READS_KEPT: usize = 8;
 
 /// How often a command is drawn to get a read or a write. An application may have only one of the two.
-const ATTEMPTS: u64 = 32;
+const ATTEMPTS_MAX: u64 = 32;
 
 /// Calls a generator for each command.
 pub(crate) struct ApplicationCommands<A: Application> {
     generate: Arc<Generate<A>>,
     answers: Vec<A::Answer>,
-    /// The first different reads that were answered, each with its bytes. Nothing else is known to show the data.
+    /// The first distinct reads that were answered, each with its encoding. They are the only known way to read the data back.
     reads: Vec<(A::Command, Vec<u8>)>,
     final_reads: Vec<(A::Command, NodeId)>,
 }
@@ -48,7 +48,7 @@ impl<A: Application> CommandSource<A> for ApplicationCommands<A> {
         // The number keeps commands apart when the input of a fuzzer has run out.
         let seed = random.word(Stream::Client(client.0)) ^ number;
         let mut last = None;
-        for attempt in 0..ATTEMPTS {
+        for attempt in 0..ATTEMPTS_MAX {
             let bytes = random_bytes(seed, attempt);
             let Ok(command) = (self.generate)(&mut Unstructured::new(&bytes), &self.answers) else {
                 continue;
@@ -63,14 +63,16 @@ impl<A: Application> CommandSource<A> for ApplicationCommands<A> {
 
     fn ended(&mut self, _: ClientId, command: &A::Command, completion: &mut Completion<A::Answer>) {
         if let Completion::Ok(answer) = completion {
-            if self.answers.len() == ANSWERS {
+            if self.answers.len() == ANSWERS_KEPT {
                 self.answers.remove(0);
             }
             self.answers.push(answer.clone());
-            if self.reads.len() < READS && A::is_read(command) {
+            if self.reads.len() < READS_KEPT && A::is_read(command) {
                 let bytes = command.to_bytes();
                 let is_new = self.reads.iter().all(|(_, other)| *other != bytes);
-                self.reads.extend(is_new.then(|| (command.clone(), bytes)));
+                if is_new {
+                    self.reads.push((command.clone(), bytes));
+                }
             }
         }
     }
@@ -85,28 +87,38 @@ impl<A: Application> CommandSource<A> for ApplicationCommands<A> {
     }
 }
 
-fn random_bytes(seed: u64, attempt: u64) -> [u8; BYTES] {
-    let mut bytes = [0; BYTES];
+fn random_bytes(seed: u64, attempt: u64) -> [u8; BYTES_PER_COMMAND] {
+    let mut bytes = [0; BYTES_PER_COMMAND];
     for (number, word) in (attempt << 32..).zip(bytes.as_chunks_mut().0) {
         *word = xxh3_64_with_seed(&number.to_le_bytes(), seed).to_le_bytes();
     }
     bytes
 }
 
-/// A value whose numbers are mostly small. With uniform bytes, two commands would hardly ever name the same account or
-/// key, and so could not conflict.
+/// Generates a value whose numbers are mostly small. With uniform bytes, two commands would hardly ever name the same
+/// account or key, and so could not conflict.
 pub(crate) fn mostly_small<T: for<'a> Arbitrary<'a>>(random: &mut Unstructured<'_>) -> arbitrary::Result<T> {
     /// `derive(Arbitrary)` chooses a variant by the first four bytes, which stay uniform.
     const VARIANT: usize = 4;
+    /// The odds out of 256 that the sparse style draws a small byte instead of 0.
+    const SPARSE_ODDS: u8 = 48;
+    /// The odds out of 256 that an extreme byte is 0 instead of 255.
+    const EXTREME_ZERO_ODDS: u8 = 32;
+    /// Small bytes are below this.
+    const SMALL: u8 = 4;
     let style = random.int_in_range(0..=15_u8)?;
     let mut bytes = random.bytes(random.len())?.to_vec();
     for (place, byte) in bytes.iter_mut().skip(VARIANT).enumerate() {
         *byte = match style {
+            // Uniform bytes.
             0 | 1 => *byte,
-            2 => [0, u8::MAX][usize::from(32 <= *byte)],
-            3..10 => *byte % 4,
-            // A wide number is only small if its higher bytes are zero.
-            _ if place == 0 || *byte < 48 => *byte % 4,
+            // Extreme bytes.
+            2 if *byte < EXTREME_ZERO_ODDS => 0,
+            2 => u8::MAX,
+            // Small bytes.
+            3..10 => *byte % SMALL,
+            // Sparse bytes, because a wide number is only small if its higher bytes are zero.
+            _ if place == 0 || *byte < SPARSE_ODDS => *byte % SMALL,
             _ => 0,
         };
     }

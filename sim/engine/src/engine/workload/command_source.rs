@@ -16,12 +16,12 @@ pub trait CommandSource<A: Application> {
     /// The command for the operation with this number among those of a client.
     fn next(&mut self, client: ClientId, number: u64, wanted: Wanted, random: &mut Randomness) -> A::Command;
 
-    /// An operation begins, whose command may be one of the timeline. Returns how it is sent, unless that is the usual way.
+    /// Notes that an operation begins, possibly from the timeline. Returns how to send it, or `None` for the usual way.
     fn began(&mut self, _: ClientId, _: &A::Command, _: Choices<'_>) -> Option<Box<Sending<A>>> {
         None
     }
 
-    /// An operation has ended. The source may rewrite its answer for the history.
+    /// Notes that an operation has ended. The source may rewrite its answer for the history.
     fn ended(&mut self, client: ClientId, command: &A::Command, completion: &mut Completion<A::Answer>);
 
     /// The time until the next operation of a client, if that is not its think time.
@@ -39,7 +39,7 @@ pub trait CommandSource<A: Application> {
         false
     }
 
-    /// A fault may have left connections of clients silent for good.
+    /// Notes that a fault may have left the clients' connections silent for good.
     fn note_broken_connections(&mut self) {}
 
     fn note_power_loss(&mut self) {}
@@ -47,10 +47,10 @@ pub trait CommandSource<A: Application> {
     /// From now on, commands may depend on all settings of the scenario.
     fn end_shared_start(&mut self) {}
 
-    /// All faults and operations have ended. These nodes are to be asked for what was acknowledged.
+    /// Plans the final reads at these nodes, once all faults and operations have ended.
     fn begin_final_reads(&mut self, _: Time, _: &[NodeId]) {}
 
-    /// What a client without an open operation does next for that.
+    /// What an idle client does next during the final reads.
     fn next_final_read(&mut self, _: Time, _: ClientId) -> NextFinalRead<A::Command> {
         NextFinalRead::Done
     }
@@ -70,12 +70,13 @@ pub trait CommandSource<A: Application> {
         Service::both_of(None).into()
     }
 
-    /// `None` if its answer does not show that a node serves.
+    /// The kind of request that a command is, or `None` if answering it doesn't show that a node is serving.
     fn service_of(&self, command: &A::Command) -> Option<Service> {
         Some(Service { workload: None, is_update: !A::is_read(command) })
     }
 
-    /// A request for a service, with one of the [old keys](Self::old_keys) or else with any key. The others are as for [`Self::next`].
+    /// A request for a service, with one of the [old keys](Self::old_keys) or else with any key. The other arguments
+    /// are as for [`Self::next`].
     fn request(
         &mut self,
         (client, number): (ClientId, u64),
@@ -83,12 +84,8 @@ pub trait CommandSource<A: Application> {
         _: Option<&OldKey>,
         random: &mut Randomness,
     ) -> A::Command {
-        self.next(
-            client,
-            number,
-            if service.is_update { Wanted::LastWrite } else { Wanted::LastRead },
-            random,
-        )
+        let wanted = if service.is_update { Wanted::LastWrite } else { Wanted::LastRead };
+        self.next(client, number, wanted, random)
     }
 
     /// The keys to update again at the end.
@@ -96,7 +93,7 @@ pub trait CommandSource<A: Application> {
         Vec::new()
     }
 
-    /// A command for people, if its text in scenarios is not meant for them.
+    /// Formats a command for people, if its scenario syntax is hard to read.
     fn words(&self, _: &A::Command) -> Option<String> {
         None
     }
@@ -111,7 +108,7 @@ pub trait CommandSource<A: Application> {
         false
     }
 
-    /// Returns those that no longer can.
+    /// Returns the unanswered takes that can no longer get a message.
     fn expire_takes(&mut self, _: Time, _: Delays) -> Vec<OperationId> {
         Vec::new()
     }
@@ -122,7 +119,7 @@ pub trait CommandSource<A: Application> {
     }
 }
 
-/// An update of a key that has had one before.
+/// A planned update to a key that was already written earlier in the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OldKey {
     pub kind: Kind,
@@ -147,13 +144,13 @@ pub enum Wanted {
     Read,
     /// A read that checks that the cluster answers after all faults.
     LastRead,
-    /// A write that checks the same.
+    /// A write that checks that the cluster answers after all faults.
     LastWrite,
 }
 
 /// What a source needs to choose the node of an operation.
 pub struct Choices<'a> {
-    /// The node that the timeline names, or the final reads.
+    /// The node that the timeline or the final reads have chosen.
     pub named: Option<NodeId>,
     pub nodes: &'a [NodeId],
     pub random: &'a mut Randomness,
@@ -161,16 +158,16 @@ pub struct Choices<'a> {
 
 /// How an operation is sent.
 pub enum Sending<A: Application> {
-    /// In the usual way, but as this command.
+    /// The operation is sent in the usual way, but as this command.
     As(A::Command),
-    /// In one attempt, because it changes what its client holds.
+    /// The operation gets a single attempt, because it changes what its client holds.
     Once {
         command: A::Command,
         node: NodeId,
         /// How long the command itself waits.
         wait: Span,
     },
-    /// Not at all: it ends like this.
+    /// The operation is not sent, and ends with this completion.
     Never(Completion<A::Answer>),
 }
 

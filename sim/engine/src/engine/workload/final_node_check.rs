@@ -1,7 +1,8 @@
-//! What follows the final reads of a server: each node must serve again, and old keys must take updates.
+//! The check that follows a server's final reads: every node must serve again, and old keys must accept updates.
 //!
-//! The probes and the final reads are content with any node that answers, and update only new keys. A stage without a call takes no
-//! step, so a run in which every node has answered ends as it would without this module.
+//! The probes and the final reads accept an answer from any node, and update only new keys, so they show neither.
+//!
+//! A stage with nothing to ask takes no step, so a run in which every node has answered ends as it would without this module.
 
 use super::command_source::OldKey;
 use super::retries::{Backoff, next_node};
@@ -20,21 +21,21 @@ use std::collections::VecDeque;
 /// The pauses before a call is repeated.
 const BACKOFF: Backoff = Backoff::up_to(Span::seconds(2));
 
-/// The most characters of a key in a violation.
+/// How many characters of a key a violation quotes.
 const KEY_MAX: usize = 60;
 
 pub(super) struct FinalNodeCheck {
     stages: VecDeque<Stage>,
-    /// The services that every node gives without faults. Empty while that is not known.
+    /// The kinds of request that every node answers in a fault-free run. Empty while that is not known.
     demanded: Vec<Service>,
     checks_members: bool,
     checks_old_keys: bool,
     time_limit: Span,
-    /// A call that begins from then on, and has no answer, is given up. Each answer moves it on.
+    /// An unanswered call that began after this time is given up. Each answer extends the deadline.
     deadline: Time,
     /// The living nodes that take requests.
     nodes: Vec<NodeId>,
-    records: SortedMap<(NodeId, Service), Record>,
+    records: SortedMap<(NodeId, Service), RequestCounts>,
     waiting: VecDeque<Call>,
     current: SortedMap<ClientId, Call>,
     given_up: Vec<Call>,
@@ -51,7 +52,7 @@ pub(super) struct FinalNodeCheck {
 pub(super) enum Stage {
     /// Asks each node whose last request has had no answer, until it answers.
     SilentNodes,
-    /// The final reads again, because other nodes have answered for a late one.
+    /// Repeats the final reads, because other nodes answered them in place of a node that recovered late.
     FinalReads,
     /// Updates old keys, and asks each node once for each service that it was not asked for.
     LastUpdates,
@@ -59,7 +60,7 @@ pub(super) enum Stage {
 
 /// The requests for one service that one node has had since the last fault.
 #[derive(Clone, Copy, Default)]
-struct Record {
+struct RequestCounts {
     is_last_answered: bool,
     answers: u64,
     /// The number of requests after the node's first answer.
@@ -74,7 +75,7 @@ pub(super) struct Call {
     pub(super) purpose: Purpose,
     began: Time,
     last_operation: Option<OperationId>,
-    /// `None` unless a pause is due.
+    /// How long to pause before the next attempt, if a pause is due.
     pause: Option<Span>,
     backoff: Backoff,
 }
@@ -96,7 +97,7 @@ pub(super) enum Next {
 }
 
 impl FinalNodeCheck {
-    /// `None` unless a server must recover for its clients.
+    /// Returns `None` unless the system is a server with clients, and the scenario requires it to recover.
     pub(super) fn new(declaration: &Declaration, scenario: &Scenario) -> Option<Box<Self>> {
         if declaration.server.is_none() || !declaration.has_clients || !scenario.liveness.check {
             return None;
@@ -124,7 +125,7 @@ impl FinalNodeCheck {
         }))
     }
 
-    /// A node is sent a request after the last fault.
+    /// Notes that a node is sent a request after the last fault.
     pub(super) fn on_request(&mut self, node: NodeId, service: Service) {
         let record = self.records.get_or_default((node, service));
         record.is_last_answered = false;
@@ -133,14 +134,15 @@ impl FinalNodeCheck {
 
     pub(super) fn on_answer(&mut self, node: NodeId, service: Service) {
         let record = self.records.get_or_default((node, service));
-        (record.is_last_answered, record.answers) = (true, record.answers + 1);
+        record.is_last_answered = true;
+        record.answers += 1;
     }
 
     pub(super) fn has_stages(&self) -> bool {
         !self.stages.is_empty()
     }
 
-    /// Leaves out the other stages.
+    /// Skips the remaining stages.
     pub(super) fn cancel(&mut self) {
         self.stages.clear();
         self.is_cut_short = true;
@@ -157,7 +159,8 @@ impl FinalNodeCheck {
         self.is_cut_short |= !self.waiting.is_empty() || !self.current.is_empty();
         self.waiting.clear();
         self.current.clear();
-        (self.nodes, self.deadline) = (nodes.to_vec(), now + self.time_limit);
+        self.nodes = nodes.to_vec();
+        self.deadline = now + self.time_limit;
         while let Some(stage) = self.stages.pop_front() {
             match stage {
                 Stage::SilentNodes => self.call_silent_nodes(excused),
@@ -172,7 +175,7 @@ impl FinalNodeCheck {
         None
     }
 
-    /// With one node, the probes of the clients have shown that it serves.
+    /// Whether each node must answer. With a single node, the clients' probes have already shown that it does.
     fn compares_nodes(&self) -> bool {
         self.checks_members && 1 < self.nodes.len()
     }
@@ -203,7 +206,10 @@ impl FinalNodeCheck {
                 self.waiting.push_back(Call::new(*node, service, Purpose::OldKey(key.clone())));
             }
         }
-        for node in self.nodes.clone().into_iter().filter(|_| self.checks_members && 1 < self.nodes.len()) {
+        if !self.compares_nodes() {
+            return;
+        }
+        for &node in &self.nodes {
             for service in services {
                 let is_planned =
                     self.waiting.iter().any(|call| (call.node, call.service) == (node, *service));
@@ -220,13 +226,15 @@ impl FinalNodeCheck {
             return Next::Done;
         };
         call.began = now;
-        let next =
-            call.pause.take().map_or_else(|| Next::Call(call.clone()), |pause| Next::WaitUntil(now + pause));
+        let next = match call.pause.take() {
+            Some(pause) => Next::WaitUntil(now + pause),
+            None => Next::Call(call.clone()),
+        };
         self.current.insert(client, call);
         next
     }
 
-    /// The call of a client has ended.
+    /// Handles the end of a client's call, and schedules a retry if it needs one.
     pub(super) fn ended(&mut self, now: Time, client: ClientId, operation: OperationId, is_answered: bool) {
         let Some(mut call) = self.current.remove(&client) else { return };
         call.last_operation = Some(operation);
@@ -236,7 +244,9 @@ impl FinalNodeCheck {
         } else if call.purpose == Purpose::FirstRequest {
             // The next stage repeats it.
         } else if self.deadline <= call.began {
-            self.lost |= if call.purpose == Purpose::SilentNode { only(call.node) } else { 0 };
+            if call.purpose == Purpose::SilentNode {
+                self.lost |= only(call.node);
+            }
             self.given_up.push(call);
         } else {
             call.pause = Some(call.backoff.next_pause());
@@ -247,14 +257,14 @@ impl FinalNodeCheck {
         }
     }
 
-    /// The calls of a stage that have stayed without an answer, once it is over. A second call returns `None`.
+    /// Once a stage is over, returns a violation for the calls that it gave up. Calling this again returns `None`.
     pub(super) fn take_standstill(&mut self, name_of: &dyn Fn(NodeId) -> String) -> Option<Violation> {
         if !self.waiting.is_empty() || !self.current.is_empty() {
             return None;
         }
         let calls = std::mem::take(&mut self.given_up);
-        let (Call { node, service, purpose, last_operation, .. }, time_limit) =
-            (calls.first()?, self.time_limit);
+        let Call { node, service, purpose, last_operation, .. } = calls.first()?;
+        let time_limit = self.time_limit;
         if let Purpose::OldKey(OldKey { key, operation, .. }) = purpose {
             let operation = operation.map_or_else(|| service.to_string(), |it| it.row().name.to_owned());
             let detail = format!(

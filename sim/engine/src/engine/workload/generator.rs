@@ -1,12 +1,12 @@
-//! The random commands of the workload: weighted, and on a few keys at a time.
+//! Generates random commands for the key-value store, by their weights and on a few keys at a time.
 //!
 //! The resulting history must reveal bugs and be cheap to check:
 //! - Most values are unique (`c<client>.<number>`), so that a read identifies the write that it saw. Some are one of
 //!   three common values, so that checkers are also tested without unique values.
 //! - There are few fields and members, so that clients use the same ones.
 //! - A key is used for a while and then never again. Each of the `keys` slots moves from `k<slot>.<generation>` to the
-//!   next generation after [`OPERATIONS`] operations, after [`UNKNOWN`] operations of unknown outcome, or when
-//!   [`OVERLAP`] operations began during another one. The cost of a check grows with the number of operations per key,
+//!   next generation after [`OPERATIONS_MAX`] operations, after [`UNKNOWN_MAX`] operations of unknown outcome, or when
+//!   [`OVERLAP_MAX`] operations began during another one. The cost of a check grows with the number of operations per key,
 //!   and most of all with the number of concurrent ones. Its memory grows with the number of keys, so the generator
 //!   reports keys that are no longer used ([`Generator::retired`]).
 
@@ -18,19 +18,28 @@ use seaworthy_core::kv::{Answer, Command, ValueType};
 use seaworthy_core::types::Bytes;
 
 /// The number of operations per key.
-const OPERATIONS: u32 = 40;
+const OPERATIONS_MAX: u32 = 40;
 
 /// The number of operations of unknown outcome per key.
-const UNKNOWN: u32 = 3;
+const UNKNOWN_MAX: u32 = 3;
 
 /// The number of operations on a key that may begin while another one on it is open.
-const OVERLAP: u32 = 12;
+const OVERLAP_MAX: u32 = 12;
 
 /// The probability that a command is for another type than the key's, in parts per million.
-const WRONG_TYPE: u32 = 50_000;
+const WRONG_TYPE_PPM: u32 = 50_000;
 
 /// The probability that a value is one of [`COMMON`], in parts per million.
-const COMMON_VALUE: u32 = 100_000;
+const COMMON_VALUE_PPM: u32 = 100_000;
+
+/// The probability that a command names two fields or members instead of one, in parts per million.
+const SECOND_NAME_PPM: u32 = 250_000;
+
+/// The probability that a listing starts after a given key, in parts per million.
+const LISTING_AFTER_PPM: u32 = 250_000;
+
+/// The weights of what a compare-and-set expects: the last known value, no value, and a random value.
+const CAS_EXPECTATION_WEIGHTS: [u32; 3] = [4, 1, 1];
 
 const COMMON: [&str; 3] = ["a", "b", "c"];
 const FIELDS: [&str; 3] = ["f1", "f2", "f3"];
@@ -137,13 +146,13 @@ impl Generator {
         let slot = random.below(stream, self.slots.len() as u64) as usize;
         let key_use = self.reserve_key(slot);
         let kind = self.kind(key_use);
-        let anything = random.chance(stream, WRONG_TYPE);
+        let allows_wrong_type = random.chance(stream, WRONG_TYPE_PPM);
         let Totals { general, .. } = self.totals;
         let total = general + self.totals.typed();
-        let wanted = if anything || random.below(stream, total.max(1)) < general {
-            // One of the commands for any type, or of all.
+        let wanted = if allows_wrong_type || random.below(stream, total.max(1)) < general {
+            // Pick a command that works on any type or, if `allows_wrong_type`, any command at all.
             self.pick(issuer, random, |name| {
-                (anything || kind_of(name).is_none()) && (!reads || is_read(name))
+                (allows_wrong_type || kind_of(name).is_none()) && (!reads || is_read(name))
             })
         } else {
             self.pick(issuer, random, |name| kind_of(name) == Some(kind) && (!reads || is_read(name)))
@@ -206,7 +215,7 @@ impl Generator {
     fn reserve_key(&mut self, slot: usize) -> KeyUse {
         let state = &mut self.slots[slot];
         let overlap = state.open.first().map_or(0, |oldest| state.operations - oldest);
-        if OPERATIONS <= state.operations || UNKNOWN <= state.unknown || OVERLAP <= overlap {
+        if OPERATIONS_MAX <= state.operations || UNKNOWN_MAX <= state.unknown || OVERLAP_MAX <= overlap {
             let next = Slot::new(slot, state.generation + 1);
             let Slot { key, open, .. } = std::mem::replace(state, next);
             match open.len() {
@@ -244,17 +253,16 @@ impl Generator {
         random: &mut Randomness,
         which: impl Fn(CommandName) -> bool,
     ) -> Option<CommandName> {
-        let mut candidates = self.weights.iter().filter(|(name, _)| which(*name));
+        let candidates = self.weights.iter().filter(|(name, _)| which(*name));
         let total = candidates.clone().map(|(_, weight)| u64::from(*weight)).sum();
         let mut point = (0 < total).then(|| random.below(issuer.stream(), total))?;
-        let found = candidates.find(|(_, weight)| match point.checked_sub(u64::from(*weight)) {
-            None => true,
-            Some(rest) => {
-                point = rest;
-                false
+        for (name, weight) in candidates {
+            match point.checked_sub(u64::from(*weight)) {
+                None => return Some(*name),
+                Some(rest) => point = rest,
             }
-        });
-        found.map(|(name, _)| *name)
+        }
+        None
     }
 
     fn build(
@@ -271,7 +279,7 @@ impl Generator {
             CommandName::Get => Command::Get { key },
             CommandName::Del => Command::Del { key },
             CommandName::Cas => {
-                let expected = match random.weighted(stream, &[4, 1, 1]) {
+                let expected = match random.weighted(stream, &CAS_EXPECTATION_WEIGHTS) {
                     0 => self.slots[key_use.slot].value.clone(),
                     1 => None,
                     _ => Some(value(issuer, random)),
@@ -322,7 +330,7 @@ fn name_of(slot: usize, generation: u64) -> Bytes {
 }
 
 fn value(issuer: Issuer, random: &mut Randomness) -> Bytes {
-    if random.chance(issuer.stream(), COMMON_VALUE) {
+    if random.chance(issuer.stream(), COMMON_VALUE_PPM) {
         one(&COMMON, issuer.stream(), random)
     } else {
         issuer.unique()
@@ -337,7 +345,7 @@ fn one(names: &[&str; 3], stream: Stream, random: &mut Randomness) -> Bytes {
 fn few(names: &[&str; 3], stream: Stream, random: &mut Randomness) -> Vec<Bytes> {
     let first = random.below(stream, 3) as usize;
     let mut few = vec![Bytes::from(names[first])];
-    if random.chance(stream, 250_000) {
+    if random.chance(stream, SECOND_NAME_PPM) {
         few.push(Bytes::from(names[(first + 1) % 3]));
     }
     few
@@ -348,7 +356,7 @@ fn few(names: &[&str; 3], stream: Stream, random: &mut Randomness) -> Vec<Bytes>
 fn listing(key: &Bytes, stream: Stream, random: &mut Randomness) -> Command {
     let slot = key.iter().position(|byte| *byte == b'.').expect("a key has a slot and a generation") + 1;
     let length = [key.len(), slot, 0][random.below(stream, 3) as usize];
-    let after = random.chance(stream, 250_000).then(|| Bytes::new(&key[..slot]));
+    let after = random.chance(stream, LISTING_AFTER_PPM).then(|| Bytes::new(&key[..slot]));
     Command::Keys { prefix: Bytes::new(&key[..length]), after }
 }
 
@@ -456,8 +464,8 @@ mod tests {
         for (_, key_use) in commands(&mut generator(3), 2_000, false) {
             *uses.entry((key_use.slot, key_use.generation)).or_insert(0) += 1;
         }
-        assert!(uses.values().all(|count| *count <= OPERATIONS));
-        assert!(2_000 / OPERATIONS as usize <= uses.len());
+        assert!(uses.values().all(|count| *count <= OPERATIONS_MAX));
+        assert!(2_000 / OPERATIONS_MAX as usize <= uses.len());
         let slots = uses.keys().map(|(slot, _)| *slot).collect::<BTreeSet<_>>();
         assert_eq!(slots.len(), 3);
     }
@@ -470,7 +478,7 @@ mod tests {
             generator.ended(key_use, &command, &Completion::Unknown);
             key_use.generation
         };
-        let generations = (0..2 * UNKNOWN).map(|_| unknown(&mut generator)).collect::<Vec<_>>();
+        let generations = (0..2 * UNKNOWN_MAX).map(|_| unknown(&mut generator)).collect::<Vec<_>>();
         assert_eq!(generations, [0, 0, 0, 1, 1, 1]);
     }
 
@@ -478,9 +486,12 @@ mod tests {
     fn a_key_retires_when_an_operation_on_it_takes_too_long() {
         let mut generator = generator(1);
         let mut begin = |_| generator.probe(issuer(0), 0, false, &mut Randomness::seeded(1));
-        let slow: Vec<_> = (0..UNKNOWN).map(&mut begin).collect();
+        let slow: Vec<_> = (0..UNKNOWN_MAX).map(&mut begin).collect();
         let places = commands(&mut generator, 30, false).into_iter().map(|(_, key_use)| key_use.generation);
-        assert_eq!(places.filter(|generation| *generation == 0).count() as u32, OVERLAP + 1 - UNKNOWN);
+        assert_eq!(
+            places.filter(|generation| *generation == 0).count() as u32,
+            OVERLAP_MAX + 1 - UNKNOWN_MAX
+        );
         // The key retires when its last operation ends. Unknown outcomes on it do not count for the next key.
         for (command, key_use) in slow {
             assert_eq!(generator.retired(), []);

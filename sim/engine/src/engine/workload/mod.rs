@@ -93,7 +93,7 @@ struct Shared<A: Application> {
     has_sessions: bool,
     /// Whether a write is sent again only after a refusal.
     at_most_once: bool,
-    /// Whether the clients of the workload check with last operations that the cluster answers.
+    /// Whether the clients of the workload end with probes, which check that the cluster answers.
     probes: bool,
     skips_backlog: bool,
     /// Whether the scenario sets `max_entry_bytes` below its default.
@@ -110,7 +110,7 @@ struct Shared<A: Application> {
     resend: u32,
     /// The modes of reads, with their weights.
     reads: Vec<(ReadMode, u32)>,
-    /// The time from which on clients begin no random operations; `None` if the scenario sets none.
+    /// When the clients stop beginning random operations; `None` if the scenario sets none.
     stop: Option<Time>,
     commands: Box<dyn CommandSource<A>>,
     /// `None` unless the system is a server that must recover.
@@ -132,6 +132,10 @@ const MIN_PAUSE: Span = Span::micros(1);
 
 /// A longer `client_timeout` counts as this one, so that no sum of times overflows.
 const CLIENT_TIMEOUT_MAX: Span = Span::seconds(3_600);
+
+/// The probability that the clients of a convergent system send probes. Probes could spread updates that the nodes would
+/// never send again by themselves, so some runs do without them.
+const CONVERGENT_PROBES_PPM: u32 = 500_000;
 
 /// The workload of a scenario. Without one, the clients of the timeline have the default settings.
 fn workload_of(scenario: &Scenario) -> &Workload {
@@ -171,10 +175,12 @@ impl<A: Application> Clients<A> {
         let without_readers = count.saturating_sub(workload.sticky_readers);
         let without_sticky = without_readers.saturating_sub(workload.sticky_writers);
         let client = |number| {
-            let kind = match number {
-                _ if number <= without_sticky => ClientKind::Workload,
-                _ if number <= without_readers => ClientKind::StickyWriter,
-                _ => ClientKind::StickyReader,
+            let kind = if number <= without_sticky {
+                ClientKind::Workload
+            } else if number <= without_readers {
+                ClientKind::StickyWriter
+            } else {
+                ClientKind::StickyReader
             };
             (ClientId(number), Client::new(ClientId(number), kind))
         };
@@ -189,7 +195,7 @@ impl<A: Application> Clients<A> {
 
     /// Adapts how the clients send their requests to what the system declares.
     pub(crate) fn for_system(mut self, declaration: &Declaration, scenario: &Scenario) -> Self {
-        // The default timeouts of clients go with those of a default cluster.
+        // The clients' default timeouts suit a default cluster, so they are scaled to the system's own timeouts.
         if let Some(own) = declaration.design.timeouts.filter(|_| scenario.workload.is_none()) {
             for timeout in [&mut self.shared.attempt_timeout, &mut self.shared.operation_timeout] {
                 *timeout = timeout.scaled(Cluster::default().election_timeout_min, own.election_min);
@@ -212,7 +218,7 @@ impl<A: Application> Clients<A> {
         Self { converges: declaration.converges, ..self }
     }
 
-    /// No node runs before this time.
+    /// Keeps the clients idle until `time`, because no node runs before then.
     pub fn rest_until(&mut self, time: Time) {
         self.shared.rests_until = time;
     }
@@ -221,7 +227,7 @@ impl<A: Application> Clients<A> {
         self.shared.commands.end_shared_start();
     }
 
-    /// From now on, these nodes take requests. They are ascending.
+    /// Sets the nodes that take requests from now on. They must be in ascending order.
     pub fn set_nodes(&mut self, nodes: Vec<NodeId>) {
         self.clients.values_mut().for_each(|client| client.forget_other_nodes(&nodes));
         self.shared.nodes = nodes;
@@ -229,8 +235,7 @@ impl<A: Application> Clients<A> {
 
     /// Begins the workload. Each client waits for a random time before its first operation.
     pub(crate) fn start(&mut self, random: &mut Randomness, effects: &mut Vec<ClientEffect<A>>) {
-        // Last operations could spread updates that the nodes would never send again by themselves.
-        self.shared.probes = !self.converges || random.chance(Stream::Client(1), 500_000);
+        self.shared.probes = !self.converges || random.chance(Stream::Client(1), CONVERGENT_PROBES_PPM);
         for client in self.clients.values_mut() {
             let think = self.shared.think.draw(random, client.stream());
             client.sleep(self.start + think.max(MIN_PAUSE), effects);
@@ -299,7 +304,7 @@ impl<A: Application> Clients<A> {
         Span(self.shared.overtime.0 * if self.shared.skips_backlog { most.min(2) } else { most })
     }
 
-    /// Whether [`Clients::stop`] gives any client last operations.
+    /// Whether [`Clients::stop`] gives any client probes to send.
     pub(crate) fn have_probed(&self) -> bool {
         self.shared.probes && self.clients.values().any(Client::is_of_workload)
     }
@@ -310,7 +315,7 @@ impl<A: Application> Clients<A> {
         self.clients.values().map(Client::open).sum()
     }
 
-    /// Whether a client has such an operation.
+    /// Whether `client` has an operation that is not completed.
     pub(crate) fn is_busy(&self, client: ClientId) -> bool {
         self.clients.get(&client).is_some_and(|client| 0 < client.open())
     }

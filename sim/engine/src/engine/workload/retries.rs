@@ -5,7 +5,7 @@ use seaworthy_core::types::NodeId;
 
 const FIRST_PAUSE: Span = Span::millis(50);
 
-/// Pauses of which each is twice as long as the one before, up to a limit.
+/// Exponential backoff: each pause is twice as long as the one before, up to a limit.
 #[derive(Clone, Copy)]
 pub struct Backoff {
     next: Span,
@@ -24,7 +24,7 @@ impl Backoff {
     }
 }
 
-/// Of these ascending nodes the one after `node`, or else the first.
+/// Returns the node after `node`, wrapping around to the first. `nodes` must be in ascending order.
 #[inline]
 pub fn next_node(nodes: &[NodeId], node: NodeId) -> NodeId {
     nodes.iter().copied().find(|next| node < *next).unwrap_or(nodes[0])

@@ -1,4 +1,4 @@
-//! A run that a [`Driver`] makes by hand.
+//! Implements [`LiveRun`] for the world, so that a test's [`Driver`] can control a run step by step.
 
 use super::{Nodes, Step, Stop, World};
 use crate::base::history::{ClientId, Completion};
@@ -15,7 +15,7 @@ use seaworthy_core::types::NodeId;
 use std::any::Any;
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
-    /// Lets `driver` make the run, and ends it without a liveness phase.
+    /// Lets `driver` control the run, and ends it without a liveness phase.
     #[cold]
     pub(crate) fn run_driven(self, driver: &dyn Driver) -> (RunReport, Recording) {
         let mut run = DrivenWorld { world: self, stop: None };

@@ -1,4 +1,4 @@
-//! Ends a run that exceeds a limit, and says which events there are so many of.
+//! Ends a run that exceeds a limit, and describes which kinds of event kept it busy.
 
 use super::{Nodes, Stop, World};
 use crate::base::shared_sort::SharedSort;
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 /// The number of steps before the limit whose records are kept.
 pub(super) const LAST_STEPS: u64 = 1_000;
 
-/// The most events that are counted, and the most kinds that are named.
+/// How many events are sampled, and how many of their kinds a report names.
 const SAMPLE: usize = 1_000;
 const KINDS_MAX: usize = 3;
 
@@ -31,7 +31,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         Stop::Cutoff(Cutoff::Steps)
     }
 
-    /// The most frequent of the last inputs if the steps have run out, and else of the messages in flight.
+    /// Describes the most frequent recent inputs if the steps ran out, or else the most frequent messages in flight.
     #[cold]
     pub(super) fn frequent_events(&self, cutoff: Cutoff) -> Option<String> {
         if cutoff == Cutoff::Linearizability {
@@ -39,10 +39,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
         if self.options.max_steps <= self.observers.steps {
             let last = self.observers.trace.records.as_ref()?.iter().rev().take(SAMPLE);
-            return Some(format!(
-                "the last inputs are {}",
-                shares(&mut last.filter_map(|(_, record)| input(record)))?
-            ));
+            let mut inputs = last.filter_map(|(_, record)| input(record));
+            return Some(format!("the last inputs are {}", shares(&mut inputs)?));
         }
         let messages = || {
             self.queue.events().filter_map(|event| match event {
@@ -69,7 +67,7 @@ fn input(record: &Record) -> Option<String> {
     })
 }
 
-/// `75 % Ping, 25 % Pong`; `None` without any event.
+/// Formats the share of each kind of event, as in `75 % Ping, 25 % Pong`. Returns `None` if there are no events.
 fn shares(events: &mut dyn Iterator<Item = String>) -> Option<String> {
     let mut counts: BTreeMap<String, u64> = BTreeMap::new();
     for event in events {

@@ -1,4 +1,5 @@
-//! The second phase of a run: all faults have ended, and the world goes on until the judge is content.
+//! The second phase of a run: all faults have ended, and the world runs until the cluster has recovered or missed its
+//! deadline.
 
 use super::{Nodes, Step, Stop, World};
 use crate::base::declaration::FINAL_READS_TIME_LIMIT;
@@ -23,8 +24,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.queue.schedule_last(self.now + self.clients.overtime_ahead() + limit, Event::LivenessDeadline);
     }
 
-    /// Continues with the recovery check, or ends the run, if all operations are answered and the nodes have converged. They
-    /// haven't while they aren't `steady`.
+    /// Continues with the recovery check, or ends the run, if all operations are answered and the nodes have converged.
+    /// The nodes only count as converged if they `are_steady`.
     pub fn check_settled(&mut self, are_steady: bool) -> Step {
         if !self.scenario.liveness.check {
             return if self.clients.open() == 0 { Err(Stop::Ended) } else { Ok(()) };

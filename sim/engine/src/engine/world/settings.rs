@@ -17,24 +17,28 @@ use std::borrow::Cow;
 /// The default limit on the steps in a run. The longest swarm runs take a few hundred thousand.
 pub const DEFAULT_MAX_STEPS: u64 = 20_000_000;
 
+/// How many records a run that keeps them reserves room for.
+const RECORDS_RESERVED: usize = 1 << 12;
+
 /// How a run is observed.
 #[derive(Clone, Copy)]
 pub struct Settings<'a> {
     pub options: Options,
     pub visibility: Visibility,
     pub declaration: &'a Declaration,
+    /// Whether the run keeps its bare trace records, without text, for a search to read.
     pub keeps_records: bool,
     /// Whether a server's run notes the first appearance of each log pattern and code block.
     pub collects_features: bool,
     /// Whether the trace of a state machine in this process includes what it logs through `log` and `tracing`.
     pub collects_logs: bool,
     pub watcher: Option<&'a dyn CallWatcher>,
-    /// Only state machines can have one.
+    /// Controls the run in place of the event loop. Only state machines support this.
     pub driver: Option<&'a dyn Driver>,
     pub limit: Option<RecordingLimit>,
     pub process_use: ProcessUse,
-    /// Whether the refusals of datagrams travel as usual, but no program hears of them. Each takes random numbers of the network, so
-    /// a run without them differs even for a program that never notices one.
+    /// Whether the refusals of datagrams travel as usual, but no program hears of them. Each refusal draws random numbers, so
+    /// a run without refusals differs even for a program that never notices one.
     pub hides_refusals: bool,
     /// Whether the files of servers survive each power loss, as if they had just been synced.
     pub keeps_unsynced_writes: bool,
@@ -43,18 +47,18 @@ pub struct Settings<'a> {
 /// Where a system in another process gets the outputs of a run. Other systems ignore it.
 #[derive(Clone, Copy)]
 pub enum ProcessUse {
-    /// From a new process if the run is recorded, and else from any.
+    /// A recorded run uses a new process, and any other run uses any process.
     NewToRecord,
-    /// From any process.
+    /// The run uses any process.
     Any,
-    /// From any process, and they are kept if the run fails.
+    /// The run uses any process, and its outputs are kept if it fails.
     KeepOutputs { seed: u64 },
-    /// From those that were kept for this run, or else from any process.
+    /// The run replays the outputs that were kept for it, or else uses any process.
     KeptOutputs { seed: u64, fingerprint: u64 },
 }
 
 impl<'a> Settings<'a> {
-    /// All checkers of the system, and no recording.
+    /// The default settings: all of the system's checkers run, and nothing is recorded.
     pub fn of(declaration: &'a Declaration) -> Self {
         Self {
             options: Options::default(),
@@ -104,7 +108,7 @@ impl<'a, R: Replica, N: Nodes<Replica = R>> World<'a, N> {
     #[must_use]
     pub fn observed(mut self, settings: Settings<'a>) -> Self {
         if settings.keeps_records {
-            self.observers.trace.records = Some(Vec::with_capacity(1 << 12));
+            self.observers.trace.records = Some(Vec::with_capacity(RECORDS_RESERVED));
             self.observers.judge.scenario_use.inner_kinds.get_or_insert_default();
         }
         self.watcher = settings.watcher;

@@ -40,7 +40,7 @@ pub(super) fn host<R: Replica>(
 ) -> Host<R> {
     let clock = scenario.clocks.iter().find(|clock| clock.node == id.get());
     let initial = scenario.cluster.initial.iter().find(|initial| initial.node == id.get());
-    let founds = id.get() <= scenario.cluster.nodes;
+    let is_founder = id.get() <= scenario.cluster.nodes;
     let limits = scenario.cluster.session_limits();
     let mut founder = InitialState { membership: membership.clone(), limits, ..InitialState::default() };
     if let Some(initial) = initial {
@@ -55,7 +55,7 @@ pub(super) fn host<R: Replica>(
     Host {
         id,
         replica: None,
-        // A connection to a node that waits is refused.
+        // The host of a waiting node is already on, so it refuses connections.
         has_power: awaits_others,
         awaits_others,
         has_finished: false,
@@ -74,7 +74,7 @@ pub(super) fn host<R: Replica>(
         busy_until: Time::ZERO,
         disk: Disk::new(
             Settings::new(&scenario.disk, id, bugs),
-            if founds { (replica_type.founding_disk)(&founder) } else { (replica_type.blank_disk)() },
+            if is_founder { (replica_type.founding_disk)(&founder) } else { (replica_type.blank_disk)() },
             base_sync(scenario, id),
         )
         .with_blank(replica_type.blank_disk),

@@ -30,6 +30,7 @@ pub(super) enum Scheduled {
     EndOfFaults,
 }
 
+/// The progress of a timeline's waits.
 pub struct Waits {
     pub situations: NodeSituations,
     pub(super) names: NodeNames,
@@ -38,6 +39,7 @@ pub struct Waits {
     current: Option<CurrentWait>,
     /// The total length of the waits that have ended.
     delay: Span,
+    /// The scenario's `duration` as written, without any waits.
     written_duration: Span,
     /// The number of waits in the timeline.
     count: usize,
@@ -54,7 +56,7 @@ struct CurrentWait {
 }
 
 impl Waits {
-    /// `None` unless the scenario waits.
+    /// Returns `None` unless the scenario waits.
     pub(super) fn of(scenario: &Scenario) -> Option<Box<Self>> {
         scenario.waits().next()?;
         Some(Box::new(Self {
@@ -75,7 +77,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.waits.as_mut().expect("the scenario waits")
     }
 
-    /// Checkers take the scenario's `duration` for the end of the faults. Until a wait has ended, we assume that it times out.
+    /// Extends the scenario's `duration` as if every wait will time out, because the checkers take it as the end of the
+    /// faults. `end_wait` gives back the unused time.
     pub(super) fn make_room_for_waits(&mut self) {
         if self.waits.is_some() {
             let longest = Span(self.scenario.waits().map(|wait| wait.within.0).sum());
@@ -188,7 +191,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         waits.ended.push(EndedWait { length, node });
         waits.counts.count(&wait, node.is_some());
         Rc::make_mut(&mut self.scenario).to_mut().duration.0 -= wait.within.0 - length.0;
-        held.into_iter().for_each(|scheduled| self.schedule_again(scheduled));
+        for scheduled in held {
+            self.schedule_again(scheduled);
+        }
         if node.is_none() {
             self.observers.judge.scenario_use.note_unused(UnusedPart::NoChange(place));
         }
@@ -204,13 +209,16 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let status = self.status();
         let leader = status.leader();
         let runs = |node: NodeId| status.nodes[position(node)].up && !status.nodes[position(node)].paused;
-        let is_member = |node: NodeId| match N::SHOW_TERMS_AND_MEMBERS {
-            true => status.membership.voters.contains(node),
-            false => self.hosts[position(node)].standing != Standing::Outside,
+        let is_member = |node: NodeId| {
+            if N::SHOW_TERMS_AND_MEMBERS {
+                status.membership.voters.contains(node)
+            } else {
+                self.hosts[position(node)].standing != Standing::Outside
+            }
         };
         let is_open = |from, to| !self.network.is_cut(from, to) && !self.network.is_clogged(from, to);
         let role = |node| self.declaration.roles.of(node).name;
-        // Comparing the names would take most of the time of a run without roles.
+        // Pointers are compared first, because comparing the names would take most of the time of a run without roles.
         let have_same_role = |one, other| std::ptr::eq(role(one), role(other)) || role(one) == role(other);
         let state = |node: NodeId| {
             let peers = self
@@ -230,7 +238,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.hosts.iter().map(|host| state(host.id)).collect()
     }
 
-    /// A request reaches a node through the world's own network.
+    /// Counts a write request that reaches a node through the world's own network.
     #[inline(always)]
     pub(super) fn show_request_to_waits(
         &mut self,

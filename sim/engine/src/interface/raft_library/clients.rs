@@ -11,9 +11,10 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::{Bytes, EntryId, Instant, LogIndex, NodeId, Token};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// A read's entry consists of this and the read's id. No encoded request begins like that.
+/// The log entry for a read consists of this prefix and the read's id. No encoded request begins with it.
 const READ_ENTRY: &[u8] = b"read";
 
+/// The client side of one node: the key-value service, and the requests that it has passed on to the library.
 pub(super) struct Clients {
     pub(super) service: KvService,
     /// The id of the first request since the node started.
@@ -44,7 +45,7 @@ pub(super) struct StandIn<'a> {
 }
 
 impl Clients {
-    /// The store is empty until the node restores its snapshot.
+    /// Starts the service. Its store is empty until the node restores its snapshot.
     pub(super) fn new(boot: &Boot<'_>, design: Design) -> Self {
         let mut service = KvService::start(boot, None).finding_writes_by_data();
         let design = DeclaredDesign::from(design);
@@ -106,7 +107,7 @@ impl Clients {
         self.service.fail_reads_of_unapplied_entries(leader, replies);
     }
 
-    /// The id of another node or incarnation has a position beyond the end of `passed`.
+    /// The position of a request in `passed`. An id from another node or incarnation lands beyond the end.
     fn position(&self, id: u64) -> usize {
         usize::try_from(id.wrapping_sub(self.first_id)).unwrap_or(usize::MAX)
     }

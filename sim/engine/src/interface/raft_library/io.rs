@@ -320,7 +320,7 @@ impl Surroundings {
         Some((Snapshot { last, membership, data: self.clients.service.encode() }, compacted))
     }
 
-    /// SplitMix64.
+    /// Draws the next number with the SplitMix64 generator.
     fn next_random(&mut self) -> u64 {
         self.randomness = self.randomness.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.randomness ^ (self.randomness >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

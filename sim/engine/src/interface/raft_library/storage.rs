@@ -53,7 +53,8 @@ impl Storage {
         self.forget_removed_entries();
     }
 
-    /// Looks only at what the last write has removed, because a log without snapshots grows for as long as the run lasts.
+    /// Drops the library's copies of removed entries. It looks only at the ends of the log, because a log without
+    /// snapshots grows for as long as the run lasts.
     fn forget_removed_entries(&mut self) {
         let is_removed = |index: &LogIndex| self.disk.entry(*index).is_none();
         while let Some(own) = self.own_entries.first_entry().filter(|own| is_removed(own.key())) {

@@ -114,8 +114,8 @@ impl Disk {
         if self.snapshot.is_some() {
             return None;
         }
-        let (membership, limits) = (boot.founders.clone(), boot.limits);
-        *self = Self::founding(&InitialState { membership, limits, ..InitialState::default() });
+        let membership = boot.founders.clone();
+        *self = Self::founding(&InitialState { membership, limits: boot.limits, ..InitialState::default() });
         Some(Write::Snapshot { snapshot: self.snapshot.clone()?, compacted: LogIndex::ZERO })
     }
 

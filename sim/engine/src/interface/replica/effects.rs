@@ -1,4 +1,4 @@
-//! The effects of a step.
+//! [`Effects`] is how a replica acts on the world: it collects the writes, messages and replies of one step.
 
 use super::Replica;
 use super::fault_points::{FaultPoints, Firing};
@@ -30,11 +30,11 @@ pub struct Effects<R: Replica> {
     pub applied: Vec<AppliedEntry>,
     /// Work to run in the background while the replica keeps taking steps. The simulator decides when it finishes.
     pub background_work: Vec<BackgroundWork>,
-    /// The further effects of a node that has another [`Runtime`](super::Runtime).
+    /// Extra effects that only some [`Runtime`](super::Runtime)s have, such as that of a server.
     #[doc(hidden)]
     pub attachment: Attachment,
-    /// States in the middle of the step, each with the numbers of writes, applied entries and replies before it.
-    pub(crate) shown: Vec<([usize; 3], View)>,
+    /// The states that the node reported in the middle of the step, each with the number of effects that came before it.
+    pub(crate) shown: Vec<(EffectCounts, View)>,
     /// Lines for the trace.
     pub logged: Vec<String>,
     /// Whether the run is recorded, so that these lines are needed.
@@ -53,6 +53,15 @@ pub struct Effects<R: Replica> {
     pub(crate) facts: Vec<(WriteSeq, String, String)>,
 }
 
+/// How many effects of each kind a step had produced at some point.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct EffectCounts {
+    pub(crate) writes: usize,
+    pub(crate) applied: usize,
+    pub(crate) replies: usize,
+}
+
+/// A mark that a step reached, or a fault point that fired in it.
 pub enum MarkOrFiring {
     /// The position of a mark in [`Marks`].
     Mark(usize),
@@ -189,8 +198,8 @@ impl<R: Replica> Effects<R> {
 
     /// As [`Effects::fault_point`], with a name that is only known at run time. The caller checks that it is declared.
     ///
-    /// A process cannot ask in the middle of a step. It is told with its input the points for which
-    /// [`FaultPoints::would_fire`] holds, and each point that it has asked is passed here, once per step.
+    /// A node in another process can't call this in the middle of a step. Instead, its input lists the points that
+    /// [would fire](FaultPoints::would_fire). After the step, we call this once for each point that the node reached.
     pub fn fault_point_by_text(&mut self, name: &str) -> bool {
         let Some(firing) = self.fault_points.ask(name) else { return false };
         self.marks_and_firings.push(MarkOrFiring::Firing(firing));
@@ -205,7 +214,7 @@ impl<R: Replica> Effects<R> {
     ) {
         macro_rules! swap {
             ($($field:ident)+) => {
-                // A field that the list lacks does not compile.
+                // The pattern has no `..`, so the compiler reports any field that is missing from the list below.
                 let Self { writes: _, sends: _, $($field),+ } = self;
                 $(std::mem::swap($field, &mut other.$field);)+
             };
@@ -215,8 +224,8 @@ impl<R: Replica> Effects<R> {
     }
 
     #[inline]
-    pub(crate) fn counts(&self) -> [usize; 3] {
-        [self.writes.len(), self.applied.len(), self.replies.len()]
+    pub(crate) fn counts(&self) -> EffectCounts {
+        EffectCounts { writes: self.writes.len(), applied: self.applied.len(), replies: self.replies.len() }
     }
 }
 

@@ -1,8 +1,10 @@
 //! Decides whether a fault point fires.
 //!
-//! The answer to a question is known before the step in which it is asked: it follows from the questions so far, and
-//! from one random number of the run. So a system in another process can be told in advance, and a question changes no
-//! other random decision.
+//! Each time a node reaches a fault point, it asks whether the point fires. This module calls that a question.
+//!
+//! The answer depends only on the earlier questions and on one random number for the whole run, so it is known before the
+//! step begins. That lets us tell a system in another process in advance. It also means that adding a question doesn't
+//! change any other random decision.
 
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
@@ -10,7 +12,10 @@ use seaworthy_terms::{CodePlace, PlaceUse};
 use std::ops::Range;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// When a fault point fires: a rule of the scenario.
+/// Probabilities are given in parts per million.
+const MILLION: u64 = 1_000_000;
+
+/// A rule of the scenario that says when a fault point fires.
 #[derive(Debug)]
 pub struct Trigger {
     pub(crate) name: String,
@@ -19,11 +24,11 @@ pub struct Trigger {
     pub(crate) nth: Option<u64>,
     /// The probability, in parts per million.
     pub(crate) ppm: u32,
-    /// The questions so far that name, node and time match.
+    /// How many questions have matched this trigger's name, node and times so far.
     pub(crate) matched: u64,
     pub(crate) fired: bool,
     pub place: Option<CodePlace>,
-    /// The best that a host has reported about that place.
+    /// Whether that place in the code could be used. If the hosts disagree, this is the best of their reports.
     pub place_use: Option<PlaceUse>,
 }
 
@@ -33,16 +38,16 @@ impl Trigger {
     }
 }
 
-/// A fault point that was asked.
+/// The counts of a fault point that some node has reached.
 #[derive(Debug)]
 pub struct Point {
     pub(crate) name: String,
-    /// The questions of each node, by its number.
+    /// How often each node has asked, indexed by the node's number.
     pub(crate) asked: Vec<u64>,
     pub fired: u64,
 }
 
-/// A question that was answered with yes.
+/// One occasion on which a fault point fired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Firing {
     pub name: String,
@@ -69,21 +74,20 @@ pub struct FaultPoints {
 
 impl Default for FaultPoints {
     fn default() -> Self {
-        let (triggers, points) = (Vec::new(), Vec::new());
         Self {
-            triggers,
+            triggers: Vec::new(),
             seed: 0,
             withheld: false,
             ended: false,
             node: NodeId::new(1),
             now: Time::ZERO,
-            points,
+            points: Vec::new(),
         }
     }
 }
 
 impl FaultPoints {
-    /// Whether the point has been asked.
+    /// Whether any node has reached this point.
     pub(crate) fn knows(&self, name: &str) -> bool {
         self.points.iter().any(|point| point.name == name)
     }
@@ -97,12 +101,12 @@ impl FaultPoints {
         !self.ended && self.triggers.iter().filter(applies).any(is_open)
     }
 
-    /// Whether the next question of the current node at this point gets a yes.
+    /// Whether this point will fire the next time that the current node reaches it.
     pub fn would_fire(&self, name: &str) -> bool {
         self.next_to_fire(name).next().is_some()
     }
 
-    /// The triggers that answer that question with yes.
+    /// Returns the triggers that will fire the next time that the current node reaches this point.
     pub fn next_to_fire(&self, name: &str) -> impl Iterator<Item = &Trigger> {
         let nth = self.questions(name) + 1;
         self.triggers.iter().filter(move |trigger| self.fires(trigger, name, nth))
@@ -120,11 +124,13 @@ impl FaultPoints {
             self.points.push(Point { name: name.to_owned(), asked: Vec::new(), fired: 0 });
             self.points.len() - 1
         });
-        let (node, now) = (self.node, self.now);
-        let (asked, number) = (&mut self.points[position].asked, node.get() as usize);
+        let Self { node, now, .. } = *self;
+        let number = node.get() as usize;
+        let asked = &mut self.points[position].asked;
         asked.resize(asked.len().max(number + 1), 0);
         asked[number] += 1;
-        let (nth, mut fired) = (asked[number], false);
+        let nth = asked[number];
+        let mut fired = false;
         for index in 0..self.triggers.len() {
             let fires = self.fires(&self.triggers[index], name, nth);
             let trigger = &mut self.triggers[index];
@@ -136,11 +142,12 @@ impl FaultPoints {
         fired.then(|| Firing { name: name.to_owned(), node, nth, at: now })
     }
 
-    /// Whether `trigger` answers yes to the `nth` question of the current node, which it has not counted yet.
+    /// Whether `trigger` fires on the current node's `nth` question. `trigger.matched` must not include that question yet.
     fn fires(&self, trigger: &Trigger, name: &str, nth: u64) -> bool {
         let draw = || {
-            let of_point = xxh3_64_with_seed(name.as_bytes(), self.seed);
-            xxh3_64_with_seed(&(nth << 8 | self.node.get()).to_le_bytes(), of_point) % 1_000_000
+            let point_seed = xxh3_64_with_seed(name.as_bytes(), self.seed);
+            let question = nth << 8 | self.node.get();
+            xxh3_64_with_seed(&question.to_le_bytes(), point_seed) % MILLION
         };
         !self.ended
             && !self.withheld

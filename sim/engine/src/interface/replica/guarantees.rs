@@ -36,14 +36,14 @@ pub struct Guarantees<R: Replica> {
     pub(crate) monotonic_reads: Option<Reflects<R::Application>>,
 }
 
-/// How the state of a convergent node is looked at.
+/// The functions with which the checkers compare and inspect the nodes of a convergent system.
 pub(crate) struct ConvergentState<R: Replica> {
     pub(crate) are_equal: Box<AreEqual<R>>,
     pub(crate) text: Box<dyn Fn(&R) -> String>,
     pub(crate) contains: Box<Contains<R, R::Application>>,
     /// Whether a node has reported its value.
     pub(crate) shows_value: Box<dyn Fn(&R) -> bool>,
-    /// Whether `contains` can be false for the update with this answer.
+    /// Whether an answer identifies its update well enough for `contains` to detect that the update is missing.
     pub(crate) can_follow: fn(&<R::Application as Application>::Answer) -> bool,
 }
 
@@ -97,7 +97,8 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
         Self { requests: Requests::AtMostOnce, state: Some(state), ..Self::linearizability() }
     }
 
-    /// For a convergent system that may leave out its value, or what identifies an update.
+    /// Limits the convergence checks to what the system reports. `shows_value` says whether a node has reported its
+    /// value, and `can_follow` says whether an answer identifies its update.
     pub fn limited_to_shown(self, shows_value: fn(&R) -> bool, can_follow: fn(&A::Answer) -> bool) -> Self {
         let shows_value = Box::new(shows_value);
         Self { state: self.state.map(|state| ConvergentState { shows_value, can_follow, ..state }), ..self }

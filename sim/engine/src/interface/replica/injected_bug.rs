@@ -1,4 +1,4 @@
-//! What a system says about a deliberate bug of its own, which tests the checkers and the search.
+//! Describes the deliberate bugs that a scenario can inject into a system, to test the checkers and the search.
 
 use crate::base::property::{Property, PropertyName};
 use seaworthy_core::injected_bug::{Bug, InjectedBugs};
@@ -62,7 +62,7 @@ impl InjectedBug {
     }
 }
 
-/// The deviations of the core that the named ones of `declared` make together.
+/// Looks up each name in `declared`, and returns all the switches in `seaworthy-core` that those bugs enable.
 pub(crate) fn deviations<'a>(
     declared: &[InjectedBug],
     names: impl IntoIterator<Item = &'a str>,

@@ -46,7 +46,8 @@ pub struct KvService {
     applied: LogIndex,
     /// The waiting write for each log index, with the term of its entry.
     writers: SortedMap<LogIndex, (Term, Token)>,
-    /// With late proposals, the waiting writes instead: the first entry that each can become, and its data.
+    /// Replaces `writers` if the library may append a proposal in a later step. Each waiting write is then stored with
+    /// its data, and with the earliest entry that it could become.
     late_writers: Option<Vec<(EntryId, Bytes, Token)>>,
     /// Reads that are not confirmed yet, by their number.
     unconfirmed: SortedMap<u64, Read>,
@@ -57,7 +58,8 @@ pub struct KvService {
     passed_reads: PassedReads,
 }
 
-/// Which reads the service passes on to the library. Each read that it refuses itself could have shown a bug there.
+/// Which reads the service passes on to the library. A read that the service refuses by itself can't reveal a
+/// bug in the library, so passing more of them finds more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PassedReads {
     AfterFirstCommit,
@@ -81,15 +83,14 @@ impl KvService {
     /// Like [`restore`](Self::restore).
     #[track_caller]
     pub fn new(settings: &Settings, snapshot: Option<&Snapshot>) -> Self {
-        let (writers, unconfirmed, ready) = (SortedMap::new(), SortedMap::new(), SortedMap::new());
         let mut service = Self {
             settings: settings.clone(),
             machine: StateMachine::default(),
             applied: LogIndex::ZERO,
-            writers,
+            writers: SortedMap::new(),
             late_writers: None,
-            unconfirmed,
-            ready,
+            unconfirmed: SortedMap::new(),
+            ready: SortedMap::new(),
             reads: 0,
             passed_reads: PassedReads::EarlyToo,
         };
@@ -162,7 +163,8 @@ impl KvService {
         }
     }
 
-    /// All nodes of a run use one format, so bytes that it can't decode were damaged by the system.
+    /// Like [`restore`](Self::restore), but returns a violation instead of panicking. All nodes of a run encode
+    /// snapshots in the same way, so if decoding fails, the system has damaged the bytes.
     pub(crate) fn restore_if_intact(&mut self, snapshot: &Snapshot) -> Result<(), Violation> {
         self.machine = StateMachine::decode(&snapshot.data).map_err(|_| {
             let node = self.settings.id;
@@ -249,7 +251,8 @@ impl KvService {
         command: &Command,
         mode: ReadMode,
     ) -> Option<Result<Outcome, Refusal>> {
-        let (leads, leader) = (raft.leads(), raft.leader());
+        let leads = raft.leads();
+        let leader = raft.leader();
         if mode == ReadMode::Stale {
             return Some(Ok(self.query(command)));
         }

@@ -1,12 +1,13 @@
-//! The marks of a run: how often its nodes have said that something happened.
+//! Counts the marks of a run. A mark is a named place in a node's code, such as a rare path.
 
 use crate::base::shared_sort::tree_of;
 use std::collections::BTreeMap;
 
-/// The most different marks of a run.
+/// The maximum number of different marks in a run.
 pub(crate) const MARKS_MAX: usize = 1_000;
 
-/// The count of each mark that was reached, in the order of first use. A system has few, so a search is quick.
+/// The count of each mark that was reached, in the order of first use. A system has few marks, so a linear
+/// search is fast enough.
 #[derive(Debug, Default)]
 pub struct Marks(Vec<(String, u64)>);
 
@@ -14,7 +15,7 @@ impl Marks {
     /// Counts a mark, and returns its position.
     ///
     /// # Panics
-    /// If it is one more than [`MARKS_MAX`].
+    /// Panics if the mark is new, and the run already has [`MARKS_MAX`] different marks.
     pub(crate) fn count(&mut self, name: &str) -> usize {
         let position = self.0.iter().position(|(known, _)| known == name).unwrap_or_else(|| self.add(name));
         self.0[position].1 += 1;

@@ -1,4 +1,4 @@
-//! Messages as rules, traces and checkers see them.
+//! Describes a system's messages in the terms that network rules, traces and checkers understand.
 
 use super::MessageName;
 use crate::base::observation::Promise;
@@ -85,7 +85,7 @@ impl MessageFacts {
 
 #[doc(hidden)]
 impl MessageKind {
-    /// The kind as a part of fingerprints.
+    /// Returns the number that stands for this kind in fingerprints.
     #[inline]
     pub fn number(&self) -> u8 {
         match self {
@@ -123,7 +123,7 @@ impl MessageKind {
         }
     }
 
-    /// Whether a scenario that names this kind means a message of the kind `sent`.
+    /// Whether a rule in a scenario that names this kind applies to a message of the kind `sent`.
     #[inline]
     pub fn covers(&self, sent: MessageKind) -> bool {
         match (self, &sent) {

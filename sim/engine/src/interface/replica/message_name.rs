@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::fmt::{self, Write};
 
-/// The most bytes of a name that needs no lookup. With more, every record of a message would be larger.
+/// Names of up to this many bytes are stored inline. A higher limit would make every record of a message larger.
 const INLINE_MAX: usize = 23;
 
-/// The most bytes of a [stem](MessageName::stem).
+/// The maximum length of a [stem](MessageName::stem), in bytes.
 const STEM_MAX: usize = 26;
 
 /// The name of a kind of message as traces print it, such as `Prepare`, or `Message(Append)` for an `Append` inside a `Message`.
@@ -19,7 +19,7 @@ const STEM_MAX: usize = 26;
 #[cfg_attr(test, schemars(inline))]
 pub struct MessageName(Text);
 
-/// A text is inline whenever it fits, so equal texts have equal forms.
+/// The storage of a name. A name that fits is always stored inline, so the derived comparison is correct.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Text {
     /// A short name, padded with zeros.
@@ -52,8 +52,8 @@ impl MessageName {
         matches!(other.as_bytes().strip_prefix(self.as_bytes()), Some([] | [b'(', ..]))
     }
 
-    /// The ASCII letters, digits and underscores at its beginning, and at most 26 of them. Only this part goes into
-    /// fingerprints. The scenarios that 0.1.5 and its predecessors wrote have no more of a name.
+    /// Returns the ASCII letters, digits and underscores at the start of the name, up to [`STEM_MAX`] of them. Only this
+    /// part goes into fingerprints. It is also all that versions up to 0.1.5 wrote into their scenarios.
     pub(super) fn stem(&self) -> &[u8] {
         let bytes = self.as_bytes();
         let is_in_stem = |byte: &&u8| byte.is_ascii_alphanumeric() || **byte == b'_';
@@ -98,6 +98,7 @@ impl Builder {
     }
 }
 
+/// A writer that keeps the first word, and then fails so that formatting stops.
 struct FirstWord(Builder);
 
 impl Write for FirstWord {

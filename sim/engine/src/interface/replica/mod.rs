@@ -18,6 +18,7 @@ pub mod disk_content;
 pub mod kv_service;
 
 pub use debug_forms::DebugForms;
+pub(crate) use effects::EffectCounts;
 pub use effects::MarkOrFiring;
 pub use effects::{BackgroundWork, Effects, ReplyOf};
 pub use fault_points::Firing;

@@ -1,4 +1,4 @@
-//! The messages that every Raft has, as a short way to their [`MessageFacts`].
+//! The messages that every Raft has. Naming one of them is the easiest way to build its [`MessageFacts`].
 
 use super::{MessageFacts, MessageKind, MessageName};
 use crate::base::observation::Promise;
@@ -86,13 +86,14 @@ impl RaftMessage {
             entries: 0,
             granted,
         };
-        let (nothing, none) = (Promise::Nothing, EntryId::ZERO);
+        let nothing = Promise::Nothing;
+        let none = EntryId::ZERO;
         let at = |index| EntryId { index, ..none };
         let acknowledgement = |kind, matched| match matched {
             Some(matched) => facts(kind, Promise::Acknowledge { matched }, at(matched), true),
             None => facts(kind, nothing, none, false),
         };
-        // Programs match on all variants of `MessageKind`, so it cannot get one for read rounds.
+        // Read rounds have no variant in `MessageKind`, because adding one would break users' exhaustive matches.
         let own_kind = |name| MessageKind::Other(MessageName::new(name));
         match self {
             Self::PreVote { last } => facts(MessageKind::PreVote, nothing, last, false),

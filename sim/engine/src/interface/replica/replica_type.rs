@@ -1,11 +1,11 @@
-//! The constants of a replica, and its functions without a node, message or disk among their arguments.
+//! Holds the constants and static functions of a [`Replica`] as data, so that they survive type erasure.
 
 use super::guarantees::Guarantees;
 use super::{InitialState, InjectedBug, Replica};
 use std::any::Any;
 
-/// What a world knows of its system, as data. For most types `R` these are the items of [`Replica`]. An erased replica stands
-/// for many types, so it cannot have them as its own items.
+/// The facts about a system that the world needs, apart from its nodes. Usually they are copies of the items of
+/// [`Replica`]. A type-erased replica can wrap any system, so for it they come from the wrapped type.
 pub struct ReplicaType<R: Replica> {
     pub(crate) system: &'static str,
     pub(crate) shows_raft_state: bool,

@@ -1,4 +1,4 @@
-//! Sessions and an application, for a protocol that puts requests into one order.
+//! [`Service`] runs the application and its client sessions on top of any protocol that orders requests.
 
 use super::{Boot, Effects, Replica};
 use seaworthy_core::Application;
@@ -18,8 +18,8 @@ use seaworthy_core::types::{EntryId, LogIndex, Term, Token};
 pub struct Service<A: Application = Store> {
     machine: StateMachine<A>,
     applied: LogIndex,
-    /// The applied entries that hold a request. Only these age sessions: between two requests of a client, a protocol may
-    /// apply any number of others.
+    /// How many of the applied entries hold a request. Only these count towards the age of a session, because a protocol
+    /// may apply any number of its own entries between two requests of a client.
     requests: LogIndex,
 }
 

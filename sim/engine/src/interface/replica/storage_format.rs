@@ -1,4 +1,4 @@
-//! The trait by which a replica stores its writes in simulated files.
+//! [`StorageFormat`] lets a replica store its writes in simulated files, so that its file format is tested too.
 
 use super::Replica;
 use seaworthy_core::journal::{DiskOperation, File, ReadableFile, RecoveryError};
@@ -38,15 +38,16 @@ pub trait StorageFormat<R: Replica>: fmt::Debug {
 pub struct SparseFile<'a> {
     /// The file's name.
     pub name: String,
-    /// The bytes up to the end of each write of data that was ever begun, and a few more if the file has them. The rest
-    /// of the file is zeros.
+    /// The start of the file. It includes every byte to which data was ever written, even by an unfinished write, and a
+    /// few of the zeros after them. The rest of the file is zeros.
     pub start: &'a [u8],
     /// The length of the whole file.
     pub size: usize,
 }
 
 impl SparseFile<'_> {
-    /// More than any header of the journal, so that its recovery takes the rest for the end of a longer file.
+    /// How many zeros `start` includes after the data. This is longer than any header in the journal, so recovery finds
+    /// a whole header of zeros there, as it would in the full file.
     pub(crate) const ZEROS_KEPT: usize = 64;
 
     /// Returns the whole content, with all its zeros.

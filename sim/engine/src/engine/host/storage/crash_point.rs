@@ -1,4 +1,4 @@
-//! The crash points of each disk operation.
+//! Maps each disk operation to the points at which a scenario can crash a node during it.
 
 use crate::scenarios::model::CrashPoint;
 use seaworthy_core::journal::{DiskOperation, File};

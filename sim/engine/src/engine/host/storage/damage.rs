@@ -9,7 +9,7 @@ pub struct Damage<F = File> {
     pub kind: DamageKind,
 }
 
-/// Bytes and bits are numbered from 0.
+/// How a file was damaged. Bytes and bits are numbered from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DamageKind {
     Flipped { byte: usize, bit: u64 },

@@ -11,6 +11,12 @@ use seaworthy_core::journal::{DiskOperation, File, RecoveryError};
 use seaworthy_core::types::WriteSeq;
 use std::fmt;
 
+/// The odds, out of [`ODDS_TOTAL`], that a sync or another pending operation completes before a crash. Syncs are less likely
+/// to complete, so that most crashes come just before one, when the most data is not yet durable.
+const SYNC_COMPLETES_ODDS: u64 = 4;
+const OTHER_COMPLETES_ODDS: u64 = 7;
+const ODDS_TOTAL: u64 = 8;
+
 /// Why a disk operation failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiskFailure {
@@ -69,7 +75,7 @@ pub enum StartFailure {
 pub struct DiskFaults {
     /// Whether durable data may be damaged.
     pub is_damaged: bool,
-    /// There is no space: every write fails.
+    /// Whether the disk is out of space, so that every write fails.
     pub is_full: bool,
     pub fails_next_sync: bool,
     /// The host crashes when an operation reaches this point.
@@ -84,12 +90,17 @@ impl DiskFaults {
         [self.crash_at, self.kill_at].contains(&Some(point))
     }
 
-    /// An operation reaches a point. The error is the fault that has waited for it.
+    /// Notes that an operation has reached `point`. Fails if a crash or a kill was armed for that point, and disarms it.
     #[inline]
     pub fn reach(&mut self, point: Option<CrashPoint>) -> Result<(), DiskFailure> {
         let take = |armed: &mut Option<CrashPoint>| armed.take_if(|at| Some(*at) == point);
-        let crash = take(&mut self.crash_at).map(DiskFailure::Crash);
-        crash.or_else(|| take(&mut self.kill_at).map(DiskFailure::Kill)).map_or(Ok(()), Err)
+        if let Some(point) = take(&mut self.crash_at) {
+            return Err(DiskFailure::Crash(point));
+        }
+        if let Some(point) = take(&mut self.kill_at) {
+            return Err(DiskFailure::Kill(point));
+        }
+        Ok(())
     }
 }
 
@@ -98,15 +109,15 @@ impl DiskFaults {
 pub(super) struct FaultyStorage<R: Replica> {
     format: Box<dyn StorageFormat<R>>,
     files: FileSystem,
-    /// Operations beside those of the write queue, by the id of the work that they belong to.
-    pub(super) beside: SortedMap<u64, Vec<DiskOperation>>,
+    /// The operations of background tasks, which bypass the write queue, by the id of their task.
+    pub(super) background_operations: SortedMap<u64, Vec<DiskOperation>>,
 }
 
 impl<R: Replica> FaultyStorage<R> {
-    /// A new disk, formatted.
+    /// Creates and formats a new disk.
     pub(super) fn new(format: Box<dyn StorageFormat<R>>, sector_size: usize) -> Self {
         let files = FileSystem::new(sector_size);
-        let mut storage = Self { format, files, beside: SortedMap::new() };
+        let mut storage = Self { format, files, background_operations: SortedMap::new() };
         storage.carry_out(&mut DiskFaults::default()).expect("a new disk has no faults");
         storage
     }
@@ -129,37 +140,39 @@ impl<R: Replica> FaultyStorage<R> {
     }
 
     /// Carries out the operations of the work with this id.
-    pub(super) fn carry_out_beside(&mut self, id: u64, faults: &mut DiskFaults) -> Result<(), DiskFailure> {
-        let operations = self.beside.remove(&id).unwrap_or_default();
+    pub(super) fn carry_out_background(
+        &mut self,
+        id: u64,
+        faults: &mut DiskFaults,
+    ) -> Result<(), DiskFailure> {
+        let operations = self.background_operations.remove(&id).unwrap_or_default();
         operations.into_iter().try_for_each(|operation| self.perform(operation, faults))
     }
 
-    /// The host crashes. Of a sync in progress, and of each work beside the queue, a random number of operations are
-    /// carried out first.
+    /// Crashes the host. First, each background task and the current sync complete a random number of their operations.
     pub(super) fn crash(
         &mut self,
-        syncs: bool,
+        is_syncing: bool,
         torn_sectors: bool,
         faults: &mut DiskFaults,
         draw: Draw<'_>,
     ) -> CrashLosses {
-        // Most crashes come just before a sync, where most written data is not durable.
-        let weight = |operation: &DiskOperation| match operation {
-            DiskOperation::Sync(_) | DiskOperation::SyncDirectory => 4,
-            _ => 7,
+        let odds = |operation: &DiskOperation| match operation {
+            DiskOperation::Sync(_) | DiskOperation::SyncDirectory => SYNC_COMPLETES_ODDS,
+            _ => OTHER_COMPLETES_ODDS,
         };
-        for operations in std::mem::take(&mut self.beside).into_values() {
+        for operations in std::mem::take(&mut self.background_operations).into_values() {
             for operation in operations {
-                if weight(&operation) <= draw(8) || self.perform(operation, faults).is_err() {
+                if odds(&operation) <= draw(ODDS_TOTAL) || self.perform(operation, faults).is_err() {
                     break;
                 }
             }
         }
-        while syncs
-            && let Some(operation) = self.format.next_operation()
-            && draw(8) < weight(&operation)
-            && self.perform(operation, faults).is_ok()
-        {}
+        while is_syncing && let Some(operation) = self.format.next_operation() {
+            if odds(&operation) <= draw(ODDS_TOTAL) || self.perform(operation, faults).is_err() {
+                break;
+            }
+        }
         self.files.crash(torn_sectors, draw)
     }
 

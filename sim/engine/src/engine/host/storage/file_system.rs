@@ -1,4 +1,4 @@
-//! A file system in memory that loses in a crash all that POSIX allows: sectors that were not synced, and names that
+//! An in-memory file system. A crash can lose everything that POSIX allows it to: sectors that were not synced, and names that
 //! were created, changed or deleted since the last sync of the directory.
 //!
 //! It keeps the bytes as written, and for each file what the disk lacks: the bytes after the durable length, and the
@@ -13,7 +13,10 @@ use std::fmt::Write;
 /// The length of the longest name of a file.
 const NAME_MAX: usize = 42;
 
-/// Draws a number below its argument. 0 is the answer that disturbs least.
+/// A sector is turned into junk by flipping these bits in each of its bytes.
+const JUNK_MASK: u8 = 0x5a;
+
+/// Draws a number below its argument. 0 gives the least disruptive result.
 pub type Draw<'a> = &'a mut dyn FnMut(u64) -> u64;
 
 /// The files of one node.
@@ -25,7 +28,9 @@ pub type Draw<'a> = &'a mut dyn FnMut(u64) -> u64;
 pub(super) struct FileSystem {
     sector_size: usize,
     inodes: SortedMap<u64, Box<Inode>>,
+    /// How many files have been created, which is also the number of the newest inode.
     created: u64,
+    /// The directory, which maps each name to its inode.
     names: SortedMap<File, u64>,
     durable_names: SortedMap<File, u64>,
     /// Changes of the directory since its last sync, in order.
@@ -62,7 +67,7 @@ struct Inode {
     longest: usize,
     /// The length that is durable.
     durable: usize,
-    /// Where the zeros end that were written ahead of the data, if that is after `length`. They are not stored.
+    /// The end of the preallocated zeros, if it lies beyond `length`. These zeros are not stored.
     extended: usize,
     /// The durable part of `extended`.
     durable_extended: usize,
@@ -134,7 +139,9 @@ impl FileSystem {
             DiskOperation::SyncDirectory => {
                 for change in self.changes.drain(..) {
                     change.apply(&mut self.durable_names);
-                    change.unlinked.map(|inode| self.inodes.remove(&inode));
+                    if let Some(inode) = change.unlinked {
+                        self.inodes.remove(&inode);
+                    }
                 }
             }
             DiskOperation::Delete(file) => {
@@ -144,7 +151,9 @@ impl FileSystem {
             DiskOperation::DeleteSnapshotsBefore(snapshot) => {
                 let is_older = |file: &File| matches!(file, File::Snapshot { .. }) && *file < snapshot;
                 let older: Vec<File> = self.names.keys().copied().filter(is_older).collect();
-                older.into_iter().for_each(|file| self.carry_out(DiskOperation::Delete(file)));
+                for file in older {
+                    self.carry_out(DiskOperation::Delete(file));
+                }
             }
         }
     }
@@ -210,7 +219,8 @@ impl FileSystem {
                 DamageKind::Zeroed { start, end }
             }
             2 => {
-                let (from, to) = (inode.durable, draw(inode.durable as u64) as usize);
+                let from = inode.durable;
+                let to = draw(from as u64) as usize;
                 inode.cut(to);
                 DamageKind::Cut { from, to }
             }
@@ -235,7 +245,8 @@ impl FileSystem {
             inode.bytes.resize(length, 0);
         }
         let sparse = |(file, number): (&File, &u64)| {
-            let (inode, mut name) = (&self.inodes[number], String::with_capacity(NAME_MAX));
+            let inode = &self.inodes[number];
+            let mut name = String::with_capacity(NAME_MAX);
             write!(name, "{file}").expect("a string takes any text");
             SparseFile { name, start: &inode.bytes, size: inode.size() }
         };
@@ -254,8 +265,12 @@ impl FileSystem {
 
 impl Change {
     fn apply(&self, names: &mut SortedMap<File, u64>) {
-        self.removed.map(|file| names.remove(&file));
-        self.added.map(|(file, inode)| names.insert(file, inode));
+        if let Some(file) = self.removed {
+            names.remove(&file);
+        }
+        if let Some((file, inode)) = self.added {
+            names.insert(file, inode);
+        }
     }
 }
 
@@ -309,9 +324,12 @@ impl Inode {
     fn cut(&mut self, length: usize) {
         self.contiguous().truncate(length);
         self.overwritten.clear();
-        (self.length, self.durable) = (length, length);
-        (self.extended, self.durable_extended) = (0, 0);
-        (self.last_write, self.last_synced) = (0, 0);
+        self.length = length;
+        self.durable = length;
+        self.extended = 0;
+        self.durable_extended = 0;
+        self.last_write = 0;
+        self.last_synced = 0;
     }
 
     /// Moves the pieces into `bytes`, which then is the whole content, without the zeros ahead.
@@ -341,7 +359,9 @@ impl Inode {
     }
 
     fn crash(&mut self, sector_size: usize, torn_sectors: bool, draw: Draw<'_>, losses: &mut CrashLosses) {
-        // Keeps everything, loses everything, or decides by sector, with equal probability.
+        // With equal probability, the crash keeps every sector, decides for each sector, or loses them all.
+        const KEEP_ALL: u64 = 0;
+        const DECIDE_BY_SECTOR: u64 = 1;
         let style = draw(3);
         self.contiguous();
         let new = self.durable.div_ceil(sector_size)..self.bytes.len().div_ceil(sector_size);
@@ -351,10 +371,14 @@ impl Inode {
         for (sector, old) in sectors {
             let start = sector * sector_size;
             let end = self.bytes.len().min(start + sector_size);
-            let outcome = match (style, if style == 1 { draw(if torn_sectors { 4 } else { 2 }) } else { 0 }) {
-                (0, _) | (1, 0) => SectorOutcome::Kept,
-                (1, 2) => SectorOutcome::Torn(draw((end - start) as u64) as usize),
-                (1, 3) => SectorOutcome::Junk,
+            let outcome = match style {
+                KEEP_ALL => SectorOutcome::Kept,
+                DECIDE_BY_SECTOR => match draw(if torn_sectors { 4 } else { 2 }) {
+                    0 => SectorOutcome::Kept,
+                    1 => SectorOutcome::Lost,
+                    2 => SectorOutcome::Torn(draw((end - start) as u64) as usize),
+                    _ => SectorOutcome::Junk,
+                },
                 _ => SectorOutcome::Lost,
             };
             let bytes = &mut self.bytes[start..end];
@@ -366,7 +390,7 @@ impl Inode {
                 SectorOutcome::Kept => {}
                 SectorOutcome::Lost => restore(0),
                 SectorOutcome::Torn(from) => restore(from),
-                SectorOutcome::Junk => bytes.iter_mut().for_each(|byte| *byte ^= 0x5a),
+                SectorOutcome::Junk => bytes.iter_mut().for_each(|byte| *byte ^= JUNK_MASK),
             }
             if matches!(outcome, SectorOutcome::Lost) {
                 losses.writes = true;
@@ -378,7 +402,8 @@ impl Inode {
         if length < self.bytes.len() && draw(2) == 0 {
             self.bytes.truncate(length);
         }
-        (self.length, self.durable) = (self.bytes.len(), self.bytes.len());
+        self.length = self.bytes.len();
+        self.durable = self.length;
         // Recovery cannot detect damage in the rest of the last write, nor in the write before it.
         self.last_write = self.last_synced;
     }

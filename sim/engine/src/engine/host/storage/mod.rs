@@ -16,8 +16,8 @@
 //! | *reported* | the end of that sync | corruption only |
 //!
 //! A sync takes time, and its operations happen during it. A crash in that time finds any number of them carried out.
-//! The same holds for files that a node writes beside its queue, such as that of a snapshot.
-//! Of the data that was written but not synced it keeps
+//! The same holds for files that a node writes in the background, such as a snapshot.
+//! Of the data that was written but not synced, a crash keeps:
 //!
 //! - any subset of the **sectors**. Each has its old or its new content or, if the scenario allows it, is **torn**:
 //!   partly new, or junk. A file that grew may have its new length without the new bytes;
@@ -101,14 +101,15 @@ pub struct Settings {
 impl Settings {
     /// The settings for `node`. Its storage format has the injected `bugs`.
     pub fn new(disks: &Disks, node: NodeId, bugs: InjectedBugs) -> Self {
-        /// Any number: a run has only one cluster.
+        /// The cluster id is arbitrary, because a run has only one cluster.
         const CLUSTER: u64 = 0x5ea_0042;
+        const PREALLOCATED_SECTORS: u64 = 16;
         Self {
             identity: Identity { cluster: CLUSTER, node },
             journal_config: JournalConfig {
                 sector_size: disks.sector_size.into(),
                 segment_size: disks.segment_size,
-                preallocated: 16 * u64::from(disks.sector_size),
+                preallocated: PREALLOCATED_SECTORS * u64::from(disks.sector_size),
             },
             bugs,
             files: disks.files,
@@ -119,7 +120,10 @@ impl Settings {
     fn storage<R: Replica>(&self, durable: &R::DurableState) -> Option<FaultyStorage<R>> {
         let Self { identity, journal_config, bugs, .. } = *self;
         let sector_size = usize::try_from(journal_config.sector_size).expect("a sector fits into memory");
-        let format = self.files.then(|| R::format(identity, journal_config, bugs, durable))??;
+        if !self.files {
+            return None;
+        }
+        let format = R::format(identity, journal_config, bugs, durable)?;
         Some(FaultyStorage::new(format, sector_size))
     }
 }
@@ -228,19 +232,19 @@ impl<R: Replica> Disk<R> {
         Ok(covered)
     }
 
-    /// Begins to write files beside the queue, for the work with this id.
+    /// Begins the file operations of the background task with this id.
     pub fn begin_work(&mut self, id: u64, operations: Vec<DiskOperation>) {
         if let Some(storage) = self.storage.as_mut().filter(|_| !operations.is_empty()) {
-            storage.beside.insert(id, operations);
+            storage.background_operations.insert(id, operations);
         }
     }
 
-    /// Ends the writing of these files.
+    /// Completes the file operations of the background task with this id.
     ///
     /// # Errors
     /// If a fault interrupted it: the node must stop.
     pub fn finish_work(&mut self, id: u64) -> Result<(), DiskFailure> {
-        self.storage.as_mut().map_or(Ok(()), |storage| storage.carry_out_beside(id, &mut self.faults))
+        self.storage.as_mut().map_or(Ok(()), |storage| storage.carry_out_background(id, &mut self.faults))
     }
 
     /// Makes the oldest pending write durable. Calls `show` with it first.
@@ -260,15 +264,14 @@ impl<R: Replica> Disk<R> {
     /// The number of pending writes that survive a crash, at random. For a disk with files it is 0: recovery decides at
     /// the next start.
     pub fn draw_surviving_writes(&self, random: &mut Randomness, stream: Stream) -> usize {
-        match self.storage {
-            None => {
-                let count = random.below(stream, self.pending.len() as u64 + 1) as usize;
-                // The records of an atomic write are lost together.
-                self.pending
-                    .get(count)
-                    .map_or(count, |(lost, _)| self.pending.partition_point(|(seq, _)| seq < lost))
-            }
-            _ => 0,
+        if self.storage.is_some() {
+            return 0;
+        }
+        let count = random.below(stream, self.pending.len() as u64 + 1) as usize;
+        match self.pending.get(count) {
+            // The records of an atomic write are lost together.
+            Some((first_lost, _)) => self.pending.partition_point(|(seq, _)| seq < first_lost),
+            None => count,
         }
     }
 
@@ -290,7 +293,7 @@ impl<R: Replica> Disk<R> {
     /// The process stops, but not its host: written data stays readable, durable or not.
     pub fn stop(&mut self) {
         if let Some(storage) = &mut self.storage {
-            storage.beside.clear();
+            storage.background_operations.clear();
         }
         self.pending.clear();
         self.syncing = 0;
@@ -317,7 +320,8 @@ impl<R: Replica> Disk<R> {
     /// Deletes all data. The disk is blank afterwards.
     pub fn wipe(&mut self) {
         self.durable = (self.blank)();
-        (self.storage, self.faults) = (self.settings.storage(&self.durable), DiskFaults::default());
+        self.storage = self.settings.storage(&self.durable);
+        self.faults = DiskFaults::default();
     }
 
     /// Copies the durable state.
@@ -336,7 +340,8 @@ impl<R: Replica> Disk<R> {
     /// If there is no copy.
     pub fn restore_backup(&mut self) {
         self.durable = self.backup.clone().expect("the caller checks has_backup");
-        (self.storage, self.faults) = (self.settings.storage(&self.durable), DiskFaults::default());
+        self.storage = self.settings.storage(&self.durable);
+        self.faults = DiskFaults::default();
     }
 
     /// Damages durable data while the node is down, and says what was damaged. Returns `None` if there is no such data.
@@ -358,6 +363,7 @@ impl<R: Replica> Disk<R> {
 
     /// Makes the host crash when it reaches this point. Returns whether this changed anything.
     pub fn crash_at(&mut self, point: CrashPoint) -> bool {
+        // On a server's disk, a crash point and a kill point replace each other.
         let kill_at = self.faults.kill_at.filter(|_| !self.holds_only_faults);
         self.arm(DiskFaults { crash_at: Some(point), kill_at, ..self.faults })
     }
@@ -368,10 +374,12 @@ impl<R: Replica> Disk<R> {
         self.arm(DiskFaults { crash_at, kill_at: Some(point), ..self.faults })
     }
 
-    /// Returns whether the action counts. At a server, each does, and a point replaces that of the other kind.
+    /// Sets the disk's faults, and returns whether that counts as an injected fault. On a server's disk it always counts.
     fn arm(&mut self, faults: DiskFaults) -> bool {
         let counts = self.holds_only_faults || self.storage.is_some() && self.faults != faults;
-        self.faults = if counts { faults } else { self.faults };
+        if counts {
+            self.faults = faults;
+        }
         counts
     }
 

@@ -1,4 +1,5 @@
-//! Of all that was not judged, the few gaps that make an "ok" worth little. Every run has many other excuses, which need no action.
+//! Picks out the few unjudged checks that make an "ok" worth little, for a report's "Not tested" section. Every run has many
+//! other excuses, which need no action.
 
 use super::{NotJudged, by_excuse};
 use crate::base::excuse::Excuse;
@@ -7,7 +8,7 @@ use crate::base::short_text::{first_items, grouped, printable};
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::Extent;
 
-/// The checks that hold the answers to the clients against a promise. A system has one of them, or one per workload.
+/// The properties that check the answers that clients receive. A system has one of them, or one per workload.
 const OF_ANSWERS: [Property; 8] = [
     Property::Linearizability,
     Property::NO_LOST_UPDATES,
@@ -19,7 +20,7 @@ const OF_ANSWERS: [Property; 8] = [
     Property::LOCK,
 ];
 
-/// The most characters of a name, and about the most of the names in one gap.
+/// How many characters of one name are shown, and roughly how many all the names in one gap may take.
 const NAMES_WIDTH: usize = 60;
 
 /// In a sweep with fewer runs, a check may be excused in most of them by chance.
@@ -60,13 +61,14 @@ enum Missing {
 }
 
 impl NotJudged {
-    /// The gaps of so many runs, the most important first.
+    /// Lists the gaps of `runs` runs, the most important first.
     pub fn gaps(&self, runs: u64) -> Vec<Gap> {
         let mut groups = self.never_judged_by_reason();
         let lacks_answers = groups.keys().any(|(missing, _)| *missing == Missing::AllAnswers);
         let mut gaps = Vec::new();
         if !lacks_answers && runs / 2 < self.runs_without_answer {
-            let (without, runs) = (grouped(self.runs_without_answer), grouped(runs));
+            let without = grouped(self.runs_without_answer);
+            let runs = grouped(runs);
             gaps.push(Gap {
                 what: format!("no client got an answer in {without} of {runs} runs"),
                 remedy: Excuse::NoAnswer.advice().to_owned(),
@@ -74,7 +76,7 @@ impl NotJudged {
         }
         // Without answers, the line about recovery would only repeat the reason.
         groups.retain(|(missing, excuse), _| {
-            !(lacks_answers && *missing == Missing::Recovery && is_of_clients(*excuse))
+            !(lacks_answers && *missing == Missing::Recovery && is_about_clients(*excuse))
         });
         gaps.extend(groups.iter().map(|((missing, excuse), names)| gap(*missing, *excuse, names)));
         gaps.extend(self.seldom_judged(runs));
@@ -88,7 +90,7 @@ impl NotJudged {
         groups.retain(|(missing, excuse), _| match missing {
             // A chosen scenario need not reach every assertion.
             Missing::OwnCheck => is_search || *excuse != Excuse::NoOccasion,
-            Missing::AllAnswers => is_search && is_of_clients(*excuse),
+            Missing::AllAnswers => is_search && is_about_clients(*excuse),
             _ => false,
         });
         groups.iter().map(|((missing, excuse), names)| gap(*missing, *excuse, names)).collect()
@@ -135,7 +137,7 @@ impl NotJudged {
         for (name, counts) in self.excuses.iter().filter(|_| RUNS_MIN <= runs) {
             // Scenarios without clients are meant for other checks, and runs without answers have a gap of their own.
             let matters = |excuse: Excuse| {
-                !is_of_clients(excuse)
+                !is_about_clients(excuse)
                     && excuse != Excuse::NotApplicable
                     && !matches!(self.missing(name, excuse), None | Some(Missing::OwnCheck | Missing::Exits))
             };
@@ -161,7 +163,7 @@ impl NotJudged {
         groups.iter().map(gap).collect()
     }
 
-    /// The names that no gap stands for, in about `width` characters; `None` if there are none. `hint` says what shows all.
+    /// Lists the unjudged checks that no gap covers, in about `width` characters. `hint` says where to find the full list.
     pub fn rest(&self, width: usize, hint: &str) -> Option<String> {
         // These two say only what kind of system it is, and would be listed after nearly every run of a server.
         let is_expected = |name: &str, excuse| {
@@ -177,6 +179,7 @@ impl NotJudged {
         Some(first_items(&names, width, hint))
     }
 
+    /// Classifies a check that was never judged. Returns `None` if it isn't worth a gap.
     fn missing(&self, name: &str, excuse: Excuse) -> Option<Missing> {
         let property = TABLE.iter().find(|row| row.name == name).map(|row| row.property);
         let is_never_judged = |property: Property| self.never().any(|(name, _)| name == property.name());
@@ -188,7 +191,7 @@ impl NotJudged {
                 Some(Missing::AllAnswers)
             }
             (Some(property), _) if OF_ANSWERS.contains(&property) => {
-                let is_in_each_run = self.excuses[name].keys().all(|excuse| is_of_clients(*excuse));
+                let is_in_each_run = self.excuses[name].keys().all(|excuse| is_about_clients(*excuse));
                 Some(if is_in_each_run { Missing::AllAnswers } else { Missing::SomeAnswers })
             }
             (None, Excuse::UnknownTake | Excuse::NoReadBack) => Some(Missing::Losses),
@@ -202,12 +205,13 @@ impl NotJudged {
     }
 }
 
-fn is_of_clients(excuse: Excuse) -> bool {
+fn is_about_clients(excuse: Excuse) -> bool {
     matches!(excuse, Excuse::NoClients | Excuse::NoAnswer)
 }
 
 fn gap(missing: Missing, excuse: Excuse, names: &[String]) -> Gap {
-    let (list, verb) = (first_items(names, NAMES_WIDTH, ""), if names.len() == 1 { "was" } else { "were" });
+    let list = first_items(names, NAMES_WIDTH, "");
+    let verb = if names.len() == 1 { "was" } else { "were" };
     let what = match missing {
         Missing::AllAnswers => "no answer was checked".to_owned(),
         Missing::SomeAnswers => format!("no answer was checked for {list}"),

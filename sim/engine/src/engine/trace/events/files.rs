@@ -1,4 +1,4 @@
-//! The calls of a server on its files, by their paths.
+//! The trace events for a server's file system calls.
 
 use std::fmt;
 
@@ -15,7 +15,8 @@ pub enum FileCall {
         to: String,
     },
     Remove(String),
-    /// The program's call was for `whole_length` bytes. That is more if it is interrupted, if the disk is full, or if its blocks of zeros stay holes.
+    /// The program asked to write `whole_length` bytes. `length` is smaller if the call is interrupted, the disk is full, or
+    /// blocks of zeros stay holes.
     Write {
         path: String,
         offset: u64,
@@ -48,7 +49,7 @@ impl FileCall {
 }
 
 impl fmt::Display for FileCall {
-    /// A clause without its subject, in the present tense.
+    /// Writes a clause without its subject, such as `creates /data/log`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Create(path) => write!(f, "creates {path}"),

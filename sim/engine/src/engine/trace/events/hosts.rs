@@ -1,4 +1,4 @@
-//! What happens to the host and the process of a server.
+//! The trace events for a server's host and process: how a process ends, and what faults and operators do to it.
 
 use super::SyncTarget;
 use crate::base::time::Span;
@@ -31,7 +31,7 @@ pub enum HostFaultEvent {
     SigtermForVersion(Version),
     /// This many connections were reset.
     Reset(usize),
-    /// One connection is reset. The peer has a host and a port.
+    /// One connection is reset. `peer` is the host and port of its other end.
     ResetOne {
         port: u16,
         peer: (HostId, u16),
@@ -63,14 +63,14 @@ pub enum HostFaultEvent {
     Joined,
     /// The node loses its disk, and is replaced.
     DiskLost,
-    /// The node is no member any more, and its disk is erased.
+    /// The node is no longer a member, and its disk is erased.
     Removed,
     /// A fault that no explanation needs to recognize, with its line in the trace.
     Other(String),
 }
 
 impl Ending {
-    /// In a few words, without those of the program.
+    /// Describes the ending in a few words, without the program's own message.
     pub fn short_text(&self) -> String {
         match self {
             Self::PowerLoss => "power loss".into(),

@@ -1,4 +1,4 @@
-//! The changes of files that a power loss undoes.
+//! The trace events for the file changes that a power loss undoes.
 
 use std::fmt;
 use std::ops::Range;
@@ -40,7 +40,7 @@ pub enum Zeros {
 }
 
 impl Loss {
-    /// The paths that it names.
+    /// The paths that the lost change affected.
     pub fn paths(&self) -> impl Iterator<Item = &str> {
         let (one, other) = match self {
             Self::Writes { path, .. }

@@ -1,5 +1,7 @@
-//! What has happened at a line of the trace, beyond its [`Record`](super::Record). The text of the line is made from it, and is
-//! never read back. An event is no part of the fingerprint, and only a recorded run has any.
+//! Structured events, which say what happened at a trace line beyond its [`Record`](super::Record).
+//!
+//! A line's text is generated from its event, so explanations never need to parse the text. Only recorded runs have events,
+//! and they are not part of the fingerprint.
 //!
 //! Each text in an event is printable.
 
@@ -26,7 +28,7 @@ pub enum TraceEvent {
     Operation(ClientId),
     Note(Note),
     Mark(String),
-    /// A node states a fact, or a client that asks it.
+    /// A node states a fact, or a client states one about the node.
     Statement {
         client: Option<u32>,
         key: String,
@@ -38,7 +40,7 @@ pub enum TraceEvent {
     Write(String),
     /// The state of a node after a step that has changed it.
     State(String),
-    /// A node when the run has ended.
+    /// The state of a node at the end of the run.
     End(String),
     /// A line of a server's own log.
     Print(String),
@@ -60,10 +62,10 @@ pub enum TraceEvent {
     /// A packet between nodes, whose line has a record.
     Packet {
         content: String,
-        /// All its text, if the system has services and `content` lacks some.
+        /// The packet's full text, if the system has services and `content` is shortened.
         whole_text: Option<String>,
     },
-    /// A server is about to call this.
+    /// A server is about to make a file system call.
     File(FileCall),
     /// A sync has succeeded.
     Synced(SyncTarget),
@@ -85,7 +87,7 @@ pub enum TraceEvent {
 }
 
 impl TraceEvent {
-    /// The text of its line at a node, if that has no record.
+    /// The text of the event's line at `node`, for a line without a record.
     pub fn line_text(&self, node: NodeId) -> String {
         match self {
             Self::Operation(client) => format!("c{}", client.0),
@@ -127,7 +129,7 @@ impl TraceEvent {
         }
     }
 
-    /// The client that it comes from or goes to. The operator has the number 0.
+    /// The client that the event involves, if any. The operator has the number 0.
     pub fn client(&self) -> Option<u32> {
         match self {
             Self::Operation(client) => Some(client.0),

@@ -1,5 +1,5 @@
-//! The notes of a node. The protocol has them as texts, so those in which a runtime tells of its threads are read here, where they
-//! enter.
+//! The notes that a node logs. The process protocol sends them as text, so the notes in which a runtime reports stalled
+//! or reordered threads are parsed here, once.
 
 use std::fmt;
 
@@ -30,9 +30,9 @@ pub struct Stall {
 }
 
 impl Note {
-    /// `text` is a note of the protocol.
+    /// Parses a note as the process protocol sends it.
     pub fn read(text: String) -> Self {
-        let of_stall = |thread| {
+        let parse_stall = |thread| {
             let stall = |place: &str| Stall { thread, place: place.to_owned() };
             if let Some(rest) = text.strip_prefix("a ").and_then(|rest| rest.strip_prefix(thread)) {
                 let (length, place) = rest.strip_prefix(" stalls for ")?.split_once(" at ")?;
@@ -42,7 +42,7 @@ impl Note {
                 text.strip_prefix("the stalled ")?.strip_prefix(thread)?.strip_prefix(" goes on at ")?;
             Some(Self::StallEnds(stall(place)))
         };
-        match THREADS.into_iter().find_map(of_stall) {
+        match THREADS.into_iter().find_map(parse_stall) {
             Some(note) => note,
             None if REORDERINGS.iter().any(|start| text.starts_with(start)) => Self::Reordering(text),
             None => Self::Other(text),

@@ -1,9 +1,9 @@
-//! The lines of a trace about the user's own tests.
+//! The trace events for the user's own test commands.
 
 use crate::base::time::Span;
 use std::fmt;
 
-/// The `id` tells the copies of a command apart.
+/// Something that a test command or a program's SDK did. The `id` distinguishes the executions of one command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TestEvent {
     Ready,

@@ -10,7 +10,7 @@ use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
 
-/// The most characters of a command in a sentence.
+/// How many characters of a command a report quotes.
 const COMMAND_MAX: usize = 80;
 
 impl<A: Application> Clients<A> {
@@ -45,7 +45,7 @@ impl<A: Application> Clients<A> {
         self.shared.commands.has_lost_takes()
     }
 
-    /// Returns those that no longer can.
+    /// Returns the unanswered takes that can no longer get a message.
     pub fn expire_takes(&mut self, now: Time, delays: Delays) -> Vec<OperationId> {
         self.shared.commands.expire_takes(now, delays)
     }
@@ -56,10 +56,6 @@ impl<A: Application> Clients<A> {
     }
 
     pub(crate) fn final_answers(&self) -> FinalAnswers {
-        self.shared
-            .final_node_check
-            .as_ref()
-            .map(|final_node_check| final_node_check.final_answers())
-            .unwrap_or_default()
+        self.shared.final_node_check.as_ref().map(|check| check.final_answers()).unwrap_or_default()
     }
 }

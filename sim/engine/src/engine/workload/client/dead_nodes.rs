@@ -1,4 +1,5 @@
-//! The time that clients lose at nodes which stay down. It proves no standstill, so the cluster gets it back.
+//! Measures the time that clients waste on nodes that stay down for good. That time doesn't show that the cluster is stuck,
+//! so it is added to the recovery deadline.
 
 use super::Client;
 use crate::base::node_sets::only;
@@ -8,7 +9,7 @@ use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 
 impl<A: Application> Clients<A> {
-    /// A node stays down for the rest of the run.
+    /// Notes that a node stays down for the rest of the run.
     pub(crate) fn note_dead_node(&mut self, node: NodeId) {
         self.shared.dead |= only(node);
     }
@@ -32,7 +33,7 @@ impl<A: Application> Clients<A> {
 }
 
 impl<A: Application> Client<A> {
-    /// Adds the time since the last call to `time_at_dead_nodes`, if it has asked such a node then.
+    /// Adds the time since the last call to `time_at_dead_nodes`, if the client was waiting for a dead node.
     pub(super) fn count_wait(&mut self, now: Time, shared: &Shared<A>) {
         let asks_dead_node =
             self.stopped && self.open.as_ref().is_some_and(|open| shared.is_dead(open.target));
@@ -41,9 +42,11 @@ impl<A: Application> Client<A> {
         }
     }
 
-    /// Turns to another node at once, if it asks one that stays down. `shared` has only the others.
+    /// Switches to another node at once if the client is asking a dead one. `shared.nodes` must contain only living nodes.
     fn leave_dead_nodes(&mut self, now: Time, shared: &Shared<A>, effects: &mut Vec<ClientEffect<A>>) {
-        (self.unanswered_probes, self.time_at_dead_nodes, self.at_dead_node_since) = (0, Span::ZERO, None);
+        self.unanswered_probes = 0;
+        self.time_at_dead_nodes = Span::ZERO;
+        self.at_dead_node_since = None;
         self.contact = self.contact.filter(|node| !shared.is_dead(*node));
         if let Some(open) = self.open.as_mut().filter(|open| shared.is_dead(open.target)) {
             open.target = shared.next_node(open.target);

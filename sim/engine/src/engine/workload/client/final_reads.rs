@@ -1,5 +1,5 @@
-//! The last phase of the clients: they ask every node for what was acknowledged. The source of commands says what to ask. The final
-//! node check follows.
+//! The clients' last phase, in which they read the acknowledged updates back from every node. The `CommandSource` decides
+//! what to read. The final node check follows.
 
 use super::{Client, Task};
 use crate::base::node_sets::NodeSet;
@@ -26,7 +26,7 @@ impl<A: Application> Clients<A> {
         self.are_final_reads_due && self.shared.commands.has_doubt()
     }
 
-    /// Drops the operations that have not begun, for the same reason.
+    /// Drops the operations that have not begun, so that they can't hide what the final reads should show.
     pub fn drop_waiting_operations(&mut self) {
         for client in self.clients.values_mut() {
             client.scripts.clear();
@@ -47,7 +47,8 @@ impl<A: Application> Clients<A> {
         self.shared.final_node_check.as_ref().is_some_and(|final_node_check| final_node_check.has_stages())
     }
 
-    /// Begins its next stage, in which no operation begins after `end`. The `excused` nodes need not serve.
+    /// Begins the next stage of the final node check, in which no operation begins after `end`. The `excused` nodes
+    /// need not serve.
     pub fn go_on_with_final_node_check(
         &mut self,
         now: Time,
@@ -55,19 +56,16 @@ impl<A: Application> Clients<A> {
         excused: NodeSet,
         effects: &mut Vec<ClientEffect<A>>,
     ) {
-        let (living, Shared { final_node_check, commands, .. }) =
-            (self.shared.living_nodes(), &mut self.shared);
+        let living = self.shared.living_nodes();
+        let Shared { final_node_check, commands, .. } = &mut self.shared;
         let Some(final_node_check) = final_node_check else { return };
         // An update would hide whether a wrong answer was stale, or has shown a loss.
         if commands.has_doubt() || living.is_empty() {
             return final_node_check.cancel();
         }
-        match final_node_check.begin_stage(
-            now,
-            (&living, excused),
-            &commands.services(),
-            &commands.old_keys(),
-        ) {
+        let stage =
+            final_node_check.begin_stage(now, (&living, excused), &commands.services(), &commands.old_keys());
+        match stage {
             Some(Stage::FinalReads) => self.begin_final_reads(now, end, effects),
             Some(Stage::SilentNodes | Stage::LastUpdates) => self.wake_all_until(now, end, effects),
             None => {}
@@ -103,7 +101,7 @@ impl<A: Application> Clients<A> {
         self.shared.commands.unread_kinds()
     }
 
-    /// A fault may have left their connections silent for good.
+    /// Notes that a fault may have left the clients' connections silent for good.
     pub fn note_broken_connections(&mut self) {
         self.shared.commands.note_broken_connections();
     }
@@ -146,22 +144,19 @@ impl<A: Application> Client<A> {
             }
             NextFinalRead::WaitUntil(time) => self.sleep(time, context.effects),
             NextFinalRead::Done if is_over => self.final_reads_until = None,
-            NextFinalRead::Done => return self.call(context),
+            NextFinalRead::Done => return self.next_node_check(context),
         }
         None
     }
 
     /// The client's next operation in the final node check, or `None` if it is waiting or has finished.
-    fn call(&mut self, context: &mut Context<'_, A>) -> Option<Task<A>> {
+    fn next_node_check(&mut self, context: &mut Context<'_, A>) -> Option<Task<A>> {
         let Shared { final_node_check, commands, .. } = &mut *context.shared;
-        match final_node_check
-            .as_mut()
-            .map_or(Next::Done, |final_node_check| final_node_check.next(context.now, self.id))
-        {
+        match final_node_check.as_mut().map_or(Next::Done, |check| check.next(context.now, self.id)) {
             Next::Call(call) => {
                 let key = if let Purpose::OldKey(key) = &call.purpose { Some(key) } else { None };
                 let command = commands.request((self.id, self.begun), call.service, key, context.random);
-                return Some(Task { stay: true, is_call: true, ..Task::at(call.node, command) });
+                return Some(Task { stay: true, is_node_check: true, ..Task::at(call.node, command) });
             }
             Next::WaitUntil(time) => self.sleep(time, context.effects),
             Next::Done => self.final_reads_until = None,
@@ -172,6 +167,13 @@ impl<A: Application> Client<A> {
 
 impl<A: Application> Task<A> {
     fn at(node: NodeId, command: A::Command) -> Self {
-        Self { command, mode: ReadMode::Leader, node: Some(node), stay: false, probe: None, is_call: false }
+        Self {
+            command,
+            mode: ReadMode::Leader,
+            node: Some(node),
+            stay: false,
+            probe: None,
+            is_node_check: false,
+        }
     }
 }

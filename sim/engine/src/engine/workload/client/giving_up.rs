@@ -5,7 +5,7 @@ use crate::engine::workload::Context;
 use seaworthy_core::Application;
 
 impl<A: Application> Client<A> {
-    /// The deadline of the open operation has passed, or its only attempt has no answer.
+    /// Ends the open operation without an answer, because its deadline has passed or its only attempt has failed.
     pub(super) fn give_up(&mut self, context: &mut Context<'_, A>) {
         self.skip_backlog(context);
         let open = self.open.as_ref().expect("there is an open operation");
@@ -24,7 +24,7 @@ impl<A: Application> Client<A> {
     /// Drops the operations of the timeline that a slow one has held up, if the scenario says so.
     pub(super) fn skip_backlog(&mut self, context: &Context<'_, A>) {
         if context.shared.skips_backlog {
-            // The newest one is still about on time.
+            // The newest operation stays, because it is still roughly on time.
             self.scripts.drain(..self.scripts.len().saturating_sub(1));
         }
     }

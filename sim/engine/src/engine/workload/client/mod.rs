@@ -30,20 +30,20 @@ pub(super) struct Client<A: Application> {
     begun: u64,
     /// The node to ask first: the presumed leader, or for a sticky client the node with which it stays.
     contact: Option<NodeId>,
-    /// The time at which it wants to be woken.
+    /// The time at which the client wants to be woken.
     wake_at: Option<Time>,
     open: Option<OpenOperation<A>>,
     /// Operations of the timeline that are still to be invoked, in order.
     scripts: VecDeque<ScriptedOperation<A>>,
-    /// The last operations, after the end of the workload.
+    /// The probes that are still to be sent. They check after the workload that the cluster answers.
     probes: VecDeque<Probe>,
     /// Whether the workload has ended, so that it begins no more random operations.
     stopped: bool,
-    /// An answered request that is to be sent again, late and without need.
+    /// An answered request that the client will send again later, to test duplicate detection.
     late_duplicate: Option<(NodeId, Request<A::Command>, ReadMode)>,
-    /// The number of its last operations that have ended without an answer.
+    /// How many probes have ended without an answer.
     unanswered_probes: u64,
-    /// The last of these.
+    /// The latest probe that ended without an answer.
     unanswered_probe: Option<(OperationId, A::Command)>,
     /// The node of its last attempt. Between two attempts, the target of an operation is already the next one.
     last_asked: Option<NodeId>,
@@ -102,7 +102,7 @@ struct Task<A: Application> {
     stay: bool,
     probe: Option<Probe>,
     /// Whether the operation is part of the final node check, and so gets only one attempt.
-    is_call: bool,
+    is_node_check: bool,
 }
 
 impl<A: Application> Client<A> {
@@ -148,7 +148,7 @@ impl<A: Application> Client<A> {
         usize::from(self.open.is_some()) + self.scripts.len()
     }
 
-    /// Only these nodes are left to ask.
+    /// Forgets the contact node unless it is one of `nodes`.
     pub(super) fn forget_other_nodes(&mut self, nodes: &[NodeId]) {
         self.contact = self.contact.filter(|node| nodes.contains(node));
     }
@@ -199,8 +199,8 @@ impl<A: Application> Client<A> {
         self.count_wait(now, shared);
         self.probes = match self.kind {
             _ if !shared.probes => VecDeque::new(),
-            // First a read: it needs a committed entry of the leader's term, and the leader must not rely on a write
-            // for it.
+            // A read comes first. It needs a committed entry from the leader's term, and the leader must not depend on
+            // a client's write to get one.
             ClientKind::Workload | ClientKind::StickyWriter => {
                 VecDeque::from([Probe::Read, Probe::Write, Probe::Read])
             }
@@ -225,9 +225,12 @@ impl<A: Application> Client<A> {
         open.heard = true;
         match (result, &open.stage) {
             (Ok(Outcome::Registered(session)), Stage::Registering) => {
-                (self.session, self.sequence) = (Some(*session), 0);
+                self.session = Some(*session);
+                self.sequence = 0;
                 self.contact = Some(from);
-                open.target = if open.stay { open.target } else { from };
+                if !open.stay {
+                    open.target = from;
+                }
                 self.begin_request(context);
             }
             (Ok(Outcome::Answer(answer)), Stage::Asking(_)) => {
@@ -242,11 +245,13 @@ impl<A: Application> Client<A> {
             }
             (Ok(Outcome::UnknownSession | Outcome::Superseded | Outcome::Malformed), Stage::Asking(_)) => {
                 // This attempt had no effect, but an earlier one may have had, while the session existed.
-                self.session = self.session.filter(|_| !matches!(result, Ok(Outcome::UnknownSession)));
+                if matches!(result, Ok(Outcome::UnknownSession)) {
+                    self.session = None;
+                }
                 let completion = open.without_answer();
                 self.complete(completion, context);
             }
-            // Not a reply to this request. A correct server does not send it; the client waits for its timeout.
+            // This reply doesn't fit the request, so no correct server sends it. The client waits for its timeout.
             (Ok(_), _) => {}
             (Err(refusal), _) if open.has_single_attempt => {
                 if !matches!(refusal, Refusal::Unknown { .. }) {
@@ -317,12 +322,12 @@ impl<A: Application> Client<A> {
             operation,
             command: task.command,
             sent: None,
-            has_single_attempt: task.is_call,
+            has_single_attempt: task.is_node_check,
             mode: task.mode,
             probe: task.probe,
             stay: task.stay,
             sticky: self.kind.is_sticky() && task.probe.is_none(),
-            // The client never gives up its last operations. The liveness checker sets their deadline.
+            // The client never gives up a probe. The liveness checker sets the deadline for those.
             deadline: task.probe.map_or(context.now + context.shared.operation_timeout, |_| Time(u64::MAX)),
             tests_recovery,
             overtime_ends: None,
@@ -344,13 +349,20 @@ impl<A: Application> Client<A> {
 
     fn next_task(&mut self, context: &mut Context<'_, A>) -> Option<Task<A>> {
         if let Some(ScriptedOperation { command, mode, node, stay }) = self.scripts.pop_front() {
-            return Some(Task { command, mode, node, stay, probe: None, is_call: false });
+            return Some(Task { command, mode, node, stay, probe: None, is_node_check: false });
         }
         if let Some(probe) = self.probes.pop_front() {
             let wanted = if probe == Probe::Write { Wanted::LastWrite } else { Wanted::LastRead };
             let command = context.shared.commands.next(self.id, self.begun, wanted, context.random);
             let mode = ReadMode::Leader;
-            return Some(Task { command, mode, node: None, stay: false, probe: Some(probe), is_call: false });
+            return Some(Task {
+                command,
+                mode,
+                node: None,
+                stay: false,
+                probe: Some(probe),
+                is_node_check: false,
+            });
         }
         if let Some(end) = self.final_reads_until {
             return self.next_final_read(end, context);
@@ -366,7 +378,7 @@ impl<A: Application> Client<A> {
         } else {
             ReadMode::Leader
         };
-        Some(Task { command, mode, node: None, stay: false, probe: None, is_call: false })
+        Some(Task { command, mode, node: None, stay: false, probe: None, is_node_check: false })
     }
 
     /// Sends the request of the open operation, or opens a session first if it needs one.
@@ -398,7 +410,8 @@ impl<A: Application> Client<A> {
                 Request { session: SessionId::ZERO, sequence: number, operation: Operation::Register }
             }
         };
-        (open.waiting, open.overtime_ends) = (Some(context.shared.next_token), None);
+        open.waiting = Some(context.shared.next_token);
+        open.overtime_ends = None;
         self.last_asked = Some(open.target);
         if self.stopped {
             context.shared.note_for_final_node_check(&open.command, open.target, FinalNodeCheck::on_request);
@@ -409,14 +422,20 @@ impl<A: Application> Client<A> {
             let token = context.shared.token();
             open.undecided.push(token);
             let request = request.clone();
-            let (client, to, mode) = (self.id, open.target, open.mode);
-            context.effects.push(ClientEffect::Send { client, to, token, request, mode });
+            context.effects.push(ClientEffect::Send {
+                client: self.id,
+                to: open.target,
+                token,
+                request,
+                mode: open.mode,
+            });
         }
-        // The only attempt gets more time, and more with each last operation, so that a slow system can answer in the end.
+        // A request that is sent only once gets more time, and more with each unanswered probe, so that a slow system can
+        // eventually answer.
         let timeouts = if open.is_sent_once(context) { 2 + self.unanswered_probes } else { 1 };
-        let at = (context.now + Span(context.shared.attempt_timeout.0.saturating_mul(timeouts)))
-            .min(open.deadline.max(context.now + MIN_PAUSE));
-        let at = if open.has_single_attempt { open.deadline } else { at };
+        let retry_at = context.now + context.shared.attempt_timeout * timeouts;
+        let latest = open.deadline.max(context.now + MIN_PAUSE);
+        let at = if open.has_single_attempt { open.deadline } else { retry_at.min(latest) };
         self.sleep(at, context.effects);
         self.count_wait(context.now, context.shared);
     }
@@ -457,7 +476,7 @@ impl<A: Application> Client<A> {
         let pause = if !self.scripts.is_empty() || self.final_reads_until.is_some() {
             MIN_PAUSE
         } else if !self.probes.is_empty() {
-            // No think time between the last operations.
+            // There is no think time between probes.
             if answered { MIN_PAUSE } else { context.shared.attempt_timeout }
         } else if !over {
             let own = context.shared.commands.pause(self.id, context.random);

@@ -27,13 +27,13 @@ pub(super) struct OpenOperation<A: Application> {
     pub(super) deadline: Time,
     /// Whether the operation comes after the last fault, and isn't from the timeline.
     pub(super) tests_recovery: bool,
-    /// The time until which it waits for the reply of its host, once the client would otherwise have given up.
+    /// Until when the client waits for its host's reply, after it would otherwise have given up.
     pub(super) overtime_ends: Option<Time>,
     pub(super) stage: Stage<A>,
-    /// The node that it asks.
+    /// The node that the client is asking.
     pub(super) target: NodeId,
-    /// The node that it tried last without a hint. Initially the last node, so that founding members are tried before
-    /// spares.
+    /// The node that the client last tried without a hint. It starts as the last node, so that founding members are
+    /// tried before spares.
     pub(super) last_scanned: NodeId,
     /// The first token of this stage. Replies with older tokens belong to earlier requests.
     pub(super) first_token: Token,
@@ -58,7 +58,8 @@ pub(super) enum Stage<A: Application> {
 }
 
 impl<A: Application> OpenOperation<A> {
-    /// Adopts the way in which the source of commands wants it sent. The error is its completion, if it is not sent at all.
+    /// Applies the command source's choice of how to send the operation. If it is not to be sent at all, returns its
+    /// completion as the error.
     pub(super) fn adopt(
         &mut self,
         sending: Sending<A>,
@@ -67,7 +68,8 @@ impl<A: Application> OpenOperation<A> {
         self.sent = Some(match sending {
             Sending::As(command) => command,
             Sending::Once { command, node, wait } => {
-                (self.target, self.has_single_attempt) = (node, true);
+                self.target = node;
+                self.has_single_attempt = true;
                 self.deadline = context.now + wait + context.shared.operation_timeout;
                 command
             }
@@ -84,20 +86,21 @@ impl<A: Application> OpenOperation<A> {
                 && !A::is_read(&self.command)
     }
 
-    /// The time until which it waits for a late reply; `None` if it does not.
+    /// Returns until when the client should wait for a late reply, or `None` if it should give up now.
     pub(super) fn wait_longer(&mut self, context: &Context<'_, A>) -> Option<Time> {
         let shared = &context.shared;
         let overtime = if self.tests_recovery { shared.overtime_after_faults } else { shared.overtime };
         if overtime == Span::ZERO || self.undecided.is_empty() {
             return None;
         }
-        Some(*self.overtime_ends.get_or_insert(context.now + overtime)).filter(|end| context.now < *end)
+        let end = *self.overtime_ends.get_or_insert(context.now + overtime);
+        (context.now < end).then_some(end)
     }
 
     /// How the operation ends without an answer. Reads have no effect, nor has a write that was never sent or whose
     /// attempts were all refused.
     pub(super) fn without_answer(&self) -> Completion<A::Answer> {
-        let never = self.undecided.is_empty() || matches!(self.stage, Stage::Registering);
-        if never || A::is_read(&self.command) { Completion::Failed } else { Completion::Unknown }
+        let had_no_effect = self.undecided.is_empty() || matches!(self.stage, Stage::Registering);
+        if had_no_effect || A::is_read(&self.command) { Completion::Failed } else { Completion::Unknown }
     }
 }

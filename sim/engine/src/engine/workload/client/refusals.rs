@@ -6,29 +6,35 @@ use crate::engine::workload::{Context, MIN_PAUSE};
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 
+/// How often the pause after a refusal doubles. It starts at a sixteenth of the attempt timeout, which is short enough to
+/// follow a hint, and grows to the whole timeout, which is long enough for an election.
+const PAUSE_DOUBLINGS: u32 = 4;
+
 impl<A: Application> Client<A> {
-    /// The node refused: tries the leader that it named, or another node, after a pause.
+    /// Handles a refusal. After a pause, the client tries the leader that the node named, or else another node.
     pub(super) fn on_refusal(&mut self, leader: Option<NodeId>, context: &mut Context<'_, A>) {
         let stream = self.stream();
         let open = self.open.as_mut().expect("an operation was refused");
         // Ignores every second hint: two servers that take each other for the leader would otherwise send the client
         // back and forth.
-        let trusts = open.refusals.is_multiple_of(2);
-        let hint =
-            leader.filter(|leader| trusts && *leader != open.target && context.shared.nodes.contains(leader));
+        let follows_hint = open.refusals.is_multiple_of(2);
+        let hint = leader
+            .filter(|leader| follows_hint && *leader != open.target && context.shared.nodes.contains(leader));
         if !open.stay {
             match hint {
-                Some(leader) => (open.target, self.contact) = (leader, Some(leader)),
-                // It names no leader, but it answers.
+                Some(leader) => {
+                    open.target = leader;
+                    self.contact = Some(leader);
+                }
+                // A sticky client stays with a node that names no leader, because that node is still responding.
                 None if open.sticky => {}
                 None => self.try_next_node(context),
             }
         }
         let open = self.open.as_mut().expect("the operation is still open");
         open.waiting = None;
-        // The pause starts at a sixteenth of the timeout and doubles: short enough to follow a hint, long enough for an
-        // election.
-        let most = Span((context.shared.attempt_timeout.0 >> 4) << open.refusals.min(4)).max(MIN_PAUSE);
+        let first_pause = context.shared.attempt_timeout.0 >> PAUSE_DOUBLINGS;
+        let most = Span(first_pause << open.refusals.min(PAUSE_DOUBLINGS)).max(MIN_PAUSE);
         open.refusals += 1;
         let pause = Span(context.random.between(stream, most.0.div_ceil(2), most.0));
         // An attempt that leaves no time for a refusal could only turn a certain failure into an unknown outcome.

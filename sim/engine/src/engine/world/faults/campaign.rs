@@ -1,4 +1,7 @@
-//! Tells a node to campaign, or makes its timer fire early by moving its clock forward. A node that ignores `campaign` gets the latter.
+//! Applies the actions `campaign` and `fire_timer`.
+//!
+//! `fire_timer` moves a node's clock forward until its timer fires. If a system other than Raft ignores `campaign`, its
+//! clock is moved forward in the same way.
 
 use super::{Nodes, Stop, World};
 use crate::base::fault::FaultKind;
@@ -12,7 +15,7 @@ use seaworthy_core::types::{Instant, NodeId, Term, WriteSeq};
 
 /// The most timeouts that one campaign causes, however short the ticks of a node are.
 const MAX_TIMEOUTS: usize = 1000;
-/// A deadline that is more election timeouts away than this is not that of an election.
+/// A deadline that is more than this many election timeouts away can't belong to an election timer.
 const MAX_ELECTION_TIMEOUTS: u64 = 20;
 
 /// What a step changes if the node reacts to its input.
@@ -47,8 +50,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// election, or a whole election timeout has passed. Returns whether there was a timeout.
     fn expire_timer(&mut self, node: usize) -> Result<bool, Stop> {
         let cluster = &self.scenario.cluster;
-        let (shortest, longest) = (cluster.election_timeout_min.0, cluster.election_timeout_max.0);
-        // An early timeout without a jump is no way out, because a node may read the end of a lease from that too.
+        let shortest = cluster.election_timeout_min.0;
+        let longest = cluster.election_timeout_max.0;
+        // If the clock may not jump, an early timeout is unsafe too, because a node may take it as the end of a lease.
         let Some(first) = self.activity(node).filter(|_| self.may_jump_clocks()) else { return Ok(false) };
         let mut wait = self.time_until(node, first.deadline);
         if self.hosts[node].view.role == Role::Leader
@@ -64,7 +68,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             let Some(last) = self.activity(node) else { break };
             skipped += wait;
             wait = self.time_until(node, last.deadline);
-            // A node that waits for a whole election timeout has begun an election, also if it shows nothing else.
+            // A node that waits for a whole election timeout has begun an election, even if it shows nothing else.
             if last.election != first.election || shortest <= wait || longest < skipped {
                 break;
             }
@@ -132,7 +136,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         deadline.0.saturating_sub(self.hosts[node].clock.read(self.now).0)
     }
 
-    /// `None` if the node is down.
+    /// Captures the node's current activity, or returns `None` if the node is down.
     fn activity(&self, node: usize) -> Option<Activity> {
         let host = &self.hosts[node];
         Some(Activity {

@@ -17,7 +17,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         N::stop(self, node, Ending::PowerLoss)
     }
 
-    /// Whether a fault may cut the power of a node. If a server limits such nodes, they are the first ones that are asked for.
+    /// Whether a fault may cut the power of a node. If a server limits how many nodes may lose power, the first nodes
+    /// that are asked about use up that allowance.
     pub fn may_lose_power(&mut self, id: NodeId) -> bool {
         let Some(limit) = self.declaration.server.as_ref().and_then(|server| server.nodes_losing_power)
         else {
@@ -34,7 +35,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if self.hosts[node].can_crash() { self.crash(node) } else { Ok(()) }
     }
 
-    /// Which of the disk's unsynced writes survive is random, unless its syncs are held: then none do.
+    /// Crashes a node's disk. A random part of its unsynced writes survives, or none if its syncs are held.
     pub(crate) fn cut_power_of_disk(&mut self, node: usize) -> Result<(), Stop> {
         let stream = Stream::Disk(self.hosts[node].id);
         if self.hosts[node].holds_syncs {
@@ -56,7 +57,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.count_fault_if(FaultKind::LostName, losses.names);
     }
 
-    /// Reports that a node has gone down, with so many `pending` writes. The trace says `how`, if that is given.
+    /// Reports that a node has gone down, with `pending` writes that were not yet durable. The trace says `how`, if
+    /// that is given.
     pub fn observe_crash(
         &mut self,
         node: usize,

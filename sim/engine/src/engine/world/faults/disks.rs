@@ -1,4 +1,4 @@
-//! Applies the faults of a disk.
+//! Applies the actions that affect a node's disk: crash points, failed syncs, slowness, damage, backups and wipes.
 
 use super::{Nodes, Stop, World};
 use crate::base::fault::FaultKind;
@@ -17,7 +17,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if matches!(action, Action::CrashAt { .. }) && !self.may_lose_power(node) {
             return Ok(());
         }
-        let (host, full) = (&mut self.hosts[position(node)], matches!(action, Action::FillDisk(_)));
+        let host = &mut self.hosts[position(node)];
+        let full = matches!(action, Action::FillDisk(_));
         match *action {
             Action::CrashAt { point, .. } if host.disk.crash_at(point) => {
                 self.note(Record::CrashPointSet { node, point });
@@ -81,7 +82,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         Ok(())
     }
 
-    /// Starts such a node again under its old id. It has forgotten its votes and acknowledgements.
+    /// Restarts a node that lost its disk, under its old id. It has forgotten its votes and acknowledgements.
     pub fn boot_after_loss(&mut self, node: NodeId, loss: &Observation<'_>) -> Result<(), Stop> {
         self.observers.observe(loss)?;
         N::boot(self, position(node), false)
@@ -109,7 +110,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         judge.on_damage(&run);
     }
 
-    /// A node has refused its damaged disk, which counts as lost. The node stays down.
+    /// Handles a node that refuses its damaged disk. The disk counts as lost. The node stays down.
     pub fn give_up_disk(&mut self, node: usize) -> Result<(), Stop> {
         let id = self.hosts[node].id;
         self.counts.fault(FaultKind::RefusedDisk);

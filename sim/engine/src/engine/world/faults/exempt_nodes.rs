@@ -1,5 +1,5 @@
-//! Keeps a fault from the nodes whose role rules it out, and all faults from a job that has finished. So neither a scenario nor a
-//! generator needs to know them.
+//! Protects nodes from the faults that their role rules out, and finished jobs from all faults. Scenarios and generators
+//! therefore don't need to know which nodes are exempt.
 
 use super::{Nodes, World};
 use crate::base::fault::FaultKind;
@@ -21,9 +21,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if self.declaration.roles.0.is_empty() {
             return aimed;
         }
-        let rest = |action: &Action| {
+        let without_exempt_targets = |action: &Action| {
             let kinds = match action {
-                // It also cuts the nodes that it does not name, so each link is decided by itself.
+                // A partition also cuts off nodes that it doesn't name, so exemptions are checked for each link instead.
                 Action::Partition { .. } => [None; 2],
                 _ => [action.fault_kind(), action.facts().acts_as],
             };
@@ -34,12 +34,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 Vec::from_iter((!is_exempt).then_some(target))
             })
         };
-        aimed.iter().flat_map(rest).collect()
+        aimed.iter().flat_map(without_exempt_targets).collect()
     }
 
-    /// Keeps the faults of the whole network from the links of exempt nodes.
+    /// Protects the links of exempt nodes from network-wide faults.
     pub(crate) fn exempt_links(&mut self) {
-        for host in self.hosts.iter().filter(|_| !self.declaration.roles.0.is_empty()) {
+        if self.declaration.roles.0.is_empty() {
+            return;
+        }
+        for host in &self.hosts {
             self.network.exempt(host.id, self.declaration.roles.deployment_of(host.id));
         }
     }

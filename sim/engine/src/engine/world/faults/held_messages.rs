@@ -126,6 +126,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         pending
     }
 
+    /// Delivers, copies or drops the pending messages that `messages` selects. On an ordered link, earlier messages are
+    /// delivered first.
     pub(super) fn decide_fate(&mut self, messages: &Messages, fate: Fate) -> Step {
         let pending = self.pending_messages();
         let mut selected =
@@ -198,7 +200,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Delivers a message as one of several steps in the current event, even if its link has been cut since it was sent. It may be
-    /// old, so the checkers of progress expect trouble.
+    /// old, so it counts as a disturbance for the progress checkers.
     fn deliver_out_of_turn(&mut self, Envelope { from, to, message, sent }: Envelope<R>) -> Step {
         self.show_passing_state()?;
         self.observers.touch(to);

@@ -17,12 +17,14 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         match action {
             Action::Partition { groups } => self.partition(owner, kind, groups),
             Action::Cut { from, to } => {
-                let (from, to) = (self.resolve_targets(owner, from), self.resolve_targets(owner, to));
+                let from = self.resolve_targets(owner, from);
+                let to = self.resolve_targets(owner, to);
                 let is_new = self.cut(owner, kind, &from, &to);
                 self.count_fault_at_if(&[from, to].concat(), FaultKind::Cut, is_new);
             }
             Action::Sever { between, and } => {
-                let (between, and) = (self.resolve_targets(owner, between), self.resolve_targets(owner, and));
+                let between = self.resolve_targets(owner, between);
+                let and = self.resolve_targets(owner, and);
                 let is_new = self.cut(owner, kind, &between, &and) | self.cut(owner, kind, &and, &between);
                 self.count_fault_at_if(&[between, and].concat(), FaultKind::Sever, is_new);
             }
@@ -51,7 +53,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
     }
 
-    /// Ends the cuts of `owner`. The caller has already restored so many `other_links`, outside the network of the nodes.
+    /// Ends the cuts of `owner`. `other_links` is how many links the caller has already restored outside the nodes' network.
     pub fn heal_links(&mut self, owner: Owner, other_links: u64) {
         self.observers.judge.note_change_of_links();
         let links = self.network.heal(owner) + other_links;

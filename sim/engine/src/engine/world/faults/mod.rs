@@ -1,5 +1,7 @@
-//! Applies actions of the timeline and of nemeses. Actions on links are in `links`, those
-//! of operators in `operators`.
+//! Applies the actions of the timeline and of the nemeses.
+//!
+//! An action is first *aimed*: targets such as `leader` are replaced by node numbers. Exempt nodes are then removed, the
+//! nodes admit what is left, and the submodule for its kind of fault applies it. Operator actions are in `operators`.
 
 mod schedule;
 mod links;
@@ -42,6 +44,9 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::rc::Rc;
 
+/// The chance that a node which the surviving quorum can spare is shut down.
+const SHUT_DOWN_PPM: u32 = 700_000;
+
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Applies an action of the timeline, unless all faults have ended.
     pub(super) fn apply_timeline_action(&mut self, position: usize) -> Result<(), Stop> {
@@ -76,7 +81,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let faults =
             |world: &Self| action.fault_kind().and_then(|kind| world.counts.faults.get(&kind).copied());
         let traces = |world: &Self| (world.observers.trace.fingerprint(), world.queue.pending());
-        let before = (faults(self), traces(self));
+        let faults_before = faults(self);
+        let traces_before = traces(self);
         let was_clogged = matches!(action, Action::Unclog {})
             && self
                 .hosts
@@ -92,9 +98,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let has_changed = match action {
             Action::Invoke { .. } => true,
             Action::Unclog {} => was_clogged,
-            // The trace has these even if they change nothing.
-            Action::Heal {} | Action::Clog(_) => before.0 != faults(self),
-            _ => before != (faults(self), traces(self)),
+            // These actions appear in the trace even if they change nothing.
+            Action::Heal {} | Action::Clog(_) => faults_before != faults(self),
+            _ => faults_before != faults(self) || traces_before != traces(self),
         };
         if aimed.iter().any(|action| self.leaves_group_divided(action)) {
             self.observers.judge.scenario_use.note_unused(UnusedPart::DividedGroup(position));
@@ -138,6 +144,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// The state of the cluster from which targets and faults are chosen.
     pub(super) fn status(&self) -> ClusterStatus {
+        // Until a system shows an election, another node stands in for its leader.
         let first_running = || self.hosts.iter().find(|host| host.replica.is_some()).map(|host| host.id);
         let stand_in = if self.declaration.has_clients { self.answered_last_write } else { first_running() };
         let nodes = self.hosts.iter().map(|host| {
@@ -195,7 +202,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     fn pause_for(&mut self, target: Target, duration: Span) -> Action {
         let Target::Node(number) = target else { unreachable!("the action is aimed") };
         let node = NodeId::new(number);
-        let (paused, pauses) = (self.hosts[position(node)].paused, self.hosts[position(node)].pauses);
+        let Host { paused, pauses, .. } = self.hosts[position(node)];
         if self.is_up(node) && !paused {
             let position = self.scenario.timeline.len() + self.faults.ending_pauses.len();
             self.faults.ending_pauses.push((node, pauses + 1));
@@ -204,12 +211,12 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         Action::Pause(target)
     }
 
-    /// Resumes a node, unless another pause has begun since that with this number.
+    /// Resumes a node, unless a later pause has begun since the one with this number.
     fn end_pause(&mut self, (node, number): (NodeId, u32)) -> Result<(), Stop> {
-        match self.hosts[position(node)].pauses == number {
-            true => self.apply_action(Owner::Timeline, &Action::Resume(Target::Node(node.get()))),
-            false => Ok(()),
+        if self.hosts[position(node)].pauses != number {
+            return Ok(());
         }
+        self.apply_action(Owner::Timeline, &Action::Resume(Target::Node(node.get())))
     }
 
     /// Applies an action that any kind of node can have.
@@ -300,7 +307,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 });
             }
             Action::Pause(_) if up && !host.paused => {
-                (host.paused, host.pauses) = (true, host.pauses + 1);
+                host.paused = true;
+                host.pauses += 1;
                 self.note(Record::Paused { node });
                 self.counts.fault_at(&[node], FaultKind::Pause);
             }
@@ -365,7 +373,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         configurations.extend(uncommitted.map(|(_, membership)| membership.clone()));
         let running = self.hosts.iter().filter(|host| host.replica.is_some());
         configurations.extend(running.flat_map(|host| self.operators.unwritten_changes.results(&host.view)));
-        // Such a node does not show a configuration that it is still writing, but may commit it later.
+        // A node that activates configurations when it applies them does not show one that it is still writing, but may
+        // commit it later.
         if self.declaration.capabilities.activation == Activation::WhenApplied {
             let pending = self.hosts.iter().flat_map(|host| host.disk.pending());
             configurations.extend(pending.flat_map(memberships_in::<R>).map(|(_, membership)| membership));
@@ -384,7 +393,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         while !others.is_empty() {
             let node = others.swap_remove(self.random.below(Stream::Timeline, others.len() as u64) as usize);
             let without: Vec<NodeId> = survivors.iter().copied().filter(|other| *other != node).collect();
-            if keeps_quorum(&without) && self.random.chance(Stream::Timeline, 700_000) {
+            if keeps_quorum(&without) && self.random.chance(Stream::Timeline, SHUT_DOWN_PPM) {
                 survivors = without;
             }
         }
@@ -430,15 +439,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Counts a fault of these nodes if it had an effect.
-    pub(super) fn count_fault_at_if(&mut self, nodes: &[NodeId], kind: FaultKind, did: bool) {
-        if did {
+    pub(super) fn count_fault_at_if(&mut self, nodes: &[NodeId], kind: FaultKind, had_effect: bool) {
+        if had_effect {
             self.counts.fault_at(nodes, kind);
         }
     }
 
     /// Counts a fault if it had an effect.
-    pub fn count_fault_if(&mut self, kind: FaultKind, did: bool) {
-        if did {
+    pub fn count_fault_if(&mut self, kind: FaultKind, had_effect: bool) {
+        if had_effect {
             self.counts.fault(kind);
         }
     }

@@ -9,7 +9,7 @@ use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
-    /// The action's targets must be numbers.
+    /// Applies an action whose targets have already been replaced by node numbers.
     #[cold]
     pub(super) fn apply_ordering_action(&mut self, action: &Action) -> Step {
         match *action {

@@ -8,7 +8,7 @@ use crate::engine::world::{Nodes, Phase, Stop, World};
 use crate::interface::replica::Replica;
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
-    /// From now on no fault begins, and the network works. The hosts are still to be repaired.
+    /// Stops new faults and repairs the network. The caller must still repair the hosts.
     pub fn end_faults(&mut self) {
         self.phase = Phase::Healed;
         self.effects.fault_points.ended = true;
@@ -48,7 +48,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.apply_client_effects()
     }
 
-    /// Adds them to the line that ends the faults.
+    /// Adds the nodes that stay down to the trace line that ends the faults.
     fn name_nodes_that_stay_down(&mut self) {
         let nodes = Vec::from_iter(self.hosts.iter().filter(|host| host.shut_down).map(|host| host.id));
         let verb = match nodes.len() {

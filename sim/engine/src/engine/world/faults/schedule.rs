@@ -15,9 +15,9 @@ use seaworthy_core::types::NodeId;
 /// The sources of a run's faults, and what they have left waiting.
 pub struct Faults<R: Replica> {
     pub(super) nemeses: Nemeses,
-    /// No fault begins before this time. Nodes set it while they need calm.
+    /// No fault begins before this time. Nodes set it while they need a period without faults.
     pub held_until: Time,
-    /// The random numbers of the run's own seed, while the world uses those of a start that it shares with other runs.
+    /// The run's own random source, which is set aside during a start that the run shares with other runs.
     pub own_random: Option<Randomness>,
     /// The node and the number of each pause that ends by itself. Their events have the positions that follow those of the timeline.
     pub(super) ending_pauses: Vec<(NodeId, u32)>,

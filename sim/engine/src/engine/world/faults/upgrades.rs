@@ -10,7 +10,7 @@ use seaworthy_core::types::NodeId;
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Applies an upgrade or a downgrade. All its nodes are told to stop before the first one starts. A node loses power, unless
-    /// `stop_gently` returns that it has found a better way.
+    /// `stop_gently` stops it in another way and returns true.
     #[cold]
     pub fn change_version(
         &mut self,

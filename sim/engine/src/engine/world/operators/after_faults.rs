@@ -172,9 +172,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         status: &ClusterStatus,
     ) -> Result<Option<ExpectedState>, Stop> {
         let voters = status.membership.voters.incoming.voters();
-        let stay = remove.len() < voters.len() + add.len();
+        let keeps_a_voter = remove.len() < voters.len() + add.len();
         let goal = MembershipGoal::new(Owner::RecoveryCheck, add, Vec::new(), remove);
-        if !stay || !self.may_request_goal(&goal, &status.membership) {
+        if !keeps_a_voter || !self.may_request_goal(&goal, &status.membership) {
             return Ok(None);
         }
         self.observers.record_action(Owner::RecoveryCheck, &goal.action());
@@ -212,7 +212,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             self.observers.record_action(Owner::RecoveryCheck, &action);
             self.send_to_leader(Some(instruction));
         }
-        // Twice the time that a leader spends on a transfer.
+        // The operator waits twice as long as a leader spends on a transfer.
         let retry_after = Span(2 * self.scenario.cluster.election_timeout_max.0);
         self.operators.recovery_check.pending =
             Some(PendingInstruction { expected, retry_at: self.now + retry_after });

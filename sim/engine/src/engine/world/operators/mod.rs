@@ -269,8 +269,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Sends an instruction to the leader. Returns false if there is no leader or no instruction.
     pub(super) fn send_to_leader(&mut self, instruction: Option<Instruction>) -> bool {
-        let pair = self.status().leader().zip(instruction);
-        pair.map(|(leader, instruction)| self.instruct(leader, instruction)).is_some()
+        let Some((leader, instruction)) = self.status().leader().zip(instruction) else { return false };
+        self.instruct(leader, instruction);
+        true
     }
 
     /// Sends an instruction to a node, which receives it at once.
@@ -293,7 +294,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Shuts down removed servers if they could disturb the others: without PreVote and CheckQuorum a server that does
     /// not know of its removal never stops campaigning (thesis §4.2.3).
     fn decommission(&mut self, nodes: &[NodeId]) -> Result<(), Stop> {
-        let (cluster, system) = (&self.scenario.cluster, &self.declaration.capabilities);
+        let cluster = &self.scenario.cluster;
+        let system = &self.declaration.capabilities;
         let ignores_settings =
             system.shows_raft_state() && !system.has(Feature::PreVote) && !system.has(Feature::CheckQuorum);
         if cluster.pre_vote && cluster.check_quorum && !ignores_settings {
@@ -306,7 +308,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// cannot know better (thesis §4.2.3): it still campaigns, and no leader since its removal has reached it. Returns
     /// whether there was one.
     pub(super) fn decommission_disruptive_server(&mut self) -> Result<bool, Stop> {
-        let (cluster, system) = (&self.scenario.cluster, &self.declaration.capabilities);
+        let cluster = &self.scenario.cluster;
+        let system = &self.declaration.capabilities;
         if cluster.uses_pre_vote(system) || cluster.uses_check_quorum(system) {
             return Ok(false);
         }

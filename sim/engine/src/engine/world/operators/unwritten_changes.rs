@@ -1,5 +1,5 @@
-//! The changes of the membership that a leader has accepted but not written. Some leaders first talk to the new member, so
-//! a quorum that is to survive must also be one of the configurations that these changes will give.
+//! Tracks the membership changes that a leader has accepted but not yet written. Some leaders first talk to the new member, so
+//! the nodes that survive the faults must also form a quorum in the configurations that these changes will produce.
 
 use crate::base::observation::View;
 use seaworthy_core::membership::{Change, Membership};
@@ -26,7 +26,7 @@ impl UnwrittenChanges {
         self.0.retain(|change| change.token != token);
     }
 
-    /// A node has written a configuration, which is taken for that of its oldest request.
+    /// Notes that a node has written a configuration, which is assumed to belong to its oldest request.
     pub(crate) fn on_write(&mut self, view: &View) {
         if let Some(oldest) = self.0.iter().position(|change| change.leader == (view.node, view.term)) {
             self.0.remove(oldest);
@@ -39,8 +39,9 @@ impl UnwrittenChanges {
         let is_own =
             |change: &&UnwrittenChange| view.role == Role::Leader && change.leader == (view.node, view.term);
         for change in self.0.iter().filter(is_own) {
-            for next in Vec::from_iter(results.iter().filter_map(|known| known.change(&change.changes).ok()))
-            {
+            let successors =
+                Vec::from_iter(results.iter().filter_map(|known| known.change(&change.changes).ok()));
+            for next in successors {
                 if !results.contains(&next) {
                     results.push(next);
                 }

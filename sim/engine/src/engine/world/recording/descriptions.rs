@@ -13,21 +13,22 @@ use seaworthy_core::kv::Store;
 use seaworthy_core::types::NodeId;
 use std::any::Any;
 
-/// The most bytes of a durable state that are formatted.
+/// How many bytes of a durable state are formatted.
 const DISK_BYTES_MAX: usize = 8 << 20;
 
-/// About the bytes that are formatted for the last changes of the disks, and again for a sample of the earlier ones.
+/// Roughly how many bytes are formatted for the last changes of the disks, and again for a sample of the earlier ones.
 const HISTORY_BYTES: usize = 8 << 20;
 
-/// The most lines in the appendix of a state, and the most characters in each.
-const APPENDIX_MAX: (usize, usize) = (24, 1_000);
+/// How many lines of a state's appendix are shown, and how many characters of each.
+const APPENDIX_LINES_MAX: usize = 24;
+const APPENDIX_WIDTH: usize = 1_000;
 
 /// What the descriptions of a run need to remember.
 pub struct Descriptions<R: Replica> {
     /// The last [`Replica::state_text`] of each node, since its start.
     states: Vec<Option<String>>,
-    /// The changes of the disks, each with the position of its [`Detail::Disk`]. To describe a disk takes as long as the
-    /// disk is large, and the last changes matter most. So that is done when the run has ended.
+    /// The changes of the disks, each with the position of its [`Detail::Disk`]. Describing a disk takes time
+    /// proportional to its size, and the last changes matter most, so the disks are only described when the run has ended.
     changes: Vec<(usize, NodeId, DiskChange<R>)>,
     /// The number of writes to each disk, by which the size of a copy is estimated if the system does not describe it.
     writes: Vec<usize>,
@@ -35,7 +36,7 @@ pub struct Descriptions<R: Replica> {
     write_size: usize,
     /// The disks before these changes.
     disks: Vec<R::DurableState>,
-    /// Whether the durable state says anything. That of a Raft is shown as its log, and a server has files instead.
+    /// Whether the trace shows durable states. A Raft's is shown as its log instead, and a server has files.
     shows_disks: bool,
 }
 
@@ -45,7 +46,7 @@ enum DiskChange<R: Replica> {
 }
 
 impl<R: Replica> Descriptions<R> {
-    /// A node starts. The last line of the trace says so.
+    /// Describes the disk from which a node starts. The last line of the trace must be that start.
     pub(crate) fn on_boot(&mut self, host: &Host<R>, observers: &mut Observers<R>) {
         self.states[position(host.id)] = None;
         if self.shows_disks {
@@ -61,7 +62,7 @@ impl<R: Replica> Descriptions<R> {
         }
     }
 
-    /// The oldest pending write of a node becomes durable.
+    /// Notes that a node's oldest pending write is about to become durable.
     pub(crate) fn on_durable(&mut self, host: &Host<R>, observers: &mut Observers<R>) {
         if let Some(write) = host.disk.pending().next().filter(|_| self.shows_disks) {
             self.writes[position(host.id)] += 1;
@@ -69,7 +70,7 @@ impl<R: Replica> Descriptions<R> {
         }
     }
 
-    /// The details before the position `first` are left out, and that one has moved to `moved_to`.
+    /// Catches up after the recording has dropped the details before `first`, and moved that detail to `moved_to`.
     pub(super) fn omit_before(&mut self, first: usize, moved_to: usize) {
         let count = self.changes.partition_point(|(detail, ..)| *detail < first);
         for (_, node, change) in self.changes.drain(..count) {
@@ -137,8 +138,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Describes the writes of a step and the state after it, before a checker can end the run.
     #[cold]
     pub(crate) fn describe_step(&mut self, node: usize) {
-        let (Some(descriptions), host) = (&mut self.descriptions, &self.hosts[node]) else { return };
-        let (observers, id) = (&mut self.observers, host.id);
+        let Some(descriptions) = &mut self.descriptions else { return };
+        let host = &self.hosts[node];
+        let id = host.id;
+        let observers = &mut self.observers;
         for (_, write) in &self.effects.writes {
             let whole = match (guarded(&|| R::write_text(write)), (R::DEBUG_FORMS.write)(write)) {
                 (Some(text), _) => text,
@@ -152,8 +155,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             observers.note_detail(|| Detail::WriteText { node: id, text, requests: requests(&whole) });
         }
         let state = guarded(&|| host.replica.as_ref()?.state_text());
-        let [now, before] =
-            [&state, &descriptions.states[node]].map(|text| Some(split_state(text.as_ref()?).0));
+        let now = state.as_deref().map(|text| split_state(text).0);
+        let before = descriptions.states[node].as_deref().map(|text| split_state(text).0);
         if let Some(whole) = now.filter(|_| now != before) {
             let text = observers.trace.values.shorten(Place::State(id), whole);
             observers.trace.note_event(observers.now, observers.steps, id, TraceEvent::State(text.clone()));
@@ -171,8 +174,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             return;
         };
         let has_system_text = self.observers.trace.has_system_text();
-        let (mut parts, mut disks, mut stores) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut running_states, mut appendices) = (Vec::new(), Vec::new());
+        let mut running_states = Vec::new();
+        let mut appendices = Vec::new();
+        let mut disks = Vec::new();
+        let mut stores = Vec::new();
         for (host, state) in self.hosts.iter().zip(&states) {
             let replica = host.replica.as_ref();
             let (state, appendix) = state.as_deref().filter(|_| replica.is_some()).map(split_state).unzip();
@@ -181,20 +186,22 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             disks.push(shows_disks.then(|| disk_text::<R>(host.disk.durable())).flatten());
             let application = || Some(replica.filter(|_| has_system_text)?.application()? as &dyn Any);
             stores.push(guarded(&|| store_text(application()?.downcast_ref()?)));
-            parts.push(Vec::new());
         }
+        let mut parts = vec![Vec::new(); stores.len()];
         for (label, texts) in [("", &running_states), ("disk ", &disks), ("store ", &stores)] {
             add_side_by_side(&self.observers.trace.values, &mut parts, label, texts);
         }
         for ((host, parts), appendix) in self.hosts.iter().zip(parts).zip(appendices) {
-            let (observers, first) = (&mut self.observers, (!parts.is_empty()).then(|| parts.join("; ")));
-            let further = appendix.lines().take(APPENDIX_MAX.0).map(|line| printable(line, APPENDIX_MAX.1));
+            let observers = &mut self.observers;
+            let first = (!parts.is_empty()).then(|| parts.join("; "));
+            let further =
+                appendix.lines().take(APPENDIX_LINES_MAX).map(|line| printable(line, APPENDIX_WIDTH));
             for text in first.into_iter().chain(further) {
                 observers.trace.note_event(observers.now, observers.steps, host.id, TraceEvent::End(text));
             }
         }
         if let Some(size) = disks.iter().flatten().map(String::len).max() {
-            // `persist` has panicked in the run, too, and is reported there.
+            // If `persist` panics here, it also panicked during the run, which reports that.
             let _ = catch_panic(|| self.describe_disks(first_disks, changes, size));
         }
     }
@@ -206,13 +213,17 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         changes: Vec<(usize, NodeId, DiskChange<R>)>,
         size: usize,
     ) {
-        let (count, affordable) = (changes.len(), HISTORY_BYTES / size.max(1) + 1);
+        let count = changes.len();
+        let affordable = HISTORY_BYTES / size.max(1) + 1;
         let mut disks = Vec::from_iter(disks.into_iter().map(|disk| (disk, None)));
         for (number, (detail, node, change)) in changes.into_iter().enumerate() {
             let (durable, known_requests) = &mut disks[position(node)];
             let mut before: Option<Vec<RequestId>> = known_requests.take();
             match change {
-                DiskChange::Loaded(loaded) => (*durable, before) = (loaded, None),
+                DiskChange::Loaded(loaded) => {
+                    *durable = loaded;
+                    before = None;
+                }
                 DiskChange::Written(write) => R::persist(durable, write),
             }
             let is_described = count - number <= affordable || number % count.div_ceil(affordable) == 0;
@@ -240,11 +251,13 @@ fn disk_text<R: Replica>(durable: &R::DurableState) -> Option<String> {
     guarded(&|| R::durable_text(durable).or_else(debug_form))
 }
 
-/// The keys and values of a store that has any.
+/// Formats the keys and values of a store as a map. Returns `None` if the store is empty, or too large to format.
 fn store_text(store: &Store) -> Option<String> {
-    let text = debug_up_to(store, DISK_BYTES_MAX);
-    let (values, _) = text.strip_prefix("Store { values: ")?.rsplit_once(", digest: ")?;
-    (values != "{}").then(|| values.to_owned())
+    let values = std::fmt::from_fn(|f| f.debug_map().entries(store.iter()).finish());
+    let text = debug_up_to(&values, DISK_BYTES_MAX);
+    let is_empty = store.iter().next().is_none();
+    let is_cut_off = text.ends_with('…');
+    (!is_empty && !is_cut_off).then_some(text)
 }
 
 /// Adds a text to the parts of each node that has one, so that its differences from the others stay visible.

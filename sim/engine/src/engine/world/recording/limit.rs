@@ -5,8 +5,8 @@ use crate::engine::trace::{Recording, RecordingLimit};
 use crate::interface::replica::Replica;
 use std::mem::take;
 
-/// A recording with more lines gets room for the rest at once. Lists that keep doubling leave their old blocks in memory, which
-/// together are as large as the lists. Room that is never used costs nothing.
+/// Once a recording has this many lines, it reserves room for all the rest. A vector that keeps doubling leaves old blocks in
+/// memory that add up to its own size, whereas reserved room that is never used costs nothing.
 const RESERVES_AFTER: usize = 4_000;
 const DETAILS_PER_LINE: usize = 2;
 
@@ -39,8 +39,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if let Some(descriptions) = &mut self.descriptions {
             descriptions.omit_before(first, rest.details.len() - (details - first));
         }
-        (observers.history, observers.actions) = (Some(rest.history), Some(rest.applied));
-        (observers.details, observers.firings) = (Some(rest.details), rest.firings);
+        observers.history = Some(rest.history);
+        observers.actions = Some(rest.applied);
+        observers.details = Some(rest.details);
+        observers.firings = rest.firings;
         observers.omitted = rest.omitted;
     }
 }

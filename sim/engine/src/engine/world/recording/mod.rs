@@ -25,7 +25,7 @@ type Command<R> = <<R as Replica>::Application as Application>::Command;
 
 /// The recipients of all facts and records. They never influence the run.
 pub struct Observers<R: Replica> {
-    /// A copy of the world's time, with which they stamp what they hear.
+    /// A copy of the world's time, for timestamps.
     pub(super) now: Time,
     pub steps: u64,
     pub judge: Judge<R>,
@@ -38,11 +38,11 @@ pub struct Observers<R: Replica> {
     pub(super) actions: Option<Vec<AppliedAction>>,
     /// The firings of fault points; empty unless the run is recorded.
     pub(super) firings: Vec<Firing>,
-    /// Empty unless the run is recorded, and has an old version.
+    /// The starts of nodes, with their versions; empty unless the run is recorded and has an old version.
     pub(super) starts: Vec<NodeStart>,
     /// The details for explanations; `None` unless the run is recorded.
     pub(super) details: Option<Vec<PlacedDetail>>,
-    /// `None` if all of the recording is kept.
+    /// The limit on the recording's size; `None` if all of it is kept.
     pub limit: Option<RecordingLimit>,
     pub(super) omitted: Omitted,
 }

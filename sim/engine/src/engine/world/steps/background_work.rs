@@ -1,4 +1,4 @@
-//! Work that nodes do beside their steps, such as encoding their state for a snapshot.
+//! Simulates the work that nodes do in the background, such as encoding their state for a snapshot.
 
 use super::{Nodes, Stop, World};
 use crate::base::time::Span;
@@ -10,7 +10,7 @@ use crate::interface::replica::{Input, Replica};
 /// How long a host takes to encode or decode this many bytes, while it takes steps as well. The real server does this on
 /// a thread that leaves half of the time to others.
 fn duration(bytes: u64) -> Span {
-    /// Until the thread runs on a busy machine.
+    /// How long it takes until the thread is scheduled on a busy machine.
     const DELAY: Span = Span::millis(1);
     const NANOS_PER_BYTE: u64 = 10;
     Span(DELAY.0 + NANOS_PER_BYTE * bytes)

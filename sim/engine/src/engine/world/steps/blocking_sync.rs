@@ -1,7 +1,7 @@
-//! A node that waits for its disk: see [`Design::blocking_sync`](crate::base::design::Design::blocking_sync).
+//! Simulates nodes that block while they sync. See [`Design::blocking_sync`](crate::base::design::Design::blocking_sync).
 //!
 //! Checkers see a step when it begins, and its sync follows. That is exact as long as the node decides nothing by the writes
-//! of that step. A node that needs no other does, so its sync takes no time, and no crash interrupts it.
+//! of that step. A node that can commit alone does, so its sync takes no time, and no crash can interrupt it.
 
 use super::{Nodes, Stop, World};
 use crate::engine::event::Event;
@@ -15,7 +15,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.declaration.design.blocking_sync && 0 < self.hosts[node].disk.pending_len()
     }
 
-    /// Puts an event into the backlog of such a node. The end of its sync comes before all that waits for it.
+    /// Puts an event into the backlog of a blocked node. The end of its sync goes ahead of all waiting events.
     pub(super) fn queue_behind_sync(&mut self, node: usize, event: Event<R>) -> Result<(), Stop> {
         let host = &mut self.hosts[node];
         if let Event::Synced { node, .. } = event {
@@ -28,7 +28,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Whether the step that a node has just taken may have decided something by its own writes.
     pub(super) fn relies_on_own_writes(&mut self, node: usize) -> bool {
-        let (view, design) = (&self.hosts[node].view, &self.declaration.design);
+        let view = &self.hosts[node].view;
+        let design = &self.declaration.design;
         let decides = if self.replica_type.shows_raft_state() {
             view.role == Role::Leader && design.quorums.commits_alone(view.node, &view.membership.voters)
         } else {
@@ -38,7 +39,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         decides && !self.effects.writes.is_empty()
     }
 
-    /// Makes the writes of such a step durable at once.
+    /// Makes a step's writes durable immediately, because the step relied on them.
     pub(super) fn sync_at_once(&mut self, node: usize) -> Result<(), Stop> {
         let disk = &mut self.hosts[node].disk;
         disk.disarm();

@@ -1,4 +1,4 @@
-//! Messages between clients and nodes, and the effects of clients.
+//! Carries requests and replies between clients and nodes, and carries out the clients' other effects.
 
 use super::{Nodes, Stop, World};
 use crate::base::fault::FaultKind;
@@ -16,7 +16,7 @@ use seaworthy_core::types::{NodeId, SessionId, Token};
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub(crate) fn wake_client(&mut self, client: ClientId) -> Result<(), Stop> {
         self.clients.wake(self.now, client, self.random, &mut self.buffers.client_effects);
-        // Wakes without effect are no steps. All others are, so that the step limit also ends runs in which only
+        // A wake counts as a step if it has any effect, so that the step limit also ends runs in which only
         // clients act.
         self.observers.steps += u64::from(!self.buffers.client_effects.is_empty());
         self.apply_client_effects()

@@ -53,7 +53,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
         self.send_replies(node);
         if crashes {
-            // After the event, this state is gone.
+            // The crash will destroy this state, so the custom properties must see it now.
             self.show_passing_state()?;
             self.counts.fault(FaultKind::CrashMidStep);
             // The writes of the step may already be in progress.
@@ -128,11 +128,14 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             let handover = Handover { leader: from, term: facts.term, target: to, sent };
             verdict = self.observers.judge.observe(&Observation::HandedOver(handover));
         }
-        verdict.inspect_err(|_| self.observers.note_detail(|| Detail::Forbidden(facts)))?;
+        if verdict.is_err() {
+            self.observers.note_detail(|| Detail::Forbidden(facts));
+            return verdict;
+        }
         let outer = facts.kind;
         self.observers.judge.scenario_use.add_inner_kind(&mut facts.kind, &message);
         let route = self.route(now, &facts)?;
-        // Users read the records of a recording, so those have the kind of `describe_message`. The inner one is a label.
+        // Users read a recording's records, so they keep the kind from `describe_message`. The inner kind becomes a label.
         if self.options.record {
             facts.kind = outer;
         }
@@ -159,7 +162,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         Ok(())
     }
 
-    /// Lets the network decide about a message that is sent `now`, and counts the faults in that.
+    /// Lets the network decide about a message that is sent `now`, and counts any fault that hits it.
     #[inline(always)]
     pub fn route(&mut self, now: Time, facts: &MessageFacts) -> Result<Route, Stop> {
         self.counts.messages.sent += 1;

@@ -1,4 +1,4 @@
-//! Gives the fault points their rules, and reports their firings and the marks.
+//! Arms the fault points with the scenario's rules, and reports which fault points fired and which marks were reached.
 
 use super::{Nodes, World};
 use crate::base::randomness::Stream;
@@ -12,7 +12,8 @@ use crate::scenarios::scalar::Ppm;
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Takes the rules for fault points from the scenario.
     pub(crate) fn arm_fault_points(&mut self) {
-        let (rules, points) = (&self.scenario.fault_points, &mut self.effects.fault_points);
+        let rules = &self.scenario.fault_points;
+        let points = &mut self.effects.fault_points;
         points.triggers.extend(rules.iter().map(|rule| Trigger {
             name: rule.name.clone(),
             node: rule.node,
@@ -25,7 +26,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             place_use: None,
         }));
         if rules.iter().any(|rule| rule.probability.is_some()) {
-            // It is the first draw from this stream, which only host faults use besides.
+            // This is the first draw from the stream, whose only other users are the host faults.
             points.seed = self.random.word(Stream::Swarm);
         }
     }
@@ -36,7 +37,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.effects.fault_points.withheld = self.holds_faults_back();
         let host = &self.hosts[node];
         self.effects.written = host.disk.written();
-        (self.effects.fault_points.node, self.effects.fault_points.now) = (host.id, self.now);
+        self.effects.fault_points.node = host.id;
+        self.effects.fault_points.now = self.now;
     }
 
     /// Adds the marks and the firings of the last step to the trace.
@@ -49,11 +51,13 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     #[inline(never)]
     fn trace_marks_and_firings(&mut self) {
-        let (observers, effects, mut fired) = (&mut self.observers, &mut self.effects, false);
+        let Self { observers, effects, .. } = self;
+        let mut fired = false;
         for event in effects.marks_and_firings.drain(..) {
             match event {
                 MarkOrFiring::Mark(position) => {
-                    let (node, name) = (effects.fault_points.node, effects.marks.name(position));
+                    let node = effects.fault_points.node;
+                    let name = effects.marks.name(position);
                     observers.trace.note_mark(observers.now, observers.steps, node, name);
                 }
                 MarkOrFiring::Firing(firing) => {
@@ -75,8 +79,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Takes the counts at the end of the run.
     pub(crate) fn take_reached(&mut self) -> Reached {
         let (judge, run) = self.judge();
-        let (unused, nothing_checked) =
-            (judge.scenario_use.take_unused(&run), judge.has_checked_nothing(&run));
+        let unused = judge.scenario_use.take_unused(&run);
+        let nothing_checked = judge.has_checked_nothing(&run);
         let ignored_campaigns = judge.scenario_use.has_ignored_all_campaigns().then_some(1);
         let suspects = judge.take_suspects();
         let marks = std::mem::take(&mut self.effects.marks).into_counts();

@@ -81,7 +81,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Handles the first event that arrived while the node was paused or busy.
     pub(super) fn resume_backlog(&mut self, node: NodeId) -> Result<(), Stop> {
-        let (now, waits) = (self.now, self.waits_for_disk(position(node)));
+        let now = self.now;
+        let waits = self.waits_for_disk(position(node));
         let host = &mut self.hosts[position(node)];
         if host.paused || waits && !matches!(host.backlog.front(), Some(Event::Synced { .. })) {
             return Ok(());
@@ -103,12 +104,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 self.counts.messages.delivered += 1;
                 let mut facts = R::describe_message(from, to, &message);
                 let arrived = Moment { at: self.now, step: self.observers.steps + 1 };
-                self.observers.judge.observe(&Observation::Delivered(&delivery(
-                    (from, to),
-                    &facts,
-                    sent,
-                    arrived,
-                )))?;
+                let delivery = delivery((from, to), &facts, sent, arrived);
+                self.observers.judge.observe(&Observation::Delivered(&delivery))?;
                 let outer = facts.kind;
                 self.observers.judge.scenario_use.add_inner_kind(&mut facts.kind, &message);
                 if self.observers.judge.scenario_use.watches_kinds {
@@ -133,17 +130,20 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 let Request { session, sequence, operation } = &request;
                 let is_write =
                     !matches!(operation, Operation::Command(command) if R::Application::is_read(command));
-                let (now, id @ (session, sequence)) = (self.now, (*session, *sequence));
-                let asks =
-                    if is_write { RequestKind::Write { session, sequence } } else { RequestKind::Read(mode) };
+                let id = (*session, *sequence);
+                let asks = if is_write {
+                    RequestKind::Write { session: *session, sequence: *sequence }
+                } else {
+                    RequestKind::Read(mode)
+                };
                 self.observers.observe(&Observation::Requested { node: at, token, asks })?;
                 let step = self.observers.steps + 1;
-                let arrival = ClientRequest { at: now, step, node: at, token, client, id, is_write };
+                let arrival = ClientRequest { at: self.now, step, node: at, token, client, id, is_write };
                 self.observers.judge.observe(&Observation::Request(arrival))?;
                 self.hosts[node].pending_requests.insert(token, PendingRequest { client, id, is_write });
                 self.step_node(node, Input::Request { token, request, mode })
             }
-            // Such an instruction was sent before the other servers were shut down, and relies on them.
+            // This instruction was sent before the other servers were shut down, and relies on them.
             Event::Instruct { .. } if self.operators_have_stopped() => Ok(()),
             // Since the operator has looked, the membership may have changed, or a server may have been shut down.
             Event::Instruct { instruction: Instruction::ChangeMembership(changes), .. }
@@ -168,7 +168,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             Event::Timeout { timer_id, .. } => self.on_timer(node, timer_id),
             Event::Synced { incarnation, .. } => {
                 let host = &self.hosts[node];
-                // Not so if the node has restarted since, or if the sync ended earlier than was planned.
+                // The event is stale if the node has restarted since, or if the sync ended earlier than planned.
                 let ends =
                     incarnation == host.incarnation && host.disk.is_syncing() && host.sync_due <= self.now;
                 if ends { self.synced(node) } else { Ok(()) }
@@ -211,7 +211,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.arm_timer_from(node, self.now);
     }
 
-    /// A deadline before the time `earliest` is put off until then.
+    /// Like `arm_timer`, but the timer fires no earlier than `earliest`.
     pub fn arm_timer_from(&mut self, node: usize, earliest: Time) {
         let host = &mut self.hosts[node];
         let Some(replica) = &host.replica else { return };
@@ -232,7 +232,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.call_replica(node, input, received, R::step);
     }
 
-    /// Counts a step, and calls the replica's code for it. The step takes time only with the work that it has `received`.
+    /// Counts a step, and calls the replica's code for it. `received` is the work for its input, or `None`
+    /// if the step takes no time.
     #[inline(always)]
     pub fn call_replica<I>(
         &mut self,
@@ -248,11 +249,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if self.break_at <= self.observers.steps {
             self.replica_type.before_step(self.observers.steps, host.id, replica, &input);
         }
-        self.watcher.inspect(|watcher| watcher.before_call());
+        if let Some(watcher) = self.watcher {
+            watcher.before_call();
+        }
         self.effects.begin_library_lines();
         step(replica, host.clock.read(self.now), input, &mut self.effects);
         self.effects.end_library_lines();
-        self.watcher.inspect(|watcher| watcher.after_call(self.now, host.id));
+        if let Some(watcher) = self.watcher {
+            watcher.after_call(self.now, host.id);
+        }
         if let Some(received) = received {
             self.work(node, received);
         }
@@ -262,7 +267,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
     }
 
-    /// Keeps a node busy in proportion to what its step did. `work` is that of its input.
+    /// Keeps a node busy in proportion to what its step did. `work` is what its input cost.
     fn work(&mut self, node: usize, mut work: Work) {
         let host = &mut self.hosts[node];
         self.effects.writes.iter().for_each(|(_, write)| work += R::write_work(write));
@@ -300,7 +305,7 @@ fn delivery((from, to): (NodeId, NodeId), facts: &MessageFacts, sent: Moment, ar
     Delivery { from, to, sent, arrived, term, promise, about, entries, is_opaque }
 }
 
-/// `add n4 as learner, remove n2`
+/// Formats membership changes, as in `add n4 as learner, remove n2`.
 fn changes_text(changes: &[Change]) -> String {
     let text = |change: &Change| match change {
         Change::AddVoter(node) => format!("add {node} as voter"),

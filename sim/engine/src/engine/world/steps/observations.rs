@@ -5,7 +5,7 @@ use crate::base::observation::View;
 use crate::base::short_text::short_debug;
 use crate::checking::Observation;
 use crate::engine::trace::{Detail, Record};
-use crate::interface::replica::{Replica, WriteFacts};
+use crate::interface::replica::{EffectCounts, Replica, WriteFacts};
 use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::Outcome;
@@ -21,7 +21,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             self.describe_step(node);
         }
         self.begin_background_work(node)?;
-        let mut start = [0; 3];
+        let mut start = EffectCounts::default();
         while !self.effects.shown.is_empty() {
             let (end, view) = self.effects.shown.remove(0);
             self.observe_effects(node, start, end)?;
@@ -53,11 +53,12 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
     }
 
-    /// Reports a range of the writes, one of the applied entries, and one of the replies.
+    /// Reports the writes, applied entries and replies that the step produced between `start` and `end`.
     #[inline(always)]
-    fn observe_effects(&mut self, node: usize, start: [usize; 3], end: [usize; 3]) -> Result<(), Stop> {
-        let (node, requests) = (self.hosts[node].id, &self.hosts[node].pending_requests);
-        for (_, write) in &self.effects.writes[start[0]..end[0]] {
+    fn observe_effects(&mut self, node: usize, start: EffectCounts, end: EffectCounts) -> Result<(), Stop> {
+        let requests = &self.hosts[node].pending_requests;
+        let node = self.hosts[node].id;
+        for (_, write) in &self.effects.writes[start.writes..end.writes] {
             self.buffers.log.clear();
             self.observers.observe(&match R::describe_write(write, &mut self.buffers.log) {
                 WriteFacts::HardState(hard_state) => Observation::HardStateWritten { node, hard_state },
@@ -78,21 +79,28 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 WriteFacts::Other => continue,
             })?;
         }
-        for &AppliedEntry { id, request, executed, state_hash } in &self.effects.applied[start[1]..end[1]] {
+        for &AppliedEntry { id, request, executed, state_hash } in
+            &self.effects.applied[start.applied..end.applied]
+        {
             self.observers.note(Record::Applied { node, id, executed, state_hash });
             self.observers.observe(&Observation::Applied { node, id, request, executed, state_hash })?;
             if let Some(request) = request.filter(|_| executed) {
                 self.observers.judge.operations.on_executed(id.index, request)?;
             }
         }
-        for (token, result) in &self.effects.replies[start[2]..end[2]] {
+        for (token, result) in &self.effects.replies[start.replies..end.replies] {
             self.observers.note_detail(|| Detail::ReplySent {
                 token: *token,
                 refusal: result.as_ref().err().map(short_debug),
             });
             self.observers.observe(&Observation::Replied { node, token: *token, granted: result.is_ok() })?;
-            let (at, refusal) = (self.now, result.as_ref().err());
-            self.observers.judge.observe(&Observation::Reply { at, node, token: *token, refusal })?;
+            let refusal = result.as_ref().err();
+            self.observers.judge.observe(&Observation::Reply {
+                at: self.now,
+                node,
+                token: *token,
+                refusal,
+            })?;
             if let Ok(outcome @ (Outcome::UnknownSession | Outcome::Superseded)) = result
                 && let Some(request) = requests.get(token)
             {
@@ -111,8 +119,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     #[inline(always)]
     fn observe_state(&mut self, node: usize, shown: Option<&View>) -> Result<(), Stop> {
         let host = &mut self.hosts[node];
-        let (node, view) = (host.id, &mut host.view);
-        let before = (view.role, view.term, view.commit);
+        let node = host.id;
+        let view = &mut host.view;
+        let View { role: old_role, term: old_term, commit: old_commit, .. } = *view;
         if let Some(shown) = shown {
             view.clone_from(shown);
         } else {
@@ -125,31 +134,35 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         view.is_intermediate = shown.is_some();
         let View { role, term, commit, last, state_hash, .. } = *view;
         self.observers.note_frequent(Record::Stepped { node, term, commit, last, state_hash });
-        if (role, term) != (before.0, before.1) {
+        if role != old_role || term != old_term {
             if role == Role::Leader {
                 self.counts.elections += 1;
-                (host.log_end_when_elected, host.election) = (last.index, self.counts.elections);
+                host.log_end_when_elected = last.index;
+                host.election = self.counts.elections;
             } else if role == Role::Candidate {
                 host.campaigned_at = Some(self.now);
             }
             self.observers.note(Record::Became { node, term, role });
         }
-        if commit != before.2 {
+        if commit != old_commit {
             self.observers.note(Record::Committed { node, term, commit });
         }
         self.observers.observe(&Observation::Stepped { at: self.now, view })
     }
 }
 
-/// Fills in what a node has applied. Without Raft's state, its log seems to hold just these entries.
+/// Fills in what a node has applied. If the system shows no Raft state, its log is taken to hold just those entries.
 #[inline(always)]
 fn show_applied(replica: &impl Replica, shows_raft_state: bool, applied: &[AppliedEntry], view: &mut View) {
     if let Some(service) = replica.service() {
-        (view.applied, view.state_hash) = (LogIndex(service.applied() as u64), service.machine().hash());
+        view.applied = LogIndex(service.applied() as u64);
+        view.state_hash = service.machine().hash();
     } else if let Some(last) = applied.last().filter(|_| !shows_raft_state) {
-        (view.applied, view.state_hash) = (last.id.index, last.state_hash);
+        view.applied = last.id.index;
+        view.state_hash = last.state_hash;
     }
     if !shows_raft_state {
-        (view.commit, view.last.index) = (view.applied, view.applied);
+        view.commit = view.applied;
+        view.last.index = view.applied;
     }
 }

@@ -22,7 +22,7 @@ pub struct Start<'a> {
     pub id: NodeId,
     pub seed: u64,
     pub version: Version,
-    /// What its own clock reads.
+    /// What the node's own clock reads.
     pub local: Instant,
     /// Anything that its kind of nodes wants to pass on, in [`Boot`].
     pub attachment: Option<&'a dyn Any>,
@@ -80,7 +80,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if !self.declaration.roles.of(host.id).has_disk {
             host.disk.wipe();
         }
-        // Every start gets another seed, also when the recorded draws have run out and all are 0.
+        // Every start gets a different seed, even when a fuzzer's input has run out and every draw is 0.
         let seed = drawn ^ (host.id.get() << 32 | u64::from(host.incarnation));
         host.has_power = true;
         self.buffers.log.clear();
@@ -147,11 +147,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if self.break_at <= self.observers.steps {
             self.replica_type.before_step(self.observers.steps, id, durable, &boot);
         }
-        self.watcher.inspect(|watcher| watcher.before_call());
+        if let Some(watcher) = self.watcher {
+            watcher.before_call();
+        }
         self.effects.begin_library_lines();
         let replica = R::boot(&boot, local, durable, &mut self.effects);
         self.effects.end_library_lines();
-        self.watcher.inspect(|watcher| watcher.after_call(self.now, id));
+        if let Some(watcher) = self.watcher {
+            watcher.after_call(self.now, id);
+        }
         replica
     }
 

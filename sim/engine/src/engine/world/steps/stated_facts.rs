@@ -7,13 +7,14 @@ use crate::engine::trace::Detail;
 use crate::interface::replica::Replica;
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
-    /// Takes the facts of the step that a node has just taken, or a `client` that asks it.
+    /// Takes the facts that a node stated in its last step, or that `client` stated about the node.
     #[inline(never)]
     pub fn take_stated_facts(&mut self, node: usize, client: Option<u32>) -> Result<(), Stop> {
         if !self.options.check || !self.declaration.checks(Property::FACTS_AGREE) {
             self.effects.facts.clear();
         }
-        let (host, observers) = (&mut self.hosts[node], &mut self.observers);
+        let host = &mut self.hosts[node];
+        let observers = &mut self.observers;
         for (after, key, value) in self.effects.facts.drain(..) {
             let statement =
                 Statement { node: host.id, client, at: observers.now, step: observers.steps, value };
@@ -25,7 +26,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.count_durable_facts(node)
     }
 
-    /// Checks the facts of a node that wait for no write any more.
+    /// Checks a node's held facts whose writes have become durable.
     #[inline(never)]
     pub(super) fn count_durable_facts(&mut self, node: usize) -> Result<(), Stop> {
         let nodes = self.hosts.len();

@@ -1,4 +1,4 @@
-//! The disk of a node: syncs begin, end and fail.
+//! Begins and ends the syncs of a node's disk, and sends the messages that were waiting for them.
 
 use super::{Nodes, Stop, World};
 use crate::base::randomness::Stream;
