@@ -1,4 +1,4 @@
-//! The replicas for which the type of a system stands.
+//! Maps the type by which a user names a system to the [`Replica`] types that run it.
 
 use super::builtin::{self, raft_replica::RaftReplica};
 use crate::base::randomness::Randomness;
@@ -12,13 +12,15 @@ use crate::scenarios::Scenario;
 use seaworthy_core::Raft;
 use seaworthy_core::injected_bug::InjectedBugs;
 
-/// [`Raft<A>`], and every [`Replica`]. Outside of this crate, the two implementations would overlap, because the compiler must
-/// assume there that `Raft` may become a `Replica`.
+/// A type that names a system: either [`Raft<A>`] or any [`Replica`].
+///
+/// The trait has to be in this crate. Anywhere else its two implementations would overlap, because the compiler must
+/// assume that `Raft` could implement `Replica` one day.
 pub trait Replicas: 'static {
     type Application: TestedApplication;
     type Replica: Replica<Application = Self::Application>;
     type ReplicaWithBugs: Replica<Application = Self::Application>;
-    /// `None` for our Raft, which has the bugs of the catalogue.
+    /// The names of the bugs that can be injected. It is `None` for our Raft, whose bugs are in the catalogue.
     const OWN_BUGS: Option<&'static [&'static str]>;
 
     fn run(

@@ -15,8 +15,10 @@ use raft_replica::RaftReplica;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
 
-/// Runs a scenario on this Raft with the application `A`. Without bugs it has a world of its own type, which is
-/// the fastest. With bugs, or in a test by hand, it runs like any other replica, so that one world fewer is compiled.
+/// Runs a scenario on this Raft with the application `A`.
+///
+/// A run without bugs uses a world that is compiled for this replica, which is the fastest way. A run with bugs, or a
+/// step-by-step test, takes the same path as any other replica, which saves compiling a second world.
 pub fn run<A: TestedApplication>(
     specification: &Specification<A>,
     scenario: &Scenario,
@@ -31,7 +33,8 @@ pub fn run<A: TestedApplication>(
     )
 }
 
-/// Without the feature `builtin` it is `#[inline]`, so that a crate which tests another system compiles no world for this one.
+/// The non-generic entry point for the key-value store. Without the feature `builtin` it is `#[inline]`, so that it is
+/// only compiled if something calls it. That saves time for a crate that tests another system.
 #[cfg_attr(feature = "builtin", inline(never))]
 #[cfg_attr(not(feature = "builtin"), inline)]
 fn run_with_store(
@@ -49,7 +52,7 @@ fn run_with_or_without_bugs<A: TestedApplication>(
     random: &mut Randomness,
     settings: Settings<'_>,
 ) -> (RunReport, Recording) {
-    // A test by hand inspects its nodes, so their type must not depend on the bugs.
+    // A step-by-step test inspects its nodes, so their type must not depend on the bugs.
     if scenario.injected.is_empty() && settings.driver.is_none() {
         run_world(ReplicaType::<RaftReplica<A>>::OWN, &(), specification, scenario, random, settings)
     } else {

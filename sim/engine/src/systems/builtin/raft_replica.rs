@@ -46,10 +46,10 @@ pub struct RaftReplica<A: Application = Store, F: Bugs = NoBugs> {
     bugs: F,
     /// A buffer that is reused between steps.
     effects: raft::Effects<A>,
-    /// The results of work that the world has not reported as done yet, by id. The work is a function of the state, so
-    /// that it can be done at once.
+    /// The results of background tasks that the world hasn't reported as finished yet, by id. A task depends only on the
+    /// state in which it began, so we compute its result immediately.
     finished_work: SortedMap<u64, FinishedWork<A>>,
-    /// The number of pieces of work so far.
+    /// How many background tasks this node has begun. It is also the id of the latest one.
     work_count: u64,
 }
 
@@ -71,7 +71,7 @@ impl FromInjected for InjectedBugs {
     }
 }
 
-/// Lets a test by hand inspect the node.
+/// Lets a step-by-step test inspect the node.
 impl<A: Application, F: Bugs> Deref for RaftReplica<A, F> {
     type Target = Raft<A, WithMarks<F>>;
 
@@ -86,7 +86,8 @@ impl<A: Application, F: FromInjected> RaftReplica<A, F> {
     fn do_background_work(&mut self, effects: &mut Effects<Self>) {
         for mut finished in self.effects.background_work.drain(..).filter_map(|work| work.run(|| true)) {
             self.work_count += 1;
-            let (id, bytes) = (self.work_count, finished.bytes());
+            let id = self.work_count;
+            let bytes = finished.bytes();
             let mut disk_operations = Vec::new();
             if let Some((file, state)) = finished.snapshot_file() {
                 disk_operations.extend(write_snapshot_file(file, state, self.bugs));
@@ -185,7 +186,7 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
         let out = &mut self.effects;
         self.raft.step(now, input, out);
         for name in self.raft.take_marks() {
-            // Only counted: the trace tells the steps of a Raft in its own notation.
+            // We count the mark but leave it out of the trace, which has its own notation for the steps of a Raft.
             effects.marks.count(name);
         }
         move_all(&mut out.writes, &mut effects.writes, |write| (write.seq, write.record));
@@ -406,7 +407,7 @@ fn describe_entries(entries: &[Entry], log: &mut LogFacts) {
     }
 }
 
-/// A hash of a configuration: its nodes in order, and the part of each.
+/// Hashes a configuration. The hash covers its nodes, and whether each is a voter or a learner.
 fn membership_hash(membership: &Membership) -> u64 {
     let mut bytes = Vec::with_capacity(128);
     bytes.push(u8::from(membership.auto_leave));

@@ -45,12 +45,13 @@ pub fn nearest(name: &str) -> Option<&'static str> {
     nearest_name::nearest(name, names())
 }
 
-/// The deviations of all the named bugs together. Unknown names are ignored; a valid scenario has none.
+/// Returns the switches in `seaworthy-core` that the named bugs enable. It ignores unknown names, which a valid scenario
+/// doesn't contain.
 pub fn bugs<'a>(names: impl IntoIterator<Item = &'a str>) -> InjectedBugs {
     deviations(&CATALOGUE.concat(), names)
 }
 
-/// The properties that find a bug which only keeps a cluster from making progress. The schedule decides which is first.
+/// The properties that can catch a bug whose only effect is to stall the cluster. Which one fails first depends on the run.
 const NO_PROGRESS: &[Property] = &[
     Property::Liveness,
     Property::Availability,
@@ -61,6 +62,7 @@ const NO_PROGRESS: &[Property] = &[
     Property::ANSWER_RATE,
 ];
 
+/// Declares a bug. The arguments are the fields of [`InjectedBug`] that have the same names.
 const fn bug(
     name: &'static str,
     bugs: &'static [Bug],

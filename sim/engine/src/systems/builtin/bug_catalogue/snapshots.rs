@@ -4,7 +4,8 @@ use super::{InjectedBug, NO_PROGRESS, bug};
 use crate::base::property::Property as P;
 use seaworthy_core::injected_bug::Bug;
 
-/// The bugs of this group.
+/// Each entry gives the name, the switches in the core, what goes wrong, where that is documented, the properties that
+/// catch it, and the smallest cluster that shows it.
 pub const BUGS: &[InjectedBug] = &[
     bug(
         "empty_append_at_base",
