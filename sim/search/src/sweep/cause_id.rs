@@ -1,5 +1,8 @@
-//! The id of a cause, such as `no_panic-3fa91c07`. It is made from evidence alone, so it outlasts a rebuild, another folder and other
-//! words in a report. Users commit ids: a new part may only be hashed where it is present.
+//! Computes the id of a failure's cause, such as `no_panic-3fa91c07`.
+//!
+//! An id is a name followed by a hash of several parts of the evidence. It uses nothing else, so it survives a rebuild,
+//! a move to another folder, and rewording of the report. Users commit ids to their repositories, so a newly added part
+//! must not change the id of a failure that lacks it.
 //!
 //! When a release makes an id finer, the failure keeps the ids that earlier releases gave it, and listing any of them covers it. No
 //! failure's current id may be another failure's older id, or listing the first would hide the second.
@@ -14,13 +17,16 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Before an id from 0.1.7, this keeps it from also covering the failures that only had it in an earlier release.
+/// A prefix for an id from 0.1.7. With it, the id does not also cover failures that had that id only in an earlier
+/// release.
 pub(super) const EXACT: char = '=';
 
+/// The maximum length of the name in an id.
 const NAME_MAX: usize = 48;
+/// The number of hexadecimal digits in an id's hash.
 const DIGITS: usize = 8;
 
-/// How the messages begin that Rust itself gives a panic.
+/// The beginnings of the panic messages that Rust itself generates.
 const PLAIN_PANICS: [&str; 8] = [
     "assertion `left",
     "called `Option::unwrap",
@@ -32,53 +38,55 @@ const PLAIN_PANICS: [&str; 8] = [
     "internal error: entered unreachable code",
 ];
 
+/// The labelled values that are hashed into an id. Values that are `None` are skipped.
 type Parts = Vec<(&'static str, Option<String>)>;
 
 /// What kind of failure an id stands for.
 #[derive(Clone, Copy)]
-enum Subject {
+enum FailureKind {
     Expectation,
     Violation(Property),
 }
 
 impl Failure {
-    /// `None` for a run without a verdict: the simulator has panicked, or the run does not repeat.
+    /// The failure's id. Returns `None` if the run has no verdict, because the simulator panicked or the run does not
+    /// repeat.
     pub fn cause_id(&self) -> Option<String> {
         let evidence = self.evidence();
         if let Some(rule) = evidence.rule.filter(|rule| rule.property == Property::SUSPECT) {
             return Some(suspect_id(rule, evidence));
         }
-        let (name, mut parts) = parts_up_to_0_2_0(self.subject()?, evidence, evidence.has_exact_id.0);
+        let (name, mut parts) = parts_up_to_0_2_0(self.kind()?, evidence, evidence.has_exact_id.0);
         let read = evidence.unconfirmed_read.as_ref();
         parts.push(("unconfirmed_read", read.map(|read| serialized_name(read).to_string())));
         parts.push((
             "failed_tests",
             (!evidence.failed_tests.is_empty()).then(|| evidence.failed_tests.join("\n")),
         ));
-        let is_late_server = evidence.recovers_late && !is_late_suite(self.subject()?, evidence);
+        let is_late_server = evidence.recovers_late && !is_late_suite(self.kind()?, evidence);
         parts.push(("recovers_late", is_late_server.then(String::new)));
         Some(hashed(name, parts))
     }
 
-    /// The other spellings that cover this failure in a file of known causes, because earlier releases printed them. The newest
-    /// comes first.
+    /// The ids that earlier releases printed for this failure, newest first. Any of them covers it in a file of known
+    /// causes.
     pub(crate) fn older_ids(&self) -> Vec<String> {
         let evidence = self.evidence();
         if let Some(rule) = evidence.rule.filter(|rule| rule.property == Property::SUSPECT) {
             return Vec::from_iter(former_suspect_id(rule, evidence));
         }
-        let Some(subject) = self.subject() else { return Vec::new() };
+        let Some(kind) = self.kind() else { return Vec::new() };
         let [in_0_2_0, in_0_1_7] = [evidence.has_exact_id.0, false].map(|is_exact| {
-            let (name, parts) = parts_up_to_0_2_0(subject, evidence, is_exact);
+            let (name, parts) = parts_up_to_0_2_0(kind, evidence, is_exact);
             hashed(name, parts)
         });
         let mut ids = Vec::from_iter((in_0_2_0 != in_0_1_7).then_some(in_0_2_0));
         ids.extend([format!("{EXACT}{in_0_1_7}"), in_0_1_7]);
-        let (subject, evidence) = match &evidence.former.0 {
-            Some(former) => (Subject::Violation(former.property), &former.evidence),
-            None => (subject, evidence),
+        let (kind, evidence) = match &evidence.former.0 {
+            Some(former) => (FailureKind::Violation(former.property), &former.evidence),
+            None => (kind, evidence),
         };
-        let releases = [parts_of_id(subject, evidence), parts_in_0_1_5(subject, evidence)];
+        let releases = [parts_in_0_1_6(kind, evidence), parts_in_0_1_5(kind, evidence)];
         ids.extend(releases.map(|(name, parts)| hashed(name, parts)));
         ids.dedup();
         let own = self.cause_id();
@@ -89,38 +97,39 @@ impl Failure {
     /// Whether the failure's id says only which rule was broken, and perhaps after which disk fault or which replies.
     pub(super) fn has_id_of_rule_alone(&self) -> bool {
         let evidence = self.evidence();
-        matches!(self.subject(), Some(Subject::Violation(property)) if property != Property::NoPanic)
+        matches!(self.kind(), Some(FailureKind::Violation(property)) if property != Property::NoPanic)
             && evidence.printed().is_none()
             && evidence.lasting_cause().is_none()
             && evidence.kind_of_fact.is_none()
     }
 
-    fn subject(&self) -> Option<Subject> {
+    fn kind(&self) -> Option<FailureKind> {
         match &self.cause {
             FailureCause::NotDeterministic(_) | FailureCause::Panic { .. } => None,
-            FailureCause::Expectation(_) => Some(Subject::Expectation),
-            FailureCause::Violation(found) => Some(Subject::Violation(found.property)),
+            FailureCause::Expectation(_) => Some(FailureKind::Expectation),
+            FailureCause::Violation(found) => Some(FailureKind::Violation(found.property)),
         }
     }
 }
 
-fn parts_up_to_0_2_0(subject: Subject, evidence: &Evidence, is_exact: bool) -> (&'static str, Parts) {
-    let (name, mut parts) = parts_of_id(subject, evidence);
-    let recovers_late = is_late_suite(subject, evidence);
+/// The name and parts of the id in 0.2.0, or in 0.1.7 if `is_exact` is false.
+fn parts_up_to_0_2_0(kind: FailureKind, evidence: &Evidence, is_exact: bool) -> (&'static str, Parts) {
+    let (name, mut parts) = parts_in_0_1_6(kind, evidence);
+    let recovers_late = is_late_suite(kind, evidence);
     let no_error = (is_exact && !recovers_late).then(String::new);
     parts.push(("lasting_errors", evidence.lasting_cause().or(no_error)));
     parts.push(("recovers_late", recovers_late.then(String::new)));
     (name, parts)
 }
 
-/// Up to 0.2.0, only a suite got a longer wait.
-fn is_late_suite(subject: Subject, evidence: &Evidence) -> bool {
-    evidence.recovers_late && matches!(subject, Subject::Violation(it) if it.custom_name() == Some(SUITE))
+/// Whether a test suite recovered late. Up to 0.2.0, only suites were given a longer wait.
+fn is_late_suite(kind: FailureKind, evidence: &Evidence) -> bool {
+    evidence.recovers_late && matches!(kind, FailureKind::Violation(it) if it.custom_name() == Some(SUITE))
 }
 
-/// Everything but the lasting errors, which 0.1.6 did not know.
-fn parts_of_id(subject: Subject, evidence: &Evidence) -> (&'static str, Parts) {
-    let (name, mut parts) = common_parts(subject, evidence);
+/// The name and parts of the id in 0.1.6, which did not yet include lasting errors.
+fn parts_in_0_1_6(kind: FailureKind, evidence: &Evidence) -> (&'static str, Parts) {
+    let (name, mut parts) = common_parts(kind, evidence);
     if let Some(templates) = &evidence.templates.0 {
         parts.retain(|(key, _)| *key != "words");
         parts.extend([("templates", Some(templates.join("\n"))), ("role", evidence.role.clone())]);
@@ -131,29 +140,30 @@ fn parts_of_id(subject: Subject, evidence: &Evidence) -> (&'static str, Parts) {
     (name, parts)
 }
 
-fn parts_in_0_1_5(subject: Subject, evidence: &Evidence) -> (&'static str, Parts) {
-    let (name, mut parts) = common_parts(subject, evidence);
-    // That release notes no disk fault for a test command.
+fn parts_in_0_1_5(kind: FailureKind, evidence: &Evidence) -> (&'static str, Parts) {
+    let (name, mut parts) = common_parts(kind, evidence);
+    // That release recorded no disk fault for a test command.
     parts.retain(|(key, _)| *key != "disk_fault" || evidence.templates.0.is_none());
     (name, parts)
 }
 
-fn common_parts(subject: Subject, evidence: &Evidence) -> (&'static str, Parts) {
-    match subject {
-        Subject::Expectation => {
+/// The name and parts that the ids of all releases share.
+fn common_parts(kind: FailureKind, evidence: &Evidence) -> (&'static str, Parts) {
+    match kind {
+        FailureKind::Expectation => {
             let condition = evidence.condition.clone().or_else(|| evidence.expected.clone());
             ("expectation", vec![("condition", condition)])
         }
-        // Its rules only say why an end had no excuse.
-        Subject::Violation(Property::NoPanic) => {
+        // The rule is left out, because for this property it only says why the process's exit was not excused.
+        FailureKind::Violation(Property::NoPanic) => {
             let parts = match &evidence.signature {
                 Some(signature) => parts_of_end(signature, evidence.exit_code),
-                // The shards of releases up to 0.1.4 have none.
+                // The shards of releases up to 0.1.4 have no signature.
                 None => vec![("text", Some(evidence.cause_of_panic().to_owned()))],
             };
             (Property::NoPanic.name(), parts)
         }
-        Subject::Violation(property) => {
+        FailureKind::Violation(property) => {
             let parts = vec![
                 ("fact", evidence.kind_of_fact.clone()),
                 ("never_written", evidence.never_written.then(String::new)),
@@ -164,7 +174,8 @@ fn common_parts(subject: Subject, evidence: &Evidence) -> (&'static str, Parts) 
     }
 }
 
-/// A panic of Rust names no function. If it has no words of the program either, only its line tells it from the others of its file.
+/// The line number of a Rust panic with a generic message. Such a panic names no function and has no words from the
+/// program, so only its line distinguishes it from the others in its file.
 fn line_of_plain_panic(evidence: &Evidence) -> Option<String> {
     let signature = evidence.signature.as_ref().filter(|signature| signature.column.is_some())?;
     let is_plain =
@@ -173,6 +184,7 @@ fn line_of_plain_panic(evidence: &Evidence) -> Option<String> {
     PLAIN_PANICS.iter().any(is_plain).then(|| line.to_owned())
 }
 
+/// The parts that identify how a process crashed or exited.
 fn parts_of_end(signature: &Signature, exit_code: Option<i64>) -> Parts {
     vec![
         ("words", Some(signature.words.clone())),
@@ -183,6 +195,7 @@ fn parts_of_end(signature: &Signature, exit_code: Option<i64>) -> Parts {
     ]
 }
 
+/// Formats an id from its name and the hash of its parts.
 fn hashed(name: &str, parts: Parts) -> String {
     let parts =
         String::from_iter(parts.into_iter().filter_map(|(key, value)| Some(format!("\0{key}\0{}", value?))));
@@ -191,7 +204,7 @@ fn hashed(name: &str, parts: Parts) -> String {
     format!("{name}-{hash:0DIGITS$x}")
 }
 
-/// Whether 0.1.5 has made this id from an exit code alone. It would cover unrelated bugs, so it matches nothing.
+/// Whether 0.1.5 made this id from an exit code alone. Such an id would cover unrelated bugs, so it matches nothing.
 pub(super) fn is_wordless(id: &str) -> bool {
     static IDS: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
         let codes = (-255..=255).map(Some).chain([None]);

@@ -25,7 +25,7 @@ pub struct CauseGroup {
     /// The ids of other causes that may stem from the same lost update.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     related_ids: Vec<String>,
-    /// What the runs of each id have printed, if that is known.
+    /// For each id, what its runs printed, if that is known.
     #[serde(skip)]
     printed: SortedMap<String, String>,
     /// For a crash without a message, the innermost functions on the stack.
@@ -62,11 +62,13 @@ pub struct CauseGroup {
 }
 
 impl CauseGroup {
+    /// All cause ids in the group, starting with the shortest run's.
     pub fn ids(&self) -> impl Iterator<Item = &String> {
         self.id.iter().chain(&self.other_ids)
     }
 
-    /// What tells one of its ids from the others; `None` if it has only one.
+    /// The printed text that distinguishes `id` from the group's other ids. Returns `None` if the group has only one
+    /// id.
     pub fn form_of(&self, id: &String) -> Option<&String> {
         self.printed.get(id).filter(|_| !self.other_ids.is_empty())
     }
@@ -97,12 +99,12 @@ impl CauseGroup {
 }
 
 impl Failure {
-    /// What tells its run from the others of a sweep.
+    /// The scenario argument and seed, which identify the run within a sweep.
     pub(super) fn run_key(&self) -> (String, u64) {
         (self.argument.clone(), self.seed)
     }
 
-    /// A line that names the run and what it has broken, before its report: `staged seed 7 fails: vote_once.granted`.
+    /// A line that announces the failure before its report, such as `staged seed 7 fails: vote_once.granted`.
     pub fn notice(&self) -> String {
         let evidence = self.evidence();
         let name = evidence.rule.map_or_else(|| self.short_name(), |rule| rule.name.to_owned());
@@ -110,9 +112,10 @@ impl Failure {
         with_lasting_error(notice, evidence.lasting_cause().as_deref())
     }
 
-    /// What failures with the same cause have in common: what shrinking keeps of a violation and the circumstances of a wrong
-    /// answer, the place of a panic, or the missed expectation with its scenario.
-    /// Crashes also have the same innermost functions, and failures without a place the same templates.
+    /// The key by which failures are grouped. For a violation, it is what shrinking preserves, plus the circumstances
+    /// of a wrong answer. For a panic it is the source location, and for a missed expectation it is the expectation and
+    /// its scenario. Crashes must also share their innermost functions, and failures without a location their log
+    /// patterns.
     pub fn cause_key(&self) -> String {
         let evidence = self.evidence();
         let name = match &self.cause {
@@ -128,6 +131,7 @@ impl Failure {
         )
     }
 
+    /// The value of [`CauseGroup::shared`] for this failure's group.
     fn shared_with_its_group(&self) -> &'static str {
         match &self.cause {
             FailureCause::Violation(_) if self.has_id_of_rule_alone() => "rule",
@@ -161,6 +165,10 @@ pub(super) fn with_lasting_error(line: String, error: Option<&str>) -> String {
     }
 }
 
+/// One failure as it is sorted into groups: its cause key, whether an earlier version found it, its size, and its
+/// index.
+type KeyedFailure = (String, bool, u64, usize);
+
 impl Summary {
     /// The number of steps after which a run failed; `None` if it did not end, or an older version made its shard.
     pub fn steps_of(&self, failure: &Failure) -> Option<u64> {
@@ -179,90 +187,91 @@ impl Summary {
     pub fn causes(&self) -> Vec<CauseGroup> {
         let keyed = |(position, failure): (usize, &Failure)| {
             let is_earlier = self.earlier_version_of(&failure.argument, failure.seed).is_some();
-            (failure.cause_key(), (is_earlier, self.size_of(failure)), position)
+            (failure.cause_key(), is_earlier, self.size_of(failure), position)
         };
-        let mut sorted: Vec<(String, (bool, u64), usize)> =
-            self.failures.iter().enumerate().map(keyed).collect();
+        let mut sorted: Vec<KeyedFailure> = self.failures.iter().enumerate().map(keyed).collect();
         sorted.sort_shared();
-        let group = |runs: &[(String, (bool, u64), usize)]| {
-            let smallest = &self.failures[runs[0].2];
-            let evidence = smallest.evidence();
-            let rule = evidence.rule.map(|rule| rule.name);
-            let (place, detail) = (evidence.place.clone(), smallest.cause.detail());
-            let property = smallest.cause.violation().map(|found| found.property);
-            let after = evidence.circumstances();
-            let id = smallest.cause_id();
-            let (mut other_ids, mut printed) = (Vec::new(), SortedMap::new());
-            for failure in runs.iter().map(|(.., position)| &self.failures[*position]) {
-                let evidence = failure.evidence();
-                let Some(own) = failure.cause_id() else { continue };
-                other_ids.extend(Some(own.clone()).filter(|own| Some(own) != id.as_ref()));
-                if let Some(text) = evidence.printed() {
-                    printed.insert(own, text);
-                }
-            }
-            other_ids.sort_shared();
-            other_ids.dedup();
-            let of_crash = evidence
-                .signature
-                .as_ref()
-                .filter(|signature| signature.words.is_empty() && evidence.exit_code.is_some());
-            CauseGroup {
-                id,
-                other_ids,
-                related_ids: Vec::new(),
-                printed,
-                functions: of_crash.map(|signature| signature.functions.clone()).unwrap_or_default(),
-                name: match &place {
-                    _ if rule.is_some() && property != Some(Property::NoPanic)
-                        || after.is_some()
-                        || property == Some(Property::FACTS_AGREE) =>
-                    {
-                        smallest.short_name()
-                    }
-                    Some(place) if !place.contains(".rs:") || of_crash.is_some() => {
-                        format!("{}: {}", smallest.short_name(), kind_of_panic(&detail))
-                    }
-                    _ => smallest.cause_name(),
-                },
-                shared: smallest.shared_with_its_group(),
-                property,
-                place,
-                detail,
-                explanation: self.explanations.get(&smallest.run_key()).cloned(),
-                rule,
-                after,
-                lasting_error: evidence.lasting_cause(),
-                steps: self.steps_of(smallest),
-                earlier_version: self
-                    .earlier_version_of(&smallest.argument, smallest.seed)
-                    .map(str::to_owned),
-                failures: runs.iter().map(|(.., position)| *position).collect(),
-            }
-        };
-        let mut groups: Vec<CauseGroup> = sorted.chunk_by(|one, next| one.0 == next.0).map(group).collect();
+        let same_cause = sorted.chunk_by(|(key, ..), (next_key, ..)| key == next_key);
+        let mut groups: Vec<CauseGroup> = same_cause
+            .map(|runs| self.group_of(runs.iter().map(|(.., position)| *position).collect()))
+            .collect();
         groups.sort_shared_by_key(|group| (group.steps.unwrap_or(u64::MAX), group.failures[0]));
-        relate(&mut groups);
+        link_related_causes(&mut groups);
         groups
+    }
+
+    /// Builds the group of the failures at these indexes. The first one represents the group.
+    fn group_of(&self, failures: Vec<usize>) -> CauseGroup {
+        let smallest = &self.failures[failures[0]];
+        let evidence = smallest.evidence();
+        let rule = evidence.rule.map(|rule| rule.name);
+        let place = evidence.place.clone();
+        let detail = smallest.cause.detail();
+        let property = smallest.cause.violation().map(|found| found.property);
+        let after = evidence.circumstances();
+        let id = smallest.cause_id();
+        let mut other_ids = Vec::new();
+        let mut printed = SortedMap::new();
+        for failure in failures.iter().map(|position| &self.failures[*position]) {
+            let Some(own) = failure.cause_id() else { continue };
+            if Some(&own) != id.as_ref() {
+                other_ids.push(own.clone());
+            }
+            if let Some(text) = failure.evidence().printed() {
+                printed.insert(own, text);
+            }
+        }
+        other_ids.sort_shared();
+        other_ids.dedup();
+        let silent_crash = evidence
+            .signature
+            .as_ref()
+            .filter(|signature| signature.words.is_empty() && evidence.exit_code.is_some());
+        let is_named_by_property = (rule.is_some() && property != Some(Property::NoPanic))
+            || after.is_some()
+            || property == Some(Property::FACTS_AGREE);
+        let name = if is_named_by_property {
+            smallest.short_name()
+        } else if place.as_ref().is_some_and(|place| !place.contains(".rs:") || silent_crash.is_some()) {
+            format!("{}: {}", smallest.short_name(), kind_of_panic(&detail))
+        } else {
+            smallest.cause_name()
+        };
+        CauseGroup {
+            id,
+            other_ids,
+            related_ids: Vec::new(),
+            printed,
+            functions: silent_crash.map(|signature| signature.functions.clone()).unwrap_or_default(),
+            name,
+            shared: smallest.shared_with_its_group(),
+            property,
+            place,
+            detail,
+            explanation: self.explanations.get(&smallest.run_key()).cloned(),
+            rule,
+            after,
+            lasting_error: evidence.lasting_cause(),
+            steps: self.steps_of(smallest),
+            earlier_version: self.earlier_version_of(&smallest.argument, smallest.seed).map(str::to_owned),
+            failures,
+        }
     }
 }
 
-/// The rules that one lost update can break. Its kind and the operations after it decide which one it is.
-const OF_LOST_UPDATE: [&[Rule]; 3] = [
+/// Groups of rules that a single lost update can break. Which one it breaks depends on the operations that follow it.
+const LOST_UPDATE_RULES: [&[Rule]; 3] = [
     &[Rule::RegisterLost, Rule::RegisterResurrected, Rule::RegisterStale, Rule::RegisterOrder],
     &[Rule::CounterLost, Rule::CounterStale],
     &[Rule::TransactionsLost, Rule::TransactionsStale],
 ];
 
-fn relate(groups: &mut [CauseGroup]) {
-    for rules in OF_LOST_UPDATE {
+/// Makes each group that a lost update may explain refer to the others.
+fn link_related_causes(groups: &mut [CauseGroup]) {
+    for rules in LOST_UPDATE_RULES {
         let is_related = |group: &CauseGroup| rules.iter().any(|rule| group.rule == Some(rule.name()));
-        let all = Vec::from_iter(
-            groups
-                .iter()
-                .filter(|group| is_related(group))
-                .filter_map(|group| Some((group.rule, group.id.clone()?))),
-        );
+        let related = groups.iter().filter(|group| is_related(group));
+        let all = Vec::from_iter(related.filter_map(|group| Some((group.rule, group.id.clone()?))));
         for group in groups.iter_mut().filter(|group| is_related(group)) {
             let others = all.iter().filter(|(rule, _)| *rule != group.rule);
             group.related_ids = others.map(|(_, id)| id.clone()).collect();
@@ -282,7 +291,9 @@ mod tests {
     fn violation(property: Property, step: u64, detail: &str) -> Outcome {
         let mut report = sample(step, Verdict::Violation);
         let found = report.violation.as_mut().unwrap();
-        (found.property, found.step, found.detail) = (property, step, detail.to_owned());
+        found.property = property;
+        found.step = step;
+        found.detail = detail.to_owned();
         found.restore_evidence(None);
         Outcome::Finished(report)
     }

@@ -1,4 +1,4 @@
-//! For each property, rule and assertion, the runs of a sweep in which it has held, was violated or was not judged.
+//! Counts, for each property, rule and assertion, the runs of a sweep in which it held, was violated or was not judged.
 
 use super::checks::violated_names;
 use super::{Failure, Summary};
@@ -7,17 +7,18 @@ use crate::base::property::PropertyRule;
 use crate::base::shared_sort::{SharedSort, tree_of};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The counts of one check. Together they are the runs that have ended with a verdict.
+/// The counts of one check. They add up to the number of runs that ended with a verdict.
 pub struct CheckResult<'a> {
     pub name: &'a str,
-    /// `None` for a property or an assertion.
+    /// The rule, or `None` if the check is a property or an assertion.
     pub rule: Option<&'static PropertyRule>,
-    /// `None` if the runs have not counted that: for an assertion that is not declared, and in the shards of the first releases.
+    /// The runs in which it held. This is `None` if they were not counted, as for an undeclared assertion or an old
+    /// shard.
     pub held: Option<u64>,
     pub violated: u64,
-    /// The runs that have violated it, and whose scenario expects a violation.
+    /// The runs that violated it as their scenario expects.
     pub expected: u64,
-    /// The runs that have not judged it, the most frequent excuse first.
+    /// The runs that did not judge it, by reason, with the most frequent reason first.
     pub excuses: Vec<(Excuse, u64)>,
 }
 
@@ -28,12 +29,11 @@ impl CheckResult<'_> {
 }
 
 impl Summary {
-    /// The checks that apply to the system, by their names. Of older shards, only those that a run has violated or not judged.
-    pub fn check_results(&self) -> Vec<CheckResult<'_>> {
+    /// Counts the failing runs for the name of each property and rule, including known and hidden failures.
+    fn violations_by_name(&self) -> BTreeMap<&str, u64> {
         let mut violated = BTreeMap::<&str, u64>::new();
-        let names =
-            self.failures.iter().filter_map(|failure| Some(violated_names(failure.cause.violation()?)));
-        for name in names.flatten() {
+        let violations = self.failures.iter().filter_map(|failure| failure.cause.violation());
+        for name in violations.flat_map(violated_names) {
             *violated.entry(name).or_default() += 1;
         }
         for (name, runs) in self.known_causes.values().flat_map(|cause| &cause.violated) {
@@ -42,6 +42,13 @@ impl Summary {
         for hidden in self.reached.sdk.iter().flat_map(|sdk| sdk.hidden_failures.values()) {
             *violated.entry(&hidden.property).or_default() += hidden.runs;
         }
+        violated
+    }
+
+    /// The results of the checks that apply to the system, sorted by name. Older shards list only the checks that some
+    /// run violated or did not judge.
+    pub fn check_results(&self) -> Vec<CheckResult<'_>> {
+        let violated = self.violations_by_name();
         let not_judged = &self.reached.not_judged;
         let mut counted: BTreeSet<&str> = tree_of(not_judged.excuses.keys().map(|name| &**name));
         counted.extend(self.checks.iter().flat_map(|checks| &checks.names).map(String::as_str));
@@ -53,7 +60,7 @@ impl Summary {
         let with_verdict = self.tally.runs - self.tally.panics - self.tally.not_deterministic;
         let result = |name| {
             let rule = PropertyRule::all().find(|rule| rule.name == name && !rule.is_whole_property());
-            // Only a few rules have excuses of their own, and these include those of their property.
+            // Only a few rules have excuses of their own, and those already include their property's excuses.
             let own = self.excuses_of(name);
             let inherited = rule.map_or_else(Vec::new, |rule| self.excuses_of(rule.property.name()));
             let excuses = if sum(&own) < sum(&inherited) { inherited } else { own };
@@ -73,6 +80,7 @@ impl Summary {
         names.into_iter().map(result).filter(applies).collect()
     }
 
+    /// Why runs did not judge the check `name`, with the most frequent reason first.
     fn excuses_of(&self, name: &str) -> Vec<(Excuse, u64)> {
         let counts = self.reached.not_judged.excuses.get(name).into_iter().flatten();
         let mut excuses = Vec::from_iter(counts.map(|(excuse, runs)| (*excuse, *runs)));
@@ -84,7 +92,7 @@ impl Summary {
         excuses
     }
 
-    /// The steps that have led to a failure, if it is the smallest of its cause.
+    /// The explanation of a failure. Only the smallest failure of each cause has one.
     pub fn explanation_of(&self, failure: &Failure) -> Option<&str> {
         self.explanations.get(&failure.run_key()).map(String::as_str)
     }

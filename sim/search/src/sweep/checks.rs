@@ -1,4 +1,5 @@
-//! What a sweep checks. The result of a shard carries it, because the machine that merges may lack the system.
+//! Lists what a sweep checks, and what it tested. A shard's result stores this, because the machine that merges the
+//! shards may not have the system.
 
 use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
@@ -15,11 +16,12 @@ use seaworthy_history::workloads::Rule;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// The checks that apply to one system, with the facts about it that a sweep's summary needs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Checks {
     /// The properties, rules and declared assertions, without the properties that are switched off.
     pub(super) names: Vec<String>,
-    /// By name, the runs that have violated it and have not failed for that, because their scenario expects a violation.
+    /// For each check, the runs that violated it but did not fail, because their scenario expects the violation.
     pub(super) expected_violations: BTreeMap<String, u64>,
     /// The checks that the system doesn't get.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -40,7 +42,7 @@ pub struct Checks {
     pub(super) situations: Option<SituationTable>,
     /// Whether the system shows the state of a Raft.
     pub is_raft: bool,
-    /// What the commands begin with that repeat the runs.
+    /// The program name that starts the commands for repeating the runs.
     pub program: String,
     /// What a shard has tested. Empty in the shards of releases up to 0.1.7.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -71,7 +73,8 @@ impl Checks {
                 |rule: &&PropertyRule| !rule.is_whole_property() && applies(rule, &system.declaration);
             names.extend(PropertyRule::all_of(property).filter(is_listed).map(|rule| rule.name.to_owned()));
         }
-        let (is_raft, program) = (system.shows_raft_state(), program().to_owned());
+        let is_raft = system.shows_raft_state();
+        let program = program().to_owned();
         let missing = system.declaration.missing_checks();
         Self {
             names,
@@ -94,10 +97,11 @@ impl Checks {
         }
     }
 
+    /// Counts the expected violations of one run.
     pub(super) fn count(&mut self, report: &RunReport) {
         let expected = report.violation.iter().filter(|_| report.verdict != Verdict::Violation);
-        for name in expected.flat_map(violated_names).chain(report.reached.not_judged.passed.iter().copied())
-        {
+        let passed = report.reached.not_judged.passed.iter().copied();
+        for name in expected.flat_map(violated_names).chain(passed) {
             *self.expected_violations.entry(name.to_owned()).or_default() += 1;
         }
     }
@@ -106,10 +110,11 @@ impl Checks {
     pub(super) fn merged<'a>(mut shards: impl Iterator<Item = Option<&'a Self>>) -> Option<Self> {
         let mut whole = shards.next()??.clone();
         for shard in shards {
-            whole.files.extend(shard?.files.iter().cloned());
-            whole.situations = whole.situations.or(shard?.situations.clone());
-            whole.images.extend(shard?.images.iter().cloned());
-            for (name, runs) in &shard?.expected_violations {
+            let shard = shard?;
+            whole.files.extend(shard.files.iter().cloned());
+            whole.situations = whole.situations.or(shard.situations.clone());
+            whole.images.extend(shard.images.iter().cloned());
+            for (name, runs) in &shard.expected_violations {
                 let sum = whole.expected_violations.entry(name.clone()).or_default();
                 *sum = sum.saturating_add(*runs);
             }
@@ -118,13 +123,14 @@ impl Checks {
     }
 }
 
-/// The name of the property, and that of the rule if it has another one.
+/// The name of the violated property, followed by the rule's name if that differs.
 pub(super) fn violated_names(found: &FoundViolation) -> impl Iterator<Item = &'static str> + use<> {
     let rule = found.evidence.rule.filter(|rule| !rule.is_whole_property());
     [found.property.name()].into_iter().chain(rule.map(|rule| rule.name))
 }
 
-/// A system has only those rules of a property that are about parts which it shows. A weaker promise waives rules of a workload.
+/// Whether a rule is checked for this system. The system must expose what the rule is about, and must not have waived
+/// it by making a weaker promise.
 fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
     let capabilities = &declaration.capabilities;
     let needs = [
@@ -155,11 +161,11 @@ fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
     ];
     let promises = promises(declaration.workloads());
     let is_waived = Rule::ALL.iter().any(|rule| rule.name() == checked.name && rule.is_waived_by(&promises));
+    let needs_stale_reads = checked.name == Rule::RegisterDiverged.name() && !promises.stale_register_reads;
     // Most violations of `no_panic` name no rule, so the runs cannot be counted by rule.
-    !is_waived
-        && (checked.name != Rule::RegisterDiverged.name() || promises.stale_register_reads)
-        && !rule::OF_PROCESSES.contains(&checked)
-        && needs.into_iter().all(|(rule, is_met)| is_met || rule != checked)
+    let is_about_processes = rule::OF_PROCESSES.contains(&checked);
+    let lacks_need = needs.into_iter().any(|(rule, is_met)| rule == checked && !is_met);
+    !(is_waived || needs_stale_reads || is_about_processes || lacks_need)
 }
 
 #[cfg(test)]

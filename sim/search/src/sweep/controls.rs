@@ -1,4 +1,5 @@
-//! Repeats a failing run with one thing changed, so that its report can say what the failure needs.
+//! Makes control runs: repeats of a failing run with one thing changed, so that its report can say what the failure
+//! depends on.
 
 use super::one_version::compare_with_one_version;
 use super::without_bugs::failure_without_bugs;
@@ -9,10 +10,10 @@ use crate::simulator::Simulator;
 
 /// The control runs that only one kind of system has.
 pub struct Controls {
-    /// Whether a run has any that may take seconds each.
+    /// Whether a run needs control runs that may take seconds each.
     pub are_slow: fn(&Simulator, &Scenario, &RunReport) -> bool,
-    /// Makes them, and returns a sentence about each thing that the failure needs. What the explanation has to know goes into the
-    /// recording.
+    /// Makes the control runs, and returns a sentence about each thing that the failure depends on. It adds whatever
+    /// the explanation needs to the recording.
     pub compare: fn(&Simulator, &Scenario, &RunReport, &mut Recording) -> Vec<String>,
 }
 
@@ -22,16 +23,13 @@ pub fn has_slow_runs(simulator: &Simulator) -> bool {
     declaration.server.is_some() && !declaration.is_linked
 }
 
-/// Whether a run has controls, and they may take seconds each.
+/// Whether a run needs control runs that may take seconds each.
 pub fn has_slow_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) -> bool {
-    simulator
-        .system()
-        .subject
-        .controls()
-        .is_some_and(|controls| (controls.are_slow)(simulator, scenario, report))
+    let controls = simulator.system().subject.controls();
+    controls.is_some_and(|controls| (controls.are_slow)(simulator, scenario, report))
 }
 
-/// Adds the results to the recording. Does nothing for most runs.
+/// Makes all control runs that apply, and adds their results to the recording. For most runs, none applies.
 pub fn compare_with_controls(
     simulator: &Simulator,
     scenario: &Scenario,

@@ -1,4 +1,5 @@
-//! Tries every crash point of a server's run in turn. The run with a crash is the same as that without, up to the crash.
+//! Derives the scenarios that crash a server at each of its file operations in turn. Up to the crash, such a run is
+//! identical to the run without it.
 
 use super::scenario_source::Source;
 use crate::base::time::Span;
@@ -7,7 +8,7 @@ use crate::scenarios::model::{Action, FileFault, TimelineEvent};
 use crate::scenarios::scalar::Target;
 use crate::simulator::RunRequest;
 
-/// After the name of a scenario file, and before a number, this selects the scenario with a crash at that point.
+/// A scenario argument such as `my.json#crash=7` selects the scenario with a crash at that point.
 pub(super) const CRASH_POINT: &str = "#crash=";
 
 impl Source {
@@ -34,10 +35,13 @@ impl Source {
         };
         *argument = format!("{argument}{CRASH_POINT}{nth}");
         scenario.name = format!("{}-crash-{nth}", scenario.name);
-        // They would spare the start, and expect a run without this crash.
-        (scenario.faults_after_first_answer, scenario.shared_start) = (false, None);
-        (scenario.seeds, scenario.expect) = (Vec::new(), Vec::new());
-        // The operations of the scenario may all come before the crash, or find the node down.
+        // These settings would protect the start from the crash, or expect the results of a run without it.
+        scenario.faults_after_first_answer = false;
+        scenario.shared_start = None;
+        scenario.seeds = Vec::new();
+        scenario.expect = Vec::new();
+        // The scenario's own operations may all come before the crash, or find the node down, so the data is read
+        // back.
         if system.declaration.allows_final_reads(scenario.liveness.check) {
             scenario.read_back = Some(true);
         }
@@ -47,12 +51,12 @@ impl Source {
             .timeline
             .retain(|event| !matches!(event.action, Action::FileFault { .. } | Action::TearWrite { .. }));
         scenario.timeline.insert(0, TimelineEvent { at: Span::ZERO, action });
-        // The places in its text no longer fit the timeline.
+        // Positions in the file's text no longer match the timeline.
         *diagnostics = None;
         Ok(source)
     }
 
-    /// Makes the run of a seed, and returns the number of its crash points.
+    /// Runs the scenario without a crash, and returns how many crash points it passes.
     pub fn count_crash_points(
         &self,
         simulator: &crate::simulator::Simulator,

@@ -1,4 +1,4 @@
-//! The runs that a sweep made before Seaworthy was upgraded.
+//! Records the runs that a resumed sweep made before Seaworthy was upgraded.
 //!
 //! They keep their place in the counts, but the same seed may now give another run. So the sweep continues with other seeds, and does
 //! not rely on repeating these runs.
@@ -11,16 +11,18 @@ use serde::{Deserialize, Serialize};
 pub(super) struct EarlierRuns {
     pub(super) version: String,
     pub(super) runs: u64,
-    /// With the former `--branch`, a branch had the seed of its parent, so some of these may never have been run.
+    /// The seeds that are used up. The former `--branch` option gave a branch its parent's seed, so some may never have
+    /// been run.
     pub(super) seeds: Seeds,
 }
 
 impl EarlierRuns {
+    /// The total number of runs.
     pub(super) fn count(all: &[Self]) -> u64 {
         all.iter().map(|earlier| earlier.runs).fold(0, u64::saturating_add)
     }
 
-    /// What `all` have left of a scenario's `seeds`.
+    /// The part of a scenario's `seeds` that none of these runs has used.
     pub(super) fn unused_seeds(all: &[Self], seeds: Seeds) -> Seeds {
         all.iter().fold(seeds, |seeds, earlier| seeds.beyond(&earlier.seeds))
     }

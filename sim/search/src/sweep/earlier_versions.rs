@@ -4,7 +4,7 @@ use super::earlier_runs::EarlierRuns;
 use super::{ScenarioFigures, Summary};
 use std::collections::BTreeMap;
 
-/// Up to 0.1.7, `--branch` counted runs whose argument was that of their parent, followed by this.
+/// Up to 0.1.7, `--branch` counted runs whose argument was their parent's argument followed by this marker.
 const BRANCH: &str = "#branch=";
 
 impl Summary {
@@ -17,17 +17,19 @@ impl Summary {
         versions
     }
 
+    /// The total number of runs that earlier versions made.
     pub fn runs_of_earlier_versions(&self) -> u64 {
         self.scenarios.iter().map(|figures| EarlierRuns::count(&figures.earlier)).sum()
     }
 
-    /// The earlier version that made a counted run; `None` if the version that made this summary did.
+    /// The earlier version that made a counted run, or `None` if the current version made it.
     pub(crate) fn earlier_version_of(&self, argument: &str, seed: u64) -> Option<&str> {
         let has_run = |figures: &&ScenarioFigures| {
             let rest = argument.strip_prefix(&figures.argument);
             rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(BRANCH))
         };
-        let mut all = self.scenarios.iter().filter(has_run).flat_map(|figures| &figures.earlier);
-        Some(&all.find(|earlier| earlier.seeds.contains(seed))?.version)
+        let mut earlier_runs = self.scenarios.iter().filter(has_run).flat_map(|figures| &figures.earlier);
+        let earlier = earlier_runs.find(|earlier| earlier.seeds.contains(seed))?;
+        Some(&earlier.version)
     }
 }

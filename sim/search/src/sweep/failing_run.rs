@@ -1,5 +1,5 @@
-//! What is done with a run that fails, on the command line and in a test: it is repeated with recording, saved and
-//! explained, and the commands to examine it are listed.
+//! Examines a failing run, both on the command line and in a test: repeats it with recording, saves it, explains it,
+//! and lists the commands for investigating it.
 
 use super::repetition::{difference_of_traces, explain_difference, is_linked_state_machine};
 use super::{
@@ -20,12 +20,12 @@ use crate::simulator::{RunRequest, Simulator};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-/// The outcome of a run, with what its repetition has added.
+/// The outcome of a run, together with what was learned by repeating it.
 pub struct ExaminedRun<'a> {
     pub simulator: &'a Simulator,
     pub source: &'a Source,
     pub seed: u64,
-    /// If the repetition differed or panicked, that is the outcome, unless `has_differed` is set.
+    /// The run's outcome. If the repeat differed or panicked, that replaces the outcome, unless `has_differed` is set.
     pub outcome: Outcome,
     /// Trace and history of the run, if it was repeated.
     pub recording: Option<Recording>,
@@ -52,7 +52,7 @@ impl<'a> ExaminedRun<'a> {
         run
     }
 
-    /// The first part of [`new`](Self::new), after which the trace is complete.
+    /// Like [`new`](Self::new), but stops once the trace is complete, before the control runs.
     pub fn without_controls(
         simulator: &'a Simulator,
         (source, seed): (&'a Source, u64),
@@ -66,7 +66,7 @@ impl<'a> ExaminedRun<'a> {
         run
     }
 
-    /// A run that has not been repeated.
+    /// Wraps a run's outcome without repeating the run.
     pub fn unrecorded(simulator: &'a Simulator, (source, seed): (&'a Source, u64), outcome: Outcome) -> Self {
         let failure = Failure::of_run(source, seed, &outcome);
         Self {
@@ -87,19 +87,19 @@ impl<'a> ExaminedRun<'a> {
     pub fn record(&mut self, process_use: ProcessUse, limit: RecordingLimit) {
         let Outcome::Finished(report) = &self.outcome else { return };
         let _noted = journal::begin_named(self.source.argument(), self.seed);
-        match catch_panic(|| {
-            self.simulator.execute(
-                RunRequest::new(&self.source.scenario(self.seed), self.seed)
-                    .recorded_within(limit)
-                    .using(process_use),
-            )
-        }) {
+        let repeat = catch_panic(|| {
+            let scenario = self.source.scenario(self.seed);
+            let request = RunRequest::new(&scenario, self.seed).recorded_within(limit).using(process_use);
+            self.simulator.execute(request)
+        });
+        match repeat {
             Ok((second, recording))
-                if second == *report || report.fails() && is_repetition(report, &second) =>
+                if second == *report || (report.fails() && is_repetition(report, &second)) =>
             {
-                // With kept outputs, the run only adds to a cause that another one explains.
+                // A run with kept outputs only adds to a cause that another run explains, so it needs no controls.
                 self.awaits_controls = !matches!(process_use, ProcessUse::KeptOutputs { .. });
-                (self.recording, self.explained) = (Some(recording), OnceLock::new());
+                self.recording = Some(recording);
+                self.explained = OnceLock::new();
             }
             Ok((second, _)) if second.is_interrupted() => {}
             Ok((second, recording)) if report.fails() && shares_state(self.simulator) => {
@@ -125,10 +125,12 @@ impl<'a> ExaminedRun<'a> {
         }
     }
 
-    /// Makes the further runs that the explanation of a recorded run needs. For a server, they take several times as long as the run.
+    /// Makes the control runs that the explanation of a recorded run needs. For a server, they take several times as
+    /// long as the run.
     pub fn add_controls(&mut self) {
-        if let (true, Outcome::Finished(report), Some(recording)) =
-            (std::mem::take(&mut self.awaits_controls), &self.outcome, &mut self.recording)
+        if std::mem::take(&mut self.awaits_controls)
+            && let Outcome::Finished(report) = &self.outcome
+            && let Some(recording) = &mut self.recording
         {
             let _noted = journal::begin_named(self.source.argument(), self.seed);
             compare_with_controls(self.simulator, &self.source.scenario(self.seed), report, recording);
@@ -146,8 +148,8 @@ impl<'a> ExaminedRun<'a> {
             && super::has_slow_controls(self.simulator, &self.source.scenario(self.seed), report)
     }
 
-    /// Adds the controls, and returns the sentences that the explanation has gained. A control that was cut short proves
-    /// nothing, so their sentences are dropped after an interruption.
+    /// Makes the control runs, and returns the sentences that they add to the explanation. A control run that was cut
+    /// short proves nothing, so these sentences are dropped after an interruption.
     pub fn add_late_controls(&mut self, is_interrupted: fn() -> bool) -> Vec<String> {
         let notes = |run: &Self| run.explained().map(|it| it.notes.clone()).unwrap_or_default();
         let known = notes(self);
@@ -161,10 +163,11 @@ impl<'a> ExaminedRun<'a> {
         notes(self).into_iter().filter(|note| !known.contains(note)).collect()
     }
 
-    /// Saves a failing run below `out`, also if its repetition has not ended. This computes its explanation, so print its verdict
-    /// first.
+    /// Saves a failing run below `out`, even if it has not been recorded. This computes its explanation, which takes
+    /// time, so print the verdict first.
     pub fn save(&mut self, out: &Path) {
-        let (Outcome::Finished(report), Some(failure)) = (&self.outcome, &mut self.failure) else { return };
+        let Outcome::Finished(report) = &self.outcome else { return };
+        let Some(failure) = &mut self.failure else { return };
         let recording = self.recording.as_ref();
         match catch_panic(|| write_or_renew(out, &self.source.scenario(self.seed), report, recording)) {
             Ok(artifact) => {
@@ -192,9 +195,8 @@ impl<'a> ExaminedRun<'a> {
 
     /// The explanation of a recorded run, which its report and its advice share.
     pub fn explained(&self) -> Option<&Explanation> {
-        let (Outcome::Finished(report), Some(recording)) = (&self.outcome, &self.recording) else {
-            return None;
-        };
+        let Outcome::Finished(report) = &self.outcome else { return None };
+        let recording = self.recording.as_ref()?;
         Some(self.explained.get_or_init(|| Explanation::new(report, recording)))
     }
 
@@ -236,7 +238,7 @@ impl<'a> ExaminedRun<'a> {
         lines
     }
 
-    /// The window of a generated run that has failed, if it has one.
+    /// The name of the fault window that a failing generated run aimed at, if any.
     pub fn window(&self) -> Option<&'static str> {
         match (self.source, &self.outcome) {
             (Source::Generated(random), Outcome::Finished(report)) if report.fails() => {
@@ -251,9 +253,10 @@ impl<'a> ExaminedRun<'a> {
         self.artifact.as_ref()?.as_deref().ok()
     }
 
-    /// The commands with which to examine the failure. If the run panicked or was not deterministic, that comes first.
+    /// The commands for examining the failure. If the run panicked or was not deterministic, the lines say so first.
     pub fn advice(&self) -> Vec<String> {
-        let (simulator, source) = (self.simulator, self.source);
+        let simulator = self.simulator;
+        let source = self.source;
         let mut lines = match (&self.outcome, self.folder()) {
             (Outcome::Finished(report), Some(folder)) => {
                 let commands = next_commands(folder, report).into_iter();
@@ -283,19 +286,20 @@ const DOES_NOT_REPLAY: &str =
 const SHARED_STATE: &str =
     "All runs share state that cannot be reset, such as each `static` and the seeds of hashbrown and ahash.";
 
-/// Whether the system is a server in this process. Its libraries were not written for a simulator.
+/// Whether runs share global state. This applies to a server that is linked into this process, since its libraries were
+/// not written for a simulator.
 pub fn shares_state(simulator: &Simulator) -> bool {
     let declaration = &simulator.system().declaration;
     declaration.is_linked && declaration.server.is_some()
 }
 
-/// The explanation of a failing run, after the place of the expectation that it has missed.
+/// The explanation of a failing run, preceded by the location of the expectation that it missed.
 pub fn explanation(source: Option<&Source>, explained: &Explanation, recording: &Recording) -> Vec<String> {
     let place = recording.missed.as_ref().and_then(|missed| source?.place_of(missed));
     place.map(|place| format!("  {place}:")).into_iter().chain(explained.text_lines()).collect()
 }
 
-/// The lines about a panic outside of the steps of a node.
+/// The report for a panic that happened outside a node's step.
 pub fn panic_report(source: &Source, seed: u64, panic: &Panic) -> Vec<String> {
     vec![
         format!("PANIC in the simulator or the core: {panic}"),
@@ -308,7 +312,7 @@ fn replay_line(source: &Source, seed: u64) -> String {
     format!("Replay:  {}", test_command(seed).unwrap_or_else(|| replay_command(source.argument(), seed)))
 }
 
-/// The lines about two runs that differ, with the first output or event in which they do.
+/// The report for two runs that differ, including the first output or event in which they do.
 fn not_deterministic(
     simulator: &Simulator,
     source: &Source,
@@ -323,6 +327,7 @@ fn not_deterministic(
     lines
 }
 
+/// Investigates why two runs of the same seed differ.
 fn differences(simulator: &Simulator, source: &Source, first: &RunReport, second: &RunReport) -> Vec<String> {
     let seed = first.seed;
     let mut lines = Vec::new();
@@ -342,10 +347,11 @@ fn differences(simulator: &Simulator, source: &Source, first: &RunReport, second
     }
     lines.extend(simulator.determinism_check().and_then(|check| check.disturbance()).map(str::to_owned));
     let compare = || {
-        let [one, other] = [(); 2].map(|()| {
-            simulator.execute(RunRequest::new(&scenario, seed).recorded_within(RecordingLimit::END_ONLY)).1
-        });
-        difference_of_traces(&one, &other)
+        let record = || {
+            let request = RunRequest::new(&scenario, seed).recorded_within(RecordingLimit::END_ONLY);
+            simulator.execute(request).1
+        };
+        difference_of_traces(&record(), &record())
     };
     let changed = simulator.system().blame_files();
     let change = (!changed.is_empty()).then(|| format!("{} between the runs", changed_files_text(&changed)));

@@ -1,4 +1,4 @@
-//! A failed run of a sweep, and the command that repeats it.
+//! Represents a failed run of a sweep, and builds the command that repeats it.
 
 use super::{Outcome, Source, difference};
 use crate::base::program::program;
@@ -38,7 +38,7 @@ pub enum FailureCause {
 }
 
 impl FailureCause {
-    /// The cause as one of a few names, as in files.
+    /// The kind of cause, as result files spell it.
     pub(super) fn name(&self) -> &'static str {
         match self {
             Self::Violation(_) => "violation",
@@ -64,7 +64,7 @@ impl FailureCause {
 }
 
 impl Failure {
-    /// The name of the violated property, or else of the cause, as in files.
+    /// The name of the violated property, or else the kind of cause.
     pub fn short_name(&self) -> String {
         self.cause
             .violation()
@@ -84,7 +84,7 @@ impl Failure {
         self.argument.split('#').next() == Some("-")
     }
 
-    /// What the failure rests on.
+    /// The structured facts behind the failure.
     pub fn evidence(&self) -> &Evidence {
         match &self.cause {
             FailureCause::Violation(FoundViolation { evidence, .. })
@@ -94,7 +94,7 @@ impl Failure {
         }
     }
 
-    /// `None` if the run has not failed.
+    /// The failure in a run's outcome, or `None` if the run did not fail.
     pub fn of_run(source: &Source, seed: u64, outcome: &Outcome) -> Option<Self> {
         Self::of(source.name(), source.argument(), seed, outcome)
     }
@@ -110,7 +110,7 @@ impl Failure {
         }
     }
 
-    /// `None` if the run has not failed.
+    /// Like [`of_run`](Self::of_run), given the scenario's name and argument.
     pub fn of(scenario: &str, argument: &str, seed: u64, outcome: &Outcome) -> Option<Self> {
         let cause = match outcome {
             Outcome::Panicked(panic) => {

@@ -1,4 +1,5 @@
-//! A [`Failure`] as JSON. Each file stores the evidence beside the failure, so its reader calls [`Failure::restore_evidence`].
+//! Serializes a [`Failure`] as JSON. The evidence is stored separately, so whoever reads a failure must then call
+//! [`Failure::restore_evidence`].
 
 use super::{Failure, FailureCause};
 use crate::base::property::{Evidence, Property};
@@ -8,7 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::path::PathBuf;
 
 impl Failure {
-    /// The form in which a worker notes the failure for its supervisor.
+    /// The entry that a worker process writes to its journal, for its supervisor to read.
     pub fn journal_entry(&self) -> (Self, Evidence) {
         (self.clone(), self.evidence().clone())
     }

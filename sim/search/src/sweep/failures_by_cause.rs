@@ -7,10 +7,12 @@ use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
+/// The failed runs of a sweep in progress.
 #[derive(Default)]
 pub struct FailuresByCause<'a> {
-    /// In the order of [`Summary::failures`], each after the position of its batch.
+    /// The runs in the order of [`Summary::failures`], each with the position of its batch.
     runs: Vec<(usize, FailedRun<'a>)>,
+    /// The cause keys that have appeared so far.
     causes: BTreeSet<String>,
 }
 
@@ -36,7 +38,7 @@ pub struct StoredFailure {
 }
 
 impl StoredFailure {
-    /// Moves each failure to the new position of its scenario.
+    /// Updates each failure's position after the sweep's scenarios were reordered, and sorts them accordingly.
     pub fn rearrange(all: &mut [Self], new_positions: &[Option<usize>]) {
         for stored in &mut *all {
             stored.position = new_positions.get(stored.position).copied().flatten().unwrap_or(usize::MAX);
@@ -45,12 +47,12 @@ impl StoredFailure {
     }
 }
 
-/// The further runs that [`FailuresByCause::finish`] needs. Each returns `None` if it was interrupted.
+/// Makes the extra runs that [`FailuresByCause::finish`] needs. Each method returns `None` if it was interrupted.
 pub trait Repetitions<'a> {
-    /// Makes a run from before the sweep was resumed, in the same way as then.
+    /// Repeats a run from before the sweep was resumed, in the same way as it was made then.
     fn repeat(&self, source: &'a Source, seed: u64) -> Option<ExaminedRun<'a>>;
 
-    /// Records and saves a run. Also returns `None` if the run differs without being called nondeterministic.
+    /// Records and saves a run. Also returns `None` if the run differs but is not reported as nondeterministic.
     fn record(&self, run: &ExaminedRun<'a>) -> Option<ExaminedRun<'a>>;
 }
 
@@ -59,12 +61,12 @@ impl<'a> FailuresByCause<'a> {
         self.runs.is_empty()
     }
 
-    /// Whether a run has failed, and no earlier one with the same cause.
+    /// Whether a run failed for a cause that no earlier run had.
     pub fn has_new_cause(&self, run: &ExaminedRun<'_>) -> bool {
         run.failure().is_some_and(|failure| !self.causes.contains(&failure.cause_key()))
     }
 
-    /// Keeps a run of the batch at `position` if it has failed. Only the first of a cause keeps its recording.
+    /// Keeps a run of the batch at `position` if it failed. Only the first run of each cause keeps its recording.
     pub fn add(&mut self, position: usize, mut run: ExaminedRun<'a>) {
         let Some(cause) = run.failure().map(|failure| failure.cause_key()) else {
             return;
@@ -91,7 +93,7 @@ impl<'a> FailuresByCause<'a> {
         self.iter().map(stored).collect()
     }
 
-    /// `None` if a failure belongs to none of the scenarios of `summary`.
+    /// Restores the failures of a resumed sweep. Returns `None` if one belongs to none of the scenarios in `summary`.
     pub fn restored(stored: Vec<StoredFailure>, batches: &'a [Batch], summary: &Summary) -> Option<Self> {
         let mut all = Self::default();
         for StoredFailure { position, mut failure, node, evidence } in stored {
@@ -106,7 +108,7 @@ impl<'a> FailuresByCause<'a> {
             }
             failure.artifact.take_if(|folder| !folder.exists());
             failure.restore_evidence(Some(evidence));
-            // Otherwise the first new run of this cause must keep its recording.
+            // A cause that only an earlier version found counts as new, so that its first new run keeps its recording.
             if is_of_this_version {
                 all.causes.insert(failure.cause_key());
             }
@@ -116,11 +118,11 @@ impl<'a> FailuresByCause<'a> {
         Some(all)
     }
 
-    /// Lists the failures in `summary`, and records the smallest run of each cause, until a signal prevents that. A run that differs
-    /// from its repetition leaves its cause, so that the next one is the smallest.
+    /// Lists the failures in `summary`, and records the smallest run of each cause, unless a signal interrupts this. A
+    /// run that differs when it is repeated leaves its group, and the next smallest is recorded instead.
     ///
-    /// Returns the failures from before the sweep was resumed that did not happen again when we repeated their runs. A failure of an
-    /// earlier version need not happen again, and stays as it was.
+    /// Returns the failures from before the sweep was resumed that did not recur when their runs were repeated. A
+    /// failure that an earlier version found need not recur, and is kept as it was.
     pub fn finish(&mut self, summary: &mut Summary, repetitions: &impl Repetitions<'a>) -> Vec<Failure> {
         let mut unrepeatable = Vec::new();
         loop {
@@ -160,19 +162,19 @@ impl<'a> FailuresByCause<'a> {
         }
     }
 
-    /// Lets `complete` add to the smallest run of each cause, and gives `summary` their explanations.
+    /// Calls `complete` on the smallest run of each cause, and then stores that run's explanation in `summary`.
     pub fn explain(&mut self, summary: &mut Summary, mut complete: impl FnMut(&mut ExaminedRun<'a>)) {
         for cause in summary.causes() {
             let (_, FailedRun::Examined(run)) = &mut self.runs[cause.failures[0]] else { continue };
             complete(run);
-            summary
-                .explanations
-                .extend(run.failure().map(|failure| failure.run_key()).zip(run.explanation()));
+            let run_key = run.failure().map(|failure| failure.run_key());
+            summary.explanations.extend(run_key.zip(run.explanation()));
         }
     }
 
-    /// The smallest run that can explain a cause. It becomes the first of the group, if an interruption has left smaller ones.
-    /// `None` if that run is from before the sweep was resumed, and could not be repeated.
+    /// Returns the smallest run that can explain a cause, and moves it to the front of the group, since an interruption
+    /// may have left smaller ones unrecorded. Returns `None` if that run is from before the sweep was resumed and could
+    /// not be repeated.
     pub fn explaining_run(&self, cause: &mut CauseGroup) -> Option<&ExaminedRun<'a>> {
         let first = cause.failures.iter().position(|place| self.runs[*place].1.can_explain()).unwrap_or(0);
         cause.failures[..=first].rotate_right(1);
@@ -191,8 +193,10 @@ impl FailedRun<'_> {
         }
     }
 
+    /// Whether the run has a recording, or needs none because it panicked or did not repeat.
     fn can_explain(&self) -> bool {
-        matches!(self, Self::Examined(run) if run.recording.is_some() || !matches!(run.outcome, Outcome::Finished(_)))
+        let Self::Examined(run) = self else { return false };
+        run.recording.is_some() || !matches!(run.outcome, Outcome::Finished(_))
     }
 
     fn awaits_recording(&self) -> bool {
@@ -210,7 +214,7 @@ fn is_same(one: &Failure, other: &Failure) -> bool {
     one.cause.name() == other.cause.name() && one.fingerprint == other.fingerprint
 }
 
-/// Another version may judge the same run differently.
+/// Also compares the causes, because another version may judge the same run differently.
 fn is_same_with_cause(one: &Failure, other: &Failure) -> bool {
     is_same(one, other) && one.cause_key() == other.cause_key()
 }

@@ -1,4 +1,5 @@
-//! What the runs of a command have found, for its verdict. This adds to the findings of the runs what only the command can know.
+//! Turns a summary into the findings that decide a command's verdict. To what the runs found, it adds what only the
+//! whole command can know, such as an interruption.
 
 use super::checks::Checks;
 use super::{Batch, KnownFile, Seeds, Source, Summary};
@@ -7,7 +8,7 @@ use crate::engine::report::{Extent, Findings, Gap, RunReport};
 use crate::generators::{EACH_EXCHANGE, Generator};
 use crate::scenarios::SystemDescription;
 
-/// If so many random runs in a row end at a known cause, that is no longer chance.
+/// If at least this many random runs all stop at a known cause, that is no longer chance.
 const KNOWN_RUNS_MIN: u64 = 5;
 
 impl Summary {
@@ -19,8 +20,8 @@ impl Summary {
         summary
     }
 
-    /// Stores in `report` what a command that asked for this run has found. The known causes only apply to its suspects, because a
-    /// user who asks for a failing run wants to see it fail.
+    /// Stores in `report` the findings of a command that made just this run. Known causes apply only to its suspects,
+    /// because a user who asks for a failing run wants to see it fail.
     pub fn conclude(&self, source: &Source, report: &mut RunReport) {
         let alone = self.of_one_run(source, report);
         for (suspect, marked) in report.reached.suspects.ranked.iter_mut().zip(alone.suspects()) {
@@ -41,6 +42,7 @@ impl Summary {
         alone
     }
 
+    /// The new failures, the reasons to doubt the result, and what the runs left unexercised.
     pub fn findings(&self) -> Findings {
         let extent = self.extent();
         let mut findings = self.reached.findings(extent);
@@ -74,7 +76,8 @@ impl Summary {
         findings
     }
 
-    /// A single random run is the repetition of one seed, and `--exchanges` only starts the commands that it interrupts.
+    /// Whether the runs amount to a random search. A single random run only repeats one seed, and `--exchanges` starts
+    /// only the commands that it interrupts, so neither counts.
     fn extent(&self) -> Extent {
         let is_random = |name: &str| Generator::named(name).is_some_and(|it| it.name != EACH_EXCHANGE.name);
         let random = self.scenarios.iter().filter(|figures| is_random(&figures.argument));
@@ -86,6 +89,7 @@ impl Summary {
         0 < self.tally.known() || self.checks.as_ref().is_some_and(|it| !it.expected_violations.is_empty())
     }
 
+    /// The gap for a search in which every run stopped at a known cause.
     pub(super) fn ends_at_known_causes(&self) -> Option<Gap> {
         let Extent::Search { runs } = self.extent() else { return None };
         let is_certain = KNOWN_RUNS_MIN <= runs || injected_faults(&self.tally.faults) == 0;

@@ -1,4 +1,5 @@
-//! The parts of a handwritten scenario that never happened in any of its runs, so that its passes don't show what it claims.
+//! Finds the parts of a handwritten scenario that never happened in any of its runs. A pass does not prove the
+//! scenario's claim if such parts exist.
 
 use super::Source;
 use crate::base::safe_text::path_argument;
@@ -39,17 +40,17 @@ impl Handwritten {
         })
     }
 
-    /// `unused` is what none of the `runs` has used.
+    /// Lists the gaps in what the scenario exercised. `unused` holds the parts that none of the `runs` used.
     pub(super) fn unexercised(&self, unused: &Unused, runs: Runs) -> Vec<Gap> {
-        let mut gaps = Vec::from_iter(unused.parts.iter().filter_map(|part| self.of_wait(*part)));
-        gaps.extend(unused.parts.iter().filter_map(|part| self.of_unknown_kind(*part, unused)));
+        let mut gaps = Vec::from_iter(unused.parts.iter().filter_map(|part| self.timed_out_wait(*part)));
+        gaps.extend(unused.parts.iter().filter_map(|part| self.unsent_message_kind(*part, unused)));
         if self.is_deliberate {
-            // Which of several faults find their target in a single run is a matter of its seed.
+            // In a single run with some fault, it depends on the seed which of the other faults find their target.
             let parts = unused.parts.iter().filter(|part| {
                 1 < runs.count || !runs.have_fault || matches!(part, UnusedPart::NotShown(..))
             });
-            gaps.extend(parts.filter_map(|part| self.of_part(*part, unused)));
-            gaps.extend(self.of_known_causes(runs));
+            gaps.extend(parts.filter_map(|part| self.ineffective_part(*part, unused)));
+            gaps.extend(self.stopped_before_faults(runs));
         }
         gaps.dedup();
         gaps
@@ -59,7 +60,7 @@ impl Handwritten {
         Gap::new(format!("in {}, {what}", self.name), remedy)
     }
 
-    fn of_wait(&self, part: UnusedPart) -> Option<Gap> {
+    fn timed_out_wait(&self, part: UnusedPart) -> Option<Gap> {
         let UnusedPart::NoChange(position) = part else { return None };
         let Action::WaitUntil(wait) = &self.scenario.timeline[position].action else { return None };
         let situation = serialized_name(&wait.situation);
@@ -69,8 +70,9 @@ impl Handwritten {
         ))
     }
 
-    /// The kind is probably misspelled, except in a regression test, whose fix may have removed the message.
-    fn of_unknown_kind(&self, part: UnusedPart, unused: &Unused) -> Option<Gap> {
+    /// The gap for an action on a kind of message that was never sent. The kind is probably misspelled, except in a
+    /// regression test, whose fix may have removed the message.
+    fn unsent_message_kind(&self, part: UnusedPart, unused: &Unused) -> Option<Gap> {
         let UnusedPart::UnknownKind(position) = part else { return None };
         let action = &self.scenario.timeline[position].action;
         let what = format!("no node sent a message for `{}`", action.text()?);
@@ -78,8 +80,9 @@ impl Handwritten {
         self.scenario.seeds.is_empty().then(|| self.gap(&what, &remedy))
     }
 
-    /// A fault that the user's own programs have held back, for example with `stop_faults`, is not missing.
-    fn of_part(&self, part: UnusedPart, unused: &Unused) -> Option<Gap> {
+    /// The gap for a fault, rule or expectation without effect. A fault that the user's own programs held back, for
+    /// example with `stop_faults`, does not count.
+    fn ineffective_part(&self, part: UnusedPart, unused: &Unused) -> Option<Gap> {
         let what = match part {
             UnusedPart::NoTarget(position)
             | UnusedPart::TooEarly(position)
@@ -105,7 +108,7 @@ impl Handwritten {
         matches!(self.scenario.rules[position].kind, Some(kind @ MessageKind::Other(_)) if !unused.was_sent(kind))
     }
 
-    fn of_known_causes(&self, runs: Runs) -> Option<Gap> {
+    fn stopped_before_faults(&self, runs: Runs) -> Option<Gap> {
         let has_fault =
             self.scenario.timeline.iter().any(|event| event.action.facts().purpose == Purpose::Fault);
         (has_fault && runs.are_all_known && !runs.have_fault).then(|| {

@@ -1,4 +1,4 @@
-//! Looks past a false assertion from one of Antithesis's SDKs.
+//! Finds the failures that a false assertion from one of Antithesis's SDKs would hide.
 //!
 //! In Antithesis's hosted service, a false assertion does not end the run, so a suite may contain one that always fails. Here it does
 //! end the run. A sweep therefore repeats such a run without that assertion, and lists what fails next.
@@ -11,25 +11,28 @@ use crate::engine::report::{HiddenFailure, Reached};
 use crate::simulator::Simulator;
 use std::collections::BTreeMap;
 
-/// How often one run is repeated at most.
+/// How many times one run is repeated, at most.
 const REPETITIONS_MAX: usize = 16;
 
-/// What a run reaches and violates only after its false assertion; `None` if it has not ended with one of an SDK.
+/// Repeats a run with more and more assertions disabled, and returns what it reaches and violates only then. Returns
+/// `None` if the run did not end at an SDK's assertion.
 pub fn behind_assertion(simulator: &Simulator, source: &Source, first: &Outcome) -> Option<Reached> {
-    let (Outcome::Finished(report), Some(mut violated)) = (first, false_assertion(first)) else {
-        return None;
-    };
-    let (mut simulator, seed) = (simulator.clone(), report.seed);
+    let Outcome::Finished(report) = first else { return None };
+    let mut violated = false_assertion(first)?;
+    let mut simulator = simulator.clone();
+    let seed = report.seed;
     let mut command = format!("{} run {} --seed {seed}", program(), path_argument(source.argument()));
-    let (mut failures, mut further, mut last) = (BTreeMap::new(), Reached::default(), report.reached.clone());
+    let mut failures = BTreeMap::new();
+    let mut newly_reached = Reached::default();
+    let mut last_reached = report.reached.clone();
     let mut is_unfinished = false;
     for repetition in 1..=REPETITIONS_MAX {
         simulator = simulator.without(Property::custom(&violated));
         command += &format!(" --without assertion={}", shell_quoted(&violated));
         let again = catch_panic(|| simulator.run(&source.scenario(seed), seed));
         let Some(again) = again.ok().filter(|again| !again.is_interrupted()) else { break };
-        further.add(&again.reached.clone().beyond(&last));
-        last.clone_from(&again.reached);
+        newly_reached.add(&again.reached.clone().beyond(&last_reached));
+        last_reached.clone_from(&again.reached);
         let outcome = Outcome::Finished(again);
         if let Some(failure) = Failure::of(source.name(), source.argument(), seed, &outcome)
             && let Some(cause) = failure.cause_id()
@@ -56,12 +59,13 @@ pub fn behind_assertion(simulator: &Simulator, source: &Source, first: &Outcome)
         violated = next;
         is_unfinished = repetition == REPETITIONS_MAX;
     }
-    let sdk = further.sdk.get_or_insert_default();
+    let sdk = newly_reached.sdk.get_or_insert_default();
     sdk.hidden_failures = failures;
     sdk.unfinished_runs = u64::from(is_unfinished);
-    Some(further)
+    Some(newly_reached)
 }
 
+/// The name of the SDK assertion that ended a run, if one did.
 fn false_assertion(outcome: &Outcome) -> Option<String> {
     let Outcome::Finished(report) = outcome else { return None };
     let sdk = report.reached.sdk.as_ref()?;

@@ -1,10 +1,13 @@
-//! A listed cause, with its runs in a sweep.
+//! Accumulates the runs of a sweep that failed for a known cause, which is one that the user listed with `--known`.
+//!
+//! One listed id can cover failures that look different. Each such variety is called a form.
 
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-/// How many forms of a cause are kept. The first ones by id stay, so that shards keep the same ones as the whole sweep.
+/// How many forms of a cause are kept. Those with the lowest ids stay, so that shards keep the same ones as a whole
+/// sweep.
 pub(super) const FORMS_MAX: usize = 30;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -44,6 +47,7 @@ pub(super) struct Form {
     pub(super) shortest: KnownRun,
 }
 
+/// Identifies one run that failed for a known cause. The order sorts shorter runs first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct KnownRun {
     /// The length of the run.

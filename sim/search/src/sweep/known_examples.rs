@@ -5,7 +5,7 @@ use super::{ExaminedRun, Summary};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// The examples get a folder of their own, so that a bare `replay` still finds the last new failure.
+/// The examples get their own folder, so that `replay` without arguments still finds the last new failure.
 const FOLDER: &str = "known";
 
 /// The runs that are currently the shortest of a form, by their argument and seed.
@@ -13,7 +13,8 @@ const FOLDER: &str = "known";
 pub struct KnownExamples<'a>(BTreeMap<(String, u64), ExaminedRun<'a>>);
 
 impl<'a> KnownExamples<'a> {
-    /// Keeps a known run that `summary` has just counted if it is an example now, and forgets the run that it replaces.
+    /// Keeps a run that `summary` has just counted, if it is now the shortest of its form, and drops the run that it
+    /// replaces.
     pub fn add(&mut self, run: ExaminedRun<'a>, summary: &Summary) {
         self.0.insert((run.source.argument().to_owned(), run.seed), run);
         let forms = summary.known_causes.values().flat_map(|cause| &cause.forms);
@@ -27,7 +28,8 @@ impl<'a> KnownExamples<'a> {
         forms.map(|form| key_of(&form.shortest)).filter(|key| !self.0.contains_key(key)).collect()
     }
 
-    /// Calls `save` with each example and the folder for it below `out`, and notes in `summary` where it was saved.
+    /// Calls `save` with each example and the examples' folder below `out`, and records in `summary` where each was
+    /// saved.
     pub fn save(mut self, summary: &mut Summary, out: &Path, save: fn(&mut ExaminedRun<'a>, &Path)) {
         self.0.values_mut().for_each(|run| save(run, &out.join(FOLDER)));
         for cause in summary.known_causes.values_mut() {

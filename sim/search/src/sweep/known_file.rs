@@ -1,4 +1,4 @@
-//! The file that lists known causes: in each line an id, and the reason why that cause does not fail a sweep.
+//! Reads the file of known causes. Each line has an id, followed by the reason why that cause should not fail a sweep.
 
 use super::cause_id::{EXACT, is_id};
 use crate::base::short_text::printable;
@@ -10,12 +10,12 @@ use std::path::Path;
 
 const BYTES_MAX: u64 = 1 << 20;
 
-/// The reasons by their ids, as the file spells them.
+/// Maps each listed id, as the file spells it, to its reason.
 #[derive(Debug, Default)]
 pub struct KnownFile(pub(super) BTreeMap<String, String>);
 
 impl KnownFile {
-    /// Without a path, no cause is known. The error names the file and the line.
+    /// Reads the file at `path`. Without a path, no cause is known. An error names the file and the line.
     pub fn read(path: Option<&Path>) -> Result<Self, String> {
         let Some(path) = path else { return Ok(Self::default()) };
         let cannot = |why: &str| format!("cannot read the known causes in {}: {why}", path.display());
@@ -27,7 +27,7 @@ impl KnownFile {
             return Err(cannot("it is larger than 1 MiB"));
         }
         let text = decode_text(&bytes).map_err(|error| cannot(&error.to_string()))?;
-        // A file may mix the ends of its lines.
+        // A file may mix different line endings.
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let mut known = Self::default();
         for (number, line) in (1..).zip(text.lines().map(str::trim)) {

@@ -11,7 +11,8 @@ use crate::engine::report::{Gap, HiddenFailure, RunReport};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A suite that also fails without faults leaves its run undecided, but a user can still accept that failure by listing its id.
+/// Returns the report as it was before its failure was withdrawn. A suite that also fails without faults leaves its run
+/// undecided, but a user can still accept that failure by listing its id.
 fn with_withdrawn_failure(report: &RunReport) -> Cow<'_, RunReport> {
     match report.reached.withdrawn_failure.as_deref() {
         Some(failed) => {
@@ -53,7 +54,8 @@ impl KnownFile {
         Failure::of(&report.scenario, "", report.seed, &outcome)?.id_in(&self.0)
     }
 
-    /// One for each listed id that matches nothing, with the ids of those `failures` that it has matched in 0.1.5.
+    /// A warning for each listed id that no longer matches anything, with the ids of the `failures` that it matched in
+    /// 0.1.5.
     pub fn warnings(&self, failures: &[Failure]) -> Vec<String> {
         let warning = |id: &String| {
             let matched = failures.iter().filter(|it| it.older_ids().contains(id));
@@ -72,7 +74,7 @@ impl KnownFile {
 }
 
 impl Failure {
-    /// See [`listed_id`].
+    /// The listed id that covers this failure. See [`listed_id`].
     fn id_in<T>(&self, listed: &BTreeMap<String, T>) -> Option<String> {
         listed_id(listed, &self.cause_id()?, &self.older_ids())
     }
@@ -80,18 +82,23 @@ impl Failure {
     /// Describes how the run failed, in words that all runs of one form share.
     fn form_text(&self) -> String {
         let evidence = self.evidence();
-        let text = evidence.printed().or_else(|| evidence.message.clone());
-        let text = text.or_else(|| evidence.templates.0.as_ref().map(|_| "nothing is printed".to_owned()));
-        let text = text.unwrap_or_else(|| match self.cause.violation() {
-            Some(found) => evidence.rule_name(found.property).to_owned(),
-            None => self.short_name(),
-        });
+        let text = if let Some(printed) = evidence.printed() {
+            printed
+        } else if let Some(message) = &evidence.message {
+            message.clone()
+        } else if evidence.templates.0.is_some() {
+            "nothing is printed".to_owned()
+        } else if let Some(found) = self.cause.violation() {
+            evidence.rule_name(found.property).to_owned()
+        } else {
+            self.short_name()
+        };
         let text = evidence.circumstances().iter().fold(text, |text, after| text + " " + after);
         with_lasting_error(text, evidence.lasting_cause().as_deref())
     }
 }
 
-/// The finest of the `listed` ids that covers a failure with this current `id` and these `older` ones.
+/// The most specific `listed` id that covers a failure with this current `id` and these `older` ones.
 pub(super) fn listed_id<T>(listed: &BTreeMap<String, T>, id: &str, older: &[String]) -> Option<String> {
     let mut spellings = [format!("{EXACT}{id}"), id.to_owned()].into_iter().chain(older.iter().cloned());
     spellings.find(|id| listed.contains_key(id) && !is_wordless(id))
@@ -166,7 +173,8 @@ impl Summary {
         })
     }
 
-    /// A listed id that covers several of today's ids may be hiding a bug that the user has never seen.
+    /// Warns about each listed id that covers several current ids, because it may hide a bug that the user has never
+    /// seen.
     pub(super) fn doubts_of_coarse_ids(&self) -> impl Iterator<Item = Gap> {
         let of_failures = self
             .known_causes
@@ -184,12 +192,12 @@ impl Summary {
         })
     }
 
-    /// Changes the counts if the cause of a counted failure is known, and returns whether it is.
+    /// If a counted failure has a known cause, moves it from the failure counts to that cause. Returns whether it did.
     fn move_to_known(&mut self, position: usize, failure: &Failure) -> bool {
         let Some(id) = failure.id_in(&self.known_causes) else { return false };
         let run = KnownCause::of_run(failure, self.size_of(failure));
         self.known_causes.entry(id).or_default().add(&run);
-        // A check has found this failure.
+        // The failure proves that something was checked.
         self.reached.nothing_checked = self.reached.nothing_checked.and(Some(false));
         for tally in [&mut self.tally, &mut self.scenarios[position].tally] {
             let runs = if failure.cause.violation().is_some() {

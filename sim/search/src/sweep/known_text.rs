@@ -1,4 +1,4 @@
-//! A listed cause for people, with each form of the failures that its id covers.
+//! Formats a known cause for the report, with each form of failure that its id covers.
 
 use super::cause_id::{EXACT, is_wordless};
 use super::known_cause::{Form, KnownCause, KnownRun};
@@ -13,7 +13,7 @@ const REASON_MAX: usize = 300;
 const LINE_MAX: usize = 600;
 
 impl KnownCause {
-    /// `known cause no_panic-3fa91c07 in 3 runs (store.c:4): the reason`
+    /// A line such as `known cause no_panic-3fa91c07 in 3 runs (store.c:4): the reason`.
     pub fn line(&self, id: &str) -> String {
         let runs = self.absence(id).map_or_else(|| format!("in {}", count(self.runs, "run")), str::to_owned);
         let places = Vec::from_iter(self.places.iter().map(String::as_str)).join(", ");
@@ -22,7 +22,7 @@ impl KnownCause {
         format!("known cause {id} {runs}{places}: {reason}")
     }
 
-    /// The words for a cause without runs.
+    /// Says why a cause has no runs. Returns `None` if it has some.
     pub fn absence(&self, id: &str) -> Option<&'static str> {
         (self.runs == 0).then(|| if is_wordless(id) { "matches nothing" } else { "did not appear" })
     }
@@ -50,9 +50,12 @@ impl KnownCause {
             lines.push(printable(&format!("  {}", shortest.replay_command()), LINE_MAX));
         }
         let others = self.forms.iter().fold(self.runs, |rest, form| rest.saturating_sub(form.runs));
-        lines.extend((0 < others).then(|| {
-            format!("and {} in other forms, which are neither listed nor saved", count(others, "run"))
-        }));
+        if 0 < others {
+            lines.push(format!(
+                "and {} in other forms, which are neither listed nor saved",
+                count(others, "run")
+            ));
+        }
         lines
     }
 

@@ -1,7 +1,8 @@
 //! Ends a sweep early without losing a failure: after some failures, at a time limit, or at a signal.
 //!
-//! Runs end in any order, and are counted in the order of their numbers. Only the limit of failures leaves out runs that have a
-//! verdict: those after the last counted failure, because which of them have ended depends on the threads.
+//! Runs finish in any order, but are counted in the order of their numbers. Only the limit on failures discards
+//! finished runs. It discards those after the last counted failure, because which of them have finished depends on the
+//! threads' timing.
 
 use super::parallel::{Threads, run_parallel_while};
 use std::collections::BTreeSet;
@@ -11,7 +12,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
+/// The conditions that end a sweep early, and the limits on its threads.
 pub struct Limits<'a> {
+    /// The sweep ends once it has counted this many failures.
     pub failures: NonZeroU64,
     /// Once this is true, no run starts, except the first. The sweep waits for one more run, and ends the others.
     pub is_time_up: &'a (dyn Fn() -> bool + Sync),
@@ -19,7 +22,7 @@ pub struct Limits<'a> {
     pub interrupt: &'a AtomicBool,
     /// Makes the runs in progress end without a verdict.
     pub end_started_runs: &'a dyn Fn(),
-    /// For so long, only one thread makes runs.
+    /// For this long at the start, only one thread makes runs.
     pub one_job_for: Duration,
     /// How many threads may begin a run at the moment. It changes if other sweeps in the process need cores too.
     pub free_cores: &'a (dyn Fn() -> NonZeroUsize + Sync),
@@ -29,13 +32,14 @@ pub struct Limits<'a> {
 pub trait NumberedRuns: Sync {
     type Run: Send;
 
-    /// `None` if the run has ended without a verdict.
+    /// Makes a run. Returns `None` if it ended without a verdict.
     fn run(&self, number: u64) -> Option<Self::Run>;
 
     fn has_failed(run: &Self::Run) -> bool;
 
-    /// Called by the thread of a run as soon as it has ended, unless the limit of failures already excludes it. The sweep will
-    /// count at least `failed` failures. Unless `will_count` is set, earlier runs that are in progress may still reach that limit.
+    /// Reports a run on its own thread as soon as it ends, unless the limit on failures already excludes it. The sweep
+    /// will count at least `failed` failures. If `will_count` is false, earlier runs that are still in progress may yet
+    /// reach the limit, and exclude this run.
     fn show(&self, run: &Self::Run, failed: u64, will_count: bool);
 }
 
@@ -49,21 +53,21 @@ impl Limits<'_> {
         count: &mut dyn FnMut(R::Run) -> ControlFlow<()>,
     ) {
         let Self { failures, is_time_up, interrupt, end_started_runs, one_job_for, free_cores } = *self;
-        let first = Mutex::new(FirstFailures { limit: failures.get(), ..FirstFailures::default() });
+        let first_failures = Mutex::new(FirstFailures { limit: failures.get(), ..FirstFailures::default() });
         let may_start = |number| {
             !interrupt.load(Ordering::Relaxed)
                 && (number == 0 || !is_time_up())
-                && lock(&first).admits(number)
+                && lock(&first_failures).admits(number)
         };
         let work = |number| {
             let run = runs.run(number)?;
-            let mut first = lock(&first);
-            first.note_end(number);
-            if first.admits(number) {
+            let mut first_failures = lock(&first_failures);
+            first_failures.note_end(number);
+            if first_failures.admits(number) {
                 if R::has_failed(&run) {
-                    first.add(number);
+                    first_failures.add(number);
                 }
-                runs.show(&run, first.numbers.len() as u64, first.is_sure_of(number));
+                runs.show(&run, first_failures.numbers.len() as u64, first_failures.is_sure_of(number));
             }
             Some(run)
         };
@@ -102,7 +106,7 @@ impl FirstFailures {
         (self.numbers.len() as u64) < self.limit || self.numbers.last().is_some_and(|last| number < *last)
     }
 
-    /// Whether this run is counted even if all earlier ones fail that have no verdict yet.
+    /// Whether this run will be counted even if all unfinished earlier runs fail.
     fn is_sure_of(&self, number: u64) -> bool {
         let failed = self.numbers.len() - self.numbers.range(number..).count();
         ((failed + self.open.range(..number).count()) as u64) < self.limit
@@ -122,8 +126,8 @@ impl FirstFailures {
     }
 }
 
-fn lock(first: &Mutex<FirstFailures>) -> MutexGuard<'_, FirstFailures> {
-    first.lock().expect("nothing panics while it holds the lock")
+fn lock(first_failures: &Mutex<FirstFailures>) -> MutexGuard<'_, FirstFailures> {
+    first_failures.lock().expect("nothing panics while it holds the lock")
 }
 
 #[cfg(test)]
@@ -208,16 +212,16 @@ mod tests {
 
     #[test]
     fn a_failure_is_sure_to_count_once_the_earlier_runs_cannot_reach_the_limit() {
-        let mut first = FirstFailures { limit: 2, ..FirstFailures::default() };
-        first.note_end(3);
-        first.add(3);
-        let mut sure = vec![first.is_sure_of(3)];
+        let mut first_failures = FirstFailures { limit: 2, ..FirstFailures::default() };
+        first_failures.note_end(3);
+        first_failures.add(3);
+        let mut sure = vec![first_failures.is_sure_of(3)];
         for (number, fails) in [(1, false), (0, true), (2, false)] {
-            first.note_end(number);
+            first_failures.note_end(number);
             if fails {
-                first.add(number);
+                first_failures.add(number);
             }
-            sure.push(first.is_sure_of(3));
+            sure.push(first_failures.is_sure_of(3));
         }
         assert_eq!(sure, [false, false, false, true]);
     }
@@ -277,7 +281,8 @@ mod tests {
 
     #[test]
     fn a_failure_counts_after_a_run_that_the_time_limit_has_ended() {
-        let (is_late, are_ended) = (AtomicBool::new(false), AtomicBool::new(false));
+        let is_late = AtomicBool::new(false);
+        let are_ended = AtomicBool::new(false);
         let is_time_up = &|| is_late.load(Ordering::SeqCst);
         let end_started_runs = &|| are_ended.store(true, Ordering::SeqCst);
         let swept = sweep(&Limits { is_time_up, end_started_runs, ..limits(10) }, 3, |number, is_shown| {

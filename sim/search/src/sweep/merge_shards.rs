@@ -1,4 +1,4 @@
-//! Joins the results of all shards to the summary of the whole sweep.
+//! Merges the results of all shards into the summary of the whole sweep, after checking that they belong together.
 
 use super::checks::Checks;
 use super::summary::UNDECIDED_KEPT;
@@ -9,7 +9,7 @@ use crate::base::sorted_map::SortedMap;
 use std::time::Duration;
 use std::{iter, slice};
 
-/// How many missing shards are named.
+/// How many missing shards an error message lists.
 const MISSING_NAMED: usize = 50;
 
 /// Merges the results of a sweep's shards into its plan and summary. The results can be in any order, and each is
@@ -78,7 +78,8 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
     Ok((plan, whole))
 }
 
-/// Appends the scenarios that only earlier versions ran, which may differ between shards. `failures` has the rest of each shard's.
+/// Appends the scenarios that only earlier versions ran, which may differ between shards. `failures` holds each shard's
+/// remaining failures.
 fn add_former_scenarios(
     whole: &mut Summary,
     shards: &[&ShardResult],
@@ -102,7 +103,7 @@ fn add_former_scenarios(
     }
 }
 
-/// Adds the figures of the result at `shard`, apart from their fingerprints.
+/// Adds one shard's figures for a scenario to `sum`, apart from their fingerprints.
 fn add_figures(
     sum: &mut ScenarioFigures,
     figures: &ScenarioFigures,
@@ -113,7 +114,7 @@ fn add_figures(
     sum.earlier.extend_from_slice(&figures.earlier);
 }
 
-/// The failed runs of the result are still in the order of the shards.
+/// Merges the shards' figures for one scenario. The caller must still sort its failed runs, which are in shard order.
 fn merge_scenario(shards: &[&ShardResult], position: usize, batch: &PlannedBatch) -> ScenarioFigures {
     let mut sum =
         ScenarioFigures::without_runs(&shards[0].summary.scenarios[position].scenario, &batch.argument);
@@ -126,16 +127,20 @@ fn merge_scenario(shards: &[&ShardResult], position: usize, batch: &PlannedBatch
         let seeds = batch.seeds_of(result.shard);
         runs.extend(seeds.iter().chain(iter::repeat(u64::MAX)).zip(&figures.fingerprints));
     }
-    let mut with_runs =
-        shards.iter().map(|result| &result.summary.scenarios[position]).filter(|it| 0 < it.tally.runs);
+    // A part counts as unexercised only if no shard exercised it.
+    let all_figures = shards.iter().map(|result| &result.summary.scenarios[position]);
+    let mut with_runs = all_figures.filter(|figures| 0 < figures.tally.runs);
     sum.unexercised = with_runs.next().map_or_else(Vec::new, |figures| figures.unexercised.clone());
-    with_runs.for_each(|figures| sum.unexercised.retain(|gap| figures.unexercised.contains(gap)));
+    for figures in with_runs {
+        sum.unexercised.retain(|gap| figures.unexercised.contains(gap));
+    }
     runs.sort_shared_by_key(|(seed, _)| batch.order(*seed));
     sum.fingerprints = runs.into_iter().map(|(_, fingerprint)| *fingerprint).collect();
     sum
 }
 
-/// The runs of all shards before a run of the one at `shard`. The shards have run side by side, so they count as taking turns.
+/// How many runs of all shards came before run `number` of `shard`. The shards ran side by side, so they count as
+/// taking turns.
 fn runs_before(shards: &[&ShardResult], shard: usize, number: u64) -> u64 {
     let before = |(other, result): (usize, &&ShardResult)| {
         result.summary.tally.runs.min(number + u64::from(other < shard))
@@ -143,16 +148,17 @@ fn runs_before(shards: &[&ShardResult], shard: usize, number: u64) -> u64 {
     shards.iter().enumerate().map(before).sum()
 }
 
-/// The shards 1 to N, if these are exactly the results.
+/// Returns the shards 1 to N in order, or errors if the results are not exactly those.
 fn one_of_each(results: &[(String, ShardResult)]) -> Result<Vec<&ShardResult>, Vec<String>> {
-    // A leftover of another sweep should be blamed even if it is the first file.
+    // The majority is the reference, so that a leftover from another sweep is blamed even if it is the first file.
     let has_majority = |(_, one): &&(String, ShardResult)| {
         results.len() < 2 * results.iter().filter(|(_, other)| difference(one, other).is_none()).count()
     };
     let Some((reference_file, reference)) = results.iter().find(has_majority).or(results.first()) else {
         return Err(vec!["there is no result to merge".into()]);
     };
-    let (mut found, mut problems) = (SortedMap::new(), Vec::new());
+    let mut found = SortedMap::new();
+    let mut problems = Vec::new();
     for (file, result) in results {
         if let Some(difference) = difference(reference, result) {
             problems.push(format!("{file} is from a different sweep than {reference_file}: {difference}"));
@@ -192,9 +198,10 @@ fn different_systems(shards: &[(&String, &ShardResult)]) -> Vec<String> {
             (!phrases.is_empty())
                 .then(|| format!("{file} tested a different system than {other}: {}", phrases.join("; ")))
         };
-        // Comparing all pairs would be slow for thousands of shards.
-        let compared =
-            if program_differences(&all_files, &checks.programs).is_empty() { 1 } else { usize::MAX };
+        // Comparing all pairs would be slow for thousands of shards, so that happens only after a mismatch with their
+        // union.
+        let matches_union = program_differences(&all_files, &checks.programs).is_empty();
+        let compared = if matches_union { 1 } else { usize::MAX };
         if let Some(problem) = accepted.iter().take(compared).find_map(contradiction) {
             problems.push(problem);
             continue;
@@ -208,8 +215,10 @@ fn different_systems(shards: &[(&String, &ShardResult)]) -> Vec<String> {
     problems
 }
 
+/// Says why two results cannot belong to the same sweep, if so.
 fn difference(one: &ShardResult, other: &ShardResult) -> Option<String> {
-    let (ours, theirs) = (one.shard.of, other.shard.of);
+    let ours = one.shard.of;
+    let theirs = other.shard.of;
     one.plan
         .difference(&other.plan)
         .or_else(|| (ours != theirs).then(|| format!("it is one of {theirs} shards, not of {ours}")))

@@ -1,4 +1,4 @@
-//! The kinds of scenarios that a search runs, and the share of each.
+//! Combines several sources of scenarios into one search, and decides each source's share of the runs.
 
 use super::scenario_source::Source;
 use super::turns::Turns;
@@ -6,11 +6,11 @@ use crate::generators::{GENERATORS, Generator, MUTANTS, RUNS_PER_SEED, SERVERS, 
 use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
 use std::ops::Range;
 
-/// Sources of scenarios. Each seed of the mix stands for some runs of each source, whose seeds no other seed has.
+/// A set of scenario sources. Each seed of the mix expands to a few runs of each source, and no two seeds share a run.
 #[derive(Clone, Debug)]
 pub struct Mix {
     parts: Vec<Source>,
-    /// A seed is one round.
+    /// The order in which the sources take turns. One seed of the mix is one round.
     turns: Turns,
 }
 
@@ -24,7 +24,8 @@ impl Mix {
 
     /// The random scenarios of `sweep`, of `bugs` and of `Sweep::random`.
     pub fn random(system: &SystemDescription) -> Self {
-        // One generator stays, so that a system which no scenario suits gets an error and no empty sweep.
+        // If no cluster is large enough, the basic generators stay, so that the user gets an error and not an empty
+        // sweep.
         let generators = if MAX_NODES < system.min_voters() { &[SWARM, SERVERS] } else { GENERATORS };
         let is_part = |generator: &&Generator| 0 < generator.share(system) && generator.suits(system);
         Self::new(generators.iter().filter(is_part).map(|part| Source::of_generator(part, system)).collect())
@@ -59,7 +60,7 @@ impl Mix {
         self.turns.runs_per_round()
     }
 
-    /// Each source with its own seeds, for these seeds of the mix.
+    /// Each source with the range of its own seeds that these seeds of the mix expand to.
     pub fn into_parts(self, seeds: Range<u64>) -> impl Iterator<Item = (Source, Range<u64>)> {
         let scaled = move |runs| seeds.start.saturating_mul(runs)..seeds.end.saturating_mul(runs);
         self.parts.into_iter().zip(self.turns.shares.into_iter().map(scaled))
@@ -71,7 +72,7 @@ impl Mix {
             .flat_map(|(part, seeds)| seeds.map(move |seed| (part.scenario(seed).into_owned(), seed)))
     }
 
-    /// The source and the seed of a run, by its number among those from `first_seed` on. The sources take turns.
+    /// The source and seed of run `number`, counting from the mix's seed `first_seed`. The sources take turns.
     pub fn locate(&self, first_seed: u64, number: u64) -> (&Source, u64) {
         let (part, seed) = self.turns.locate(first_seed, number);
         (&self.parts[part], seed)

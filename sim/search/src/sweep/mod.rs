@@ -1,4 +1,5 @@
-//! Many runs on several threads, with one consumer that receives the outcomes in the order of their seeds.
+//! Runs a sweep: many runs on several threads, with one consumer that receives the outcomes in the order of their
+//! seeds.
 //!
 //! A run is a function of (scenario, seed), and the consumer is called in a fixed order of batches and seeds, whichever
 //! thread was faster. So the results of a sweep do not depend on the number of threads.
@@ -120,15 +121,15 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// The seeds of `range`, after those at which the scenario is known to have failed. With `shard`, only the part of
-    /// them that belongs to it.
+    /// A batch that runs the seeds at which the scenario is known to have failed, and then `range`. With `shard`, it
+    /// gets only that shard's part of them.
     pub fn new(source: Source, range: &Range<u64>, shard: Option<Shard>) -> Self {
         let seeds = shard.map_or_else(|| range.clone().into(), |shard| Seeds::of_shard(range, shard));
         Self { seeds: seeds.after(source.listed_seeds(), shard), source }
     }
 }
 
-/// How a sweep is made. No option changes an outcome.
+/// How a sweep is executed. No option changes the outcome of a run.
 #[derive(Clone, Copy)]
 pub struct Options<'a> {
     /// Number of threads that run scenarios.
@@ -189,7 +190,8 @@ pub fn sweep(
     run_parallel_ordered(runs(batches), options.jobs, options.interrupt, &run, &mut pass_on);
 }
 
-/// The runs of some batches, numbered so that the batches take turns. Each has then had its share whenever a sweep ends.
+/// Numbers the runs of several batches so that the batches take turns. Each has then had its share whenever a sweep
+/// ends.
 pub struct RunsInTurns<'a> {
     batches: &'a [Batch],
     turns: FiniteTurns,
@@ -228,7 +230,7 @@ pub fn run_seed(source: &Source, seed: u64, second_run: Option<Runner<'_>>, runn
         Ok((first, _)) => Outcome::Finished(first),
         Err(panic) => Outcome::Panicked(panic),
     };
-    // The consumer may be far behind when another run ends the process.
+    // The failure is journaled now, because the consumer may be far behind when another run kills the process.
     journal::add_failure(|| Failure::of_run(source, seed, &outcome).as_ref().map(Failure::journal_entry));
     outcome
 }

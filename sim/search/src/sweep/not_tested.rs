@@ -1,4 +1,4 @@
-//! What a sweep did not test, each item with its remedy.
+//! Lists what a sweep did not test. Each item is called a gap, and comes with its remedy.
 //!
 //! Runs report their own gaps through `Reached::gaps`. This module adds those that only a whole sweep can know, such as a fault that
 //! never happened. Every output format prints this one list.
@@ -14,19 +14,19 @@ use crate::generators::{EACH_EXCHANGE, FIRST_FAULTS, Generator, LATE_MESSAGES};
 use seaworthy_terms::{ADVICE_ON_MARKS, STALL_POINTS};
 use std::collections::BTreeMap;
 
-/// How the host of Linux programs begins the name of a mark for a feature that it lacks.
+/// The prefix of the mark that the Linux host sets when a program asks for a feature that it does not simulate.
 pub const MARK_OF_HOST: &str = "a program did without ";
 
-/// How the names of the missing features begin that runtimes and allocators only probe. No code of the user's depends on them.
+/// Prefixes of missing features that runtimes and allocators merely probe. The user's code does not depend on them.
 const HARMLESS_PROBES: [&str; 3] = ["/sys/", "/proc/sys/", "its true resident size"];
 
-/// The most characters of a name.
+/// Names are cut off after this many characters.
 const NAME_MAX: usize = 60;
 
 /// Roughly how many characters a short list of names may have.
 const SHORT_WIDTH: usize = 120;
 
-/// A fault that so many runs have lacked is rare or impossible for this system.
+/// A fault that has not happened in this many runs is rare or impossible for the system.
 const RUNS_FOR_ALL_FAULTS: u64 = 1_000;
 
 /// Whether long lists of names are cut short.
@@ -37,6 +37,7 @@ pub enum Lists {
 }
 
 impl Lists {
+    /// Joins names into a list. Returns `None` if there are none.
     pub(super) fn of(self, names: impl Iterator<Item = String>) -> Option<String> {
         let names = Vec::from_iter(names);
         match self {
@@ -48,7 +49,7 @@ impl Lists {
 }
 
 impl Summary {
-    /// The most important item comes first.
+    /// All gaps of the sweep, the most important first.
     pub fn not_tested(&self, lists: Lists) -> Vec<Gap> {
         [self.actionable_gaps(lists), self.routine_gaps(lists)].concat()
     }
@@ -79,7 +80,7 @@ impl Summary {
         self.reached.gap_of_campaigns(self.tally.runs)
     }
 
-    /// Like `actionable_gaps`, without those that a test has only because it makes few runs.
+    /// Like `actionable_gaps`, but without the gaps that a test has only because it makes few runs.
     pub fn gaps_of_test(&self) -> Vec<Gap> {
         let mut lasting = self.reached.gaps(self.tally.runs);
         lasting.extend(self.missing_checks().iter().map(of_missing_checks));
@@ -113,7 +114,7 @@ impl Summary {
         if is_listed { ExchangeChoice::Listed } else { ExchangeChoice::Random }
     }
 
-    /// How to get the faults that this sweep lacked.
+    /// Advice on how to get the faults that this sweep lacked.
     pub(super) fn remedy_for_faults(&self) -> &'static str {
         match self.exchange_choice() {
             ExchangeChoice::Random if RUNS_FOR_ALL_FAULTS <= self.tally.runs => {
@@ -148,7 +149,8 @@ impl Summary {
         Some(Gap::new(format!("untested faults: {names}"), self.remedy_for_faults()))
     }
 
-    /// A run stops at its first failure, so a frequent known cause hides whatever would have gone wrong later.
+    /// The gap for a known cause that ends most runs. A run stops at its first failure, so this hides whatever would go
+    /// wrong later.
     fn ended_by_known_causes(&self) -> Option<Gap> {
         let known = self.tally.known();
         (self.tally.runs / 2 < known && self.ends_at_known_causes().is_none()).then(|| {
@@ -163,7 +165,8 @@ impl Summary {
         })
     }
 
-    /// A program that cannot open a file or trust a certificate may spend the whole run on that error.
+    /// The gaps for problems that programs had with their hosts. A program that cannot open a file or trust a
+    /// certificate may spend the whole run on that error.
     fn trouble_with_hosts(&self) -> impl Iterator<Item = Gap> {
         let reached = ADVICE_ON_MARKS.into_iter().filter(|(mark, ..)| self.reached.marks.contains_key(*mark));
         reached.map(|(mark, _, advice)| Gap::new(mark.to_owned(), advice))
@@ -177,7 +180,8 @@ impl Summary {
         })
     }
 
-    /// Only a program that changes names shortly before a power loss can depend on their order.
+    /// The gap for a disk that never reordered changes to file names. It matters only if a program changes names
+    /// shortly before a power loss.
     fn names_kept_in_order(&self) -> Option<Gap> {
         let has_lost_name = self.tally.faults.get(FaultKind::LostName.name()).is_some_and(|count| 0 < *count);
         (has_lost_name && self.checks.as_ref()?.keeps_order_of_names).then(|| {
@@ -188,7 +192,8 @@ impl Summary {
         })
     }
 
-    /// The author of a written scenario knows when its faults begin, and the walks that wait for timers may belong to another shard.
+    /// The gap for work that a server does only after a long uptime. It is not reported for a handwritten scenario,
+    /// whose author knows when its faults begin, or for a shard, since the long runs may belong to another one.
     fn later_work(&self) -> Option<Gap> {
         let is_whole_search = self.has_random_scenarios() && self.shard.is_none();
         let activity = self.reached.activity.as_ref().filter(|_| is_whole_search)?;
@@ -206,7 +211,8 @@ impl Summary {
         })
     }
 
-    /// Each run of the generator tries the next pair of a kind of message and a change. Other shards try what this one leaves out.
+    /// The gap for untried pairs of a message kind and a cluster change. Each run of the generator tries the next pair.
+    /// It is not reported for a shard, since other shards try the rest.
     fn untried_late_messages(&self) -> Option<Gap> {
         let pairs = self.checks.as_ref()?.late_message_pairs.filter(|_| self.shard.is_none())?;
         let runs = self.scenarios.iter().find(|figures| figures.scenario == LATE_MESSAGES.name)?.tally.runs;
@@ -223,7 +229,7 @@ impl Summary {
 
     fn unreached_code(&self, lists: Lists) -> impl Iterator<Item = Gap> {
         let reached = &self.reached;
-        let marks = lists.of(zeros(&reached.marks).map(shown)).map(|names| {
+        let marks = lists.of(names_with_zero_count(&reached.marks).map(shown)).map(|names| {
             Gap::new(
                 format!("marks never reached: {names}"),
                 "Make more runs, or write a scenario that reaches them.",
@@ -232,13 +238,13 @@ impl Summary {
         // Every system file has the stalls, even if its programs have only one thread to stall.
         let is_listed = |name: &&str| lists == Lists::Whole || !STALL_POINTS.contains(name);
         let was_asked = |name: &str| reached.fault_points_asked.get(name).is_some_and(|count| 0 < *count);
-        let points = zeros(&reached.fault_points_fired).filter(is_listed).map(|name| match was_asked(name) {
-            true => shown(name),
-            false => format!("{} (never asked)", shown(name)),
-        });
-        let remedy = match zeros(&reached.fault_points_fired).filter(is_listed).any(was_asked) {
-            true => "Make more runs, or list them in a scenario's `fault_points`.",
-            false => "Make more runs, or write a scenario that reaches them.",
+        let points = names_with_zero_count(&reached.fault_points_fired)
+            .filter(is_listed)
+            .map(|name| if was_asked(name) { shown(name) } else { format!("{} (never asked)", shown(name)) });
+        let remedy = if names_with_zero_count(&reached.fault_points_fired).filter(is_listed).any(was_asked) {
+            "Make more runs, or list them in a scenario's `fault_points`."
+        } else {
+            "Make more runs, or write a scenario that reaches them."
         };
         let points =
             lists.of(points).map(|names| Gap::new(format!("fault points never fired: {names}"), remedy));
@@ -266,11 +272,10 @@ impl Summary {
             idle.map(|figures| &figures.argument).partition(is_counted);
         let kinds = (!generators.is_empty())
             .then(|| format!("{} of its kinds of random scenarios", generators.len()));
-        let idle = lists.of(kinds.into_iter().chain(named.into_iter().map(|argument| shown(argument)))).map(
-            |names| {
-                Gap::new(format!("the sweep ended before any run of {names}"), self.remedy_for_early_end())
-            },
-        );
+        let idle_names = kinds.into_iter().chain(named.into_iter().map(|argument| shown(argument)));
+        let idle = lists.of(idle_names).map(|names| {
+            Gap::new(format!("the sweep ended before any run of {names}"), self.remedy_for_early_end())
+        });
         let beyond_runs = (0 < self.scenarios_beyond_runs).then(|| {
             let count = grouped(self.scenarios_beyond_runs);
             let opening = self.scenarios.iter().find(|figures| figures.scenario == FIRST_FAULTS.name);
@@ -320,7 +325,7 @@ impl Summary {
     }
 }
 
-/// A system that is not a Raft may have no elections.
+/// A fault's name for reports. A system that is not a Raft may have no elections, so it has no `campaign`.
 pub fn fault_name_for(name: &str, is_raft: bool) -> &str {
     if name == "campaign" && !is_raft { "early timeout" } else { name }
 }
@@ -332,7 +337,7 @@ fn of_missing_checks(group: &MissingChecks) -> Gap {
     }
 }
 
-fn zeros(counts: &BTreeMap<String, u64>) -> impl Iterator<Item = &str> {
+fn names_with_zero_count(counts: &BTreeMap<String, u64>) -> impl Iterator<Item = &str> {
     counts.iter().filter(|(_, count)| **count == 0).map(|(name, _)| name.as_str())
 }
 

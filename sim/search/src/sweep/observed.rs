@@ -1,4 +1,5 @@
-//! What a sweep has observed besides its verdicts, such as the lines in a server's logs. The search only passes it on.
+//! An interface for what a sweep observes besides its verdicts, such as the lines in a server's logs. This crate only
+//! passes the observations on, and `seaworthy-systems` implements them.
 
 use crate::engine::report::Gap;
 use serde::Serialize;
@@ -7,15 +8,15 @@ use std::any::Any;
 use std::fmt::Debug;
 use std::sync::Arc;
 
-/// The sum of what all runs of a sweep have shown.
+/// The combined observations of all runs of a sweep.
 pub trait Observed: Any + Debug + Send + Sync {
-    /// The JSON from which `merge` can add it to that of other shards.
+    /// The JSON that a shard stores, so that `merge` can combine it with other shards.
     fn stored(&self) -> Box<RawValue>;
-    /// Its part of the summary's JSON.
+    /// The observations' part of the summary's JSON.
     fn record(&self) -> ObservedRecord;
     /// What the user has asked for, and the sweep could not observe.
     fn gaps(&self) -> Vec<Gap>;
-    /// Whether the runs have shown more than it keeps.
+    /// Whether the runs produced more observations than were kept.
     fn is_sample(&self) -> bool;
     /// The sum of this shard and another one of the same sweep.
     fn with(&self, other: &dyn Observed) -> Arc<dyn Observed>;
@@ -30,7 +31,7 @@ pub struct ObservedRecord {
     pub code: Option<Box<RawValue>>,
 }
 
-/// The sum of all shards, or `None` if one of them has observed nothing.
+/// Combines the observations of all shards. Returns `None` if any shard has none.
 pub(super) fn merged(
     mut shards: impl Iterator<Item = Option<Arc<dyn Observed>>>,
 ) -> Option<Arc<dyn Observed>> {

@@ -29,7 +29,8 @@ pub(super) fn compare_with_one_version(
     }
 }
 
-/// A version that behaves a little differently makes another run of the same seed. So further seeds are tried where that is cheap.
+/// How many seeds to try with each version alone. A version that behaves a little differently turns the same seed into
+/// another run, so further seeds are tried where that is cheap.
 fn seeds_to_try(system: &Declaration) -> u64 {
     match system.server {
         Some(_) => 1,
@@ -38,8 +39,10 @@ fn seeds_to_try(system: &Declaration) -> u64 {
     }
 }
 
+/// Runs `scenario` with a few seeds, and says whether any of them fails in the same way as `failed`.
 fn result_of(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> String {
-    let (count, mut other) = (seeds_to_try(&simulator.system().declaration), None);
+    let count = seeds_to_try(&simulator.system().declaration);
+    let mut other_result = None;
     for seed in (0..count).map(|offset| failed.seed.wrapping_add(offset)) {
         let report = match catch_panic(|| simulator.execute(RunRequest::new(scenario, seed)).0) {
             Ok(report) => report,
@@ -54,12 +57,12 @@ fn result_of(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> 
             }
             (Some(found), ..) => format!("violates {} instead", found.property),
             (None, _, Some(cutoff)) => format!("is undecided: {}", report.reached.why_undecided(cutoff)),
-            // The expectation that it misses may be that of the violation.
+            // A missed expectation does not count, because it may be the one that expects the violation.
             (None, _, None) => continue,
         };
-        other.get_or_insert(format!("seed {seed} {what}"));
+        other_result.get_or_insert(format!("seed {seed} {what}"));
     }
-    other.unwrap_or_else(|| match count {
+    other_result.unwrap_or_else(|| match count {
         1 => "this seed does not fail (but that is only one run)".to_owned(),
         _ => format!("this seed and {} others do not fail", count - 1),
     })

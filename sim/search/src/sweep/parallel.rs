@@ -1,4 +1,4 @@
-//! Parallel work with one consumer that receives the results in order.
+//! Runs numbered tasks on several threads, and passes their results to one consumer in order.
 
 use crate::base::interleaving::{Need, run_tasks};
 use crate::base::sorted_map::SortedMap;
@@ -12,17 +12,21 @@ use std::time::Duration;
 /// How many results may wait for an earlier one. This limits the memory of a sweep in which one run is slow.
 pub(super) const AHEAD_MAX: u64 = 1024;
 
-/// How far ahead of the consumer a thread may interleave work at the beginning. The distance grows with each consumed
-/// result. So a consumer that stops at a slow run has wasted at most about twice as much work as it has used.
+/// How far ahead of the consumer a thread may interleave extra work at the start. The distance grows with each consumed
+/// result, so a consumer that stops at a slow run wastes at most about twice as much work as it used.
 const INTERLEAVED_AHEAD_MIN: u64 = 16;
 
-/// Waking the consumer for each result costs a twentieth of a short run. So after the first results it lets them collect
-/// for this long, divided by the number of threads.
+/// Waking the consumer for each result costs a twentieth of a short run, so it lets results collect for this long,
+/// divided by the number of threads.
 const COLLECTING_TIME: Duration = Duration::from_millis(16);
+/// The consumer handles this many results at once, before it starts to let them collect.
 const COLLECTS_AFTER: u64 = 256;
 
 /// A thread without a core asks again after this time.
 const WAIT_FOR_CORE: Duration = Duration::from_millis(20);
+
+/// The usual stack size of a main thread.
+const STACK_BYTES: usize = 8 << 20;
 
 /// Calls `work` with every number below `total`, on `jobs` threads. Calls `consume` with each number and its result, in
 /// ascending order from 0 and on the calling thread, until it returns `Break`. Once `interrupt` is true, no further
@@ -41,11 +45,11 @@ pub fn run_parallel_ordered<T: Send>(
     run_parallel_while(total, threads, &|_| !interrupt.load(Ordering::Relaxed), work, consume);
 }
 
-/// How many threads work, and when. The first one always does.
+/// How many threads work, and when. The first thread always works.
 #[derive(Clone, Copy)]
 pub(super) struct Threads<'a> {
     pub(super) jobs: NonZeroUsize,
-    /// For so long, the first thread works alone.
+    /// For this long at the start, the first thread works alone.
     pub(super) delay: Duration,
     /// How many of the threads may begin new work at the moment.
     pub(super) free_cores: &'a (dyn Fn() -> NonZeroUsize + Sync),
@@ -61,15 +65,17 @@ pub(super) fn run_parallel_while<T: Send>(
 ) {
     let queue = Queue::new(total);
     let pause = COLLECTING_TIME / u32::try_from(threads.jobs.get()).unwrap_or(u32::MAX);
-    // The channel only wakes the consumer, so that it is not compiled again for each type of result.
-    let (results, (sender, receiver)) = (Mutex::new(SortedMap::new()), mpsc::channel());
+    let results = Mutex::new(SortedMap::new());
+    // The channel carries no results and only wakes the consumer, so that it is not compiled again for each result
+    // type.
+    let (sender, receiver) = mpsc::channel();
     let task = |index| {
         let result = work(index);
         results.lock().expect(NEVER_POISONED).insert(index, result);
     };
     let workers = Workers { queue: &queue, threads, may_start, task: &task };
     std::thread::scope(|scope| {
-        // Also after a panic of the consumer, so that the threads end.
+        // This closes the queue even if the consumer panics, so that the threads end.
         let _closing = CloseOnDrop(&queue);
         workers.start(scope, 0, sender);
         in_order(&receiver, pause, &mut |index| {
@@ -90,7 +96,8 @@ struct Workers<'a> {
 }
 
 impl Workers<'_> {
-    /// Starts the thread `job`. That starts the next one once it has a core, so that few threads exist only to wait.
+    /// Starts thread number `job`. Each thread starts the next one once it has a core, so that few threads exist only
+    /// to wait.
     fn start<'scope>(&'scope self, scope: &'scope Scope<'scope, '_>, job: u64, ended: mpsc::Sender<()>) {
         let Self { queue, threads, may_start, task } = *self;
         if queue.total.min(threads.jobs.get() as u64) <= job {
@@ -104,7 +111,8 @@ impl Workers<'_> {
                 return;
             }
             self.start(scope, job + 1, ended.clone());
-            run_tasks(&|need| self.gets_core(job, need).then(|| queue.take(need, may_start))?, &|index| {
+            let next_task = |need| if self.gets_core(job, need) { queue.take(need, may_start) } else { None };
+            run_tasks(&next_task, &|index| {
                 task(index);
                 ended.send(()).expect("the receiver lasts as long as the threads");
             });
@@ -127,22 +135,23 @@ pub(crate) fn spawn_for_runs<'scope>(scope: &'scope Scope<'scope, '_>, work: imp
     spawn_job(scope, 0, work);
 }
 
-/// Like [`spawn_for_runs`], for one of several threads that share some work. Returns whether it has started. If the operating system
-/// refuses any but the first, the others do its part, which changes no result.
+/// Like [`spawn_for_runs`], for one of several threads that share some work. Returns whether the thread started. If the
+/// operating system refuses any thread but the first, the others do its part, which changes no result.
 pub(crate) fn spawn_job<'scope>(
     scope: &'scope Scope<'scope, '_>,
     job: u64,
     work: impl FnOnce() + Send + 'scope,
 ) -> bool {
-    let is_chosen = std::env::var_os("RUST_MIN_STACK").is_some();
-    let builder = if is_chosen { Builder::new() } else { Builder::new().stack_size(8 << 20) };
+    let user_sets_stack = std::env::var_os("RUST_MIN_STACK").is_some();
+    let builder = if user_sets_stack { Builder::new() } else { Builder::new().stack_size(STACK_BYTES) };
     match builder.spawn_scoped(scope, work) {
         Err(error) if job == 0 => panic!("cannot start a thread: {error}; raise `ulimit -v` or `ulimit -u`"),
         started => started.is_ok(),
     }
 }
 
-/// Calls `consume` with each index in turn. While it returns `None`, that result has not come yet.
+/// Calls `consume` with each index in turn. If it returns `None`, that result is not ready yet, and the call is retried
+/// later.
 fn in_order(
     receiver: &mpsc::Receiver<()>,
     pause: Duration,
@@ -193,7 +202,8 @@ impl Queue {
         Self { state: Mutex::new(state), moved: Condvar::new(), total }
     }
 
-    /// The next number; `None` if there are no more. Only an idle thread waits for it.
+    /// Takes the next number, or returns `None` if there is none. Only an idle thread waits for the consumer to catch
+    /// up.
     fn take(&self, need: Need, may_start: &dyn Fn(u64) -> bool) -> Option<u64> {
         let too_far = |state: &mut QueueState| !state.closed && state.next >= state.consumed + AHEAD_MAX;
         let state = self.state.lock().expect(NEVER_POISONED);
@@ -210,7 +220,7 @@ impl Queue {
         Some(index)
     }
 
-    /// Returns whether the queue is still open.
+    /// Waits for `limit`, or until the queue is closed. Returns whether it is still open.
     fn wait_while_open(&self, limit: Duration) -> bool {
         let state = self.state.lock().expect(NEVER_POISONED);
         let (state, _) =
@@ -218,6 +228,7 @@ impl Queue {
         !state.closed
     }
 
+    /// Records the consumer's progress, and wakes any threads that were waiting for it.
     fn consumed(&self, count: u64) {
         let mut state = self.state.lock().expect(NEVER_POISONED);
         if std::mem::replace(&mut state.consumed, count) + AHEAD_MAX <= state.next {

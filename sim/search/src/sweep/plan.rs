@@ -1,4 +1,5 @@
-//! What all shards of a sweep have in common. Each result carries it, so that one of another sweep is recognised.
+//! Describes the plan that all shards of a sweep share. Each shard's result stores it, so that a result from another
+//! sweep is recognized.
 
 use super::{Seeds, Shard, Source};
 use crate::base::time::Span;
@@ -36,26 +37,32 @@ pub struct PlannedBatch {
     pub file: Option<String>,
     /// A hash of the scenario; `None` for random ones.
     content: Option<Fingerprint>,
+    /// The seeds that the scenario lists and that lie outside the `seeds` range.
     pub(super) listed_seeds: Vec<u64>,
     pub(super) seeds: Range<u64>,
-    /// If the shards take turns across the batches, the turn of the first of `seeds`. Otherwise each seed is its own turn.
+    /// If runs are dealt to shards across all batches, this is the turn of the batch's first seed. Otherwise a seed's
+    /// own number decides its shard.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) first_turn: Option<u64>,
 }
 
 impl Plan {
-    /// What is different in `other`; `None` if it is the same sweep.
+    /// Says what is different in `other`. Returns `None` if it is the same sweep.
     pub fn difference(&self, other: &Self) -> Option<String> {
-        let batches = self.batches.iter().zip(&other.batches).find(|(ours, theirs)| ours != theirs);
-        Some(match batches {
-            _ if self == other => return None,
-            _ if self.version != other.version => {
-                format!(
-                    "its version is {}, not {}; to update a shard's result, repeat its command with --resume",
-                    other.version, self.version
-                )
-            }
-            _ if self.system != other.system => format!("it tests {}, not {}", other.system, self.system),
+        if self == other {
+            return None;
+        }
+        if self.version != other.version {
+            return Some(format!(
+                "its version is {}, not {}; to update a shard's result, repeat its command with --resume",
+                other.version, self.version
+            ));
+        }
+        if self.system != other.system {
+            return Some(format!("it tests {}, not {}", other.system, self.system));
+        }
+        let differing_batches = self.batches.iter().zip(&other.batches).find(|(ours, theirs)| ours != theirs);
+        Some(match differing_batches {
             Some((ours, theirs)) if ours.argument != theirs.argument => {
                 format!("it runs {}, not {}", theirs.argument, ours.argument)
             }
@@ -75,7 +82,7 @@ impl Plan {
 }
 
 impl PlannedBatch {
-    /// The plan of what `Batch::new` divides among the shards.
+    /// Plans the runs of one source, which `Batch::new` divides among the shards.
     pub(crate) fn of(source: &Source, seeds: &Range<u64>) -> Self {
         Self {
             argument: source.argument().to_owned(),
@@ -100,7 +107,7 @@ impl PlannedBatch {
         Seeds::of_shard(&self.seeds, shard).after(&self.listed_seeds, Some(shard))
     }
 
-    /// A key that sorts seeds as a sweep without shards runs them.
+    /// A key that sorts seeds in the order in which an unsharded sweep runs them.
     pub(super) fn order(&self, seed: u64) -> (usize, u64) {
         (self.listed_seeds.iter().position(|listed| *listed == seed).unwrap_or(usize::MAX), seed)
     }

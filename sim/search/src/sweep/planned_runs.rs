@@ -1,4 +1,4 @@
-//! Which runs a sweep of the command line makes, and which shard makes each.
+//! Decides which runs a command-line sweep makes, and which shard makes each of them.
 
 use super::turns::{FIRST_FAULTS_AT_ONCE, Turns};
 use super::{Batch, PlannedBatch, Seeds, Shard, Source};
@@ -11,7 +11,7 @@ use std::ops::Range;
 pub struct PlannedRuns(Vec<(Source, PlannedBatch)>);
 
 impl PlannedRuns {
-    /// Each source must have a run.
+    /// Plans these seeds for each source. Every source must have at least one run.
     pub fn new(requested: Vec<(Source, Range<u64>)>) -> Self {
         let planned = |(source, seeds)| {
             let batch = PlannedBatch::of(&source, &seeds);
@@ -20,22 +20,32 @@ impl PlannedRuns {
         Self(requested.into_iter().map(planned).collect())
     }
 
-    /// Keeps at most so many runs. An application's first faults get their opening runs. Then each other source gets one, the
-    /// generators first, and all take turns at the rest. So a larger number only adds runs. Returns the number of sources that get none.
+    /// Keeps at most `runs` runs, and returns the number of sources that get none.
+    ///
+    /// An application's first faults get their opening runs. Then every other source gets one run, generators first,
+    /// and all sources take turns at the rest. A larger limit therefore only adds runs.
     pub fn limit(&mut self, runs: u64) -> u64 {
         let sources = self.0.len() as u64;
-        let opens = |position: &usize| self.0[*position].0.is_of_generator(&FIRST_FAULTS);
-        let (opening, mut others): (Vec<_>, Vec<_>) = (0..self.0.len()).partition(opens);
-        let mut further = Vec::from_iter(self.0.iter().map(|(_, batch)| batch.all_seeds().len()));
+        let is_opening = |position: &usize| self.0[*position].0.is_of_generator(&FIRST_FAULTS);
+        let (opening, mut others): (Vec<_>, Vec<_>) = (0..self.0.len()).partition(is_opening);
+        let mut available = Vec::from_iter(self.0.iter().map(|(_, batch)| batch.all_seeds().len()));
         let opening_runs: u64 =
-            opening.iter().map(|position| further[*position].min(FIRST_FAULTS_AT_ONCE)).sum();
-        others.iter().for_each(|position| further[*position] -= 1);
-        others
-            .sort_shared_by_key(|position| (matches!(self.0[*position].0, Source::Fixed { .. }), *position));
+            opening.iter().map(|position| available[*position].min(FIRST_FAULTS_AT_ONCE)).sum();
+
+        // Reserve one run for as many of the other sources as the limit allows.
+        for position in &others {
+            available[*position] -= 1;
+        }
+        let is_fixed = |position: usize| matches!(self.0[position].0, Source::Fixed { .. });
+        others.sort_shared_by_key(|position| (is_fixed(*position), *position));
         others.truncate(usize::try_from(runs.saturating_sub(opening_runs)).unwrap_or(usize::MAX));
-        let turns = Turns::of(self.0.iter().map(|(source, _)| source)).within(&further);
-        let mut counts = turns.counts(runs - others.len() as u64, &further);
-        others.iter().for_each(|position| counts[*position] += 1);
+
+        // Deal out the remaining runs in turns.
+        let turns = Turns::of(self.0.iter().map(|(source, _)| source)).within(&available);
+        let mut counts = turns.counts(runs - others.len() as u64, &available);
+        for position in &others {
+            counts[*position] += 1;
+        }
         for ((source, batch), count) in self.0.iter_mut().zip(counts) {
             batch.limit(count, source.listed_seeds());
         }
@@ -43,7 +53,8 @@ impl PlannedRuns {
         sources - self.0.len() as u64
     }
 
-    /// Lets the shards take turns across the batches. By their seeds, all batches of a single run would go to one shard.
+    /// Deals the runs to the shards across all batches. If the seed alone decided, all single-run batches would go to
+    /// one shard.
     pub fn balance_shards(&mut self) {
         let mut turn = 0_u64;
         for (_, batch) in &mut self.0 {
@@ -52,7 +63,7 @@ impl PlannedRuns {
         }
     }
 
-    /// The runs of one shard, or all.
+    /// The batches of one shard, or of the whole sweep.
     pub fn batches(&self, shard: Option<Shard>) -> Vec<Batch> {
         let batch = |(source, planned): &(Source, PlannedBatch)| Batch {
             source: source.clone(),
@@ -67,7 +78,7 @@ impl PlannedRuns {
 }
 
 impl PlannedBatch {
-    /// The seeds of one shard, or all.
+    /// The seeds of one shard, or of the whole sweep.
     pub(super) fn seeds_in(&self, shard: Option<Shard>) -> Seeds {
         shard.map_or_else(|| self.all_seeds(), |shard| self.seeds_of(shard))
     }
@@ -76,12 +87,15 @@ impl PlannedBatch {
         Seeds::from(self.seeds.clone()).after(&self.listed_seeds, None)
     }
 
-    /// Keeps `count` seeds: those that the scenario lists, and then the first others of the range.
+    /// Keeps `count` seeds: first those that the scenario lists, and then the lowest other ones in the range.
     fn limit(&mut self, count: u64, listed: &[u64]) {
         let listed: BTreeSet<u64> = tree_of(listed.iter().zip(0..count).map(|(seed, _)| *seed));
         let mut kept = self.seeds.start..self.seeds.start.saturating_add(count - listed.len() as u64);
+        // A listed seed inside the range is already counted, so the range gets one more.
         for seed in &listed {
-            kept.end = kept.end.saturating_add(kept.contains(seed).into());
+            if kept.contains(seed) {
+                kept.end = kept.end.saturating_add(1);
+            }
         }
         self.seeds.end = self.seeds.end.min(kept.end);
         self.listed_seeds = listed.into_iter().filter(|seed| !self.seeds.contains(seed)).collect();

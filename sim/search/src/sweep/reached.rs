@@ -1,4 +1,4 @@
-//! What the runs of a sweep have reached in the code of the system, and what they have not used of their scenarios.
+//! Tracks what the runs of a sweep reached in the system's code, and which parts of their scenarios they never used.
 
 use super::checks::Checks;
 use super::{Source, Summary};
@@ -23,6 +23,7 @@ impl Summary {
         self.checks.as_ref().map_or(&[], |checks| &checks.missing)
     }
 
+    /// Adds what one run of the batch at `position` reached.
     pub(super) fn count_reached(&mut self, position: usize, argument: &str, report: &RunReport) {
         if report.reached.suspects.ranked.is_empty() {
             self.reached.add(&report.reached);
@@ -31,8 +32,10 @@ impl Summary {
             reached.suspects = report.reached.suspects.found_in(argument, report.seed);
             self.reached.add(&reached);
         }
-        self.checks.iter_mut().for_each(|checks| checks.count(report));
-        // Such a run has ended early, and might have used the rest.
+        if let Some(checks) = &mut self.checks {
+            checks.count(report);
+        }
+        // A run that ended early might have used the rest of its scenario.
         let is_cut_short = report.violation.is_some() || report.cutoff.is_some();
         let unused = &report.reached.unused;
         let unused = if is_cut_short { &unused.gone_places() } else { unused };
@@ -44,7 +47,8 @@ impl Summary {
         self.scenarios.iter().any(|figures| Generator::named(&figures.argument).is_some())
     }
 
-    /// The faults that a server supports, and that none of its random scenarios has had. The author of a written one knows its faults.
+    /// The faults that a server supports, but that none of its random scenarios contained. Handwritten scenarios don't
+    /// count, because their authors know their faults.
     pub(crate) fn never_generated(&self) -> impl Iterator<Item = &str> {
         let is_random = self.has_random_scenarios();
         let activity = self.reached.activity.as_ref().filter(|_| is_random && self.tally.failed() == 0);
@@ -62,7 +66,7 @@ impl Summary {
     pub fn unused_warnings(&self, position: usize, source: &Source) -> Option<Diagnostics> {
         let Source::Fixed { scenario, diagnostics: Some(file), .. } = source else { return None };
         let unused = self.scenarios[position].unused.as_ref()?;
-        // A user cannot change those, and they are written for many systems.
+        // A user cannot change the bundled scenarios, which are written for many systems.
         warnings_about(unused, scenario, file).filter(|_| !source.is_bundled())
     }
 }

@@ -16,13 +16,14 @@ use seaworthy_core::types::NodeId;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-/// This outlasts the usual timeouts of a protocol, and moves a clock that counts whole seconds.
+/// The length of the pause. It outlasts a protocol's usual timeouts, and advances a clock that counts whole seconds.
 pub(super) const PAUSE: Duration = Duration::from_secs(1);
 
-/// Two entries of a hash map keep their order half of the time, so a single repetition proves little.
+/// How often a run is repeated, at most. Two entries of a hash map keep their order half of the time, so one repeat
+/// proves little.
 const REPETITIONS_MAX: u64 = 10;
 
-/// A long run is repeated less often, so that all its repetitions have about so many steps.
+/// The step budget for all repeats of a run together, so that a long run is repeated less often.
 const STEPS_OF_REPETITIONS: u64 = 2_000_000;
 
 const ADVICE: &str = "\
@@ -110,7 +111,7 @@ pub(super) fn repeat_failure(simulator: &Simulator, source: &Source, failure: &R
         .or_else(|| (0..repetitions_of(failure)).find_map(|_| repeat(simulator, source, failure, None)))
 }
 
-/// Says where the runs of a seed part, and what can cause that.
+/// Says where the runs of a seed diverge, and what can cause that.
 pub(super) fn explain_difference(simulator: &Simulator, scenario: &Scenario, seed: u64) -> Vec<String> {
     let record = |pause: Option<&Pause<'_>>| {
         let recorded = request(scenario, seed, pause).recorded_within(RecordingLimit::END_ONLY);
@@ -120,8 +121,10 @@ pub(super) fn explain_difference(simulator: &Simulator, scenario: &Scenario, see
         (report, recording)
     };
     let (first, recording) = record(None);
-    let differing =
-        |pause| Some(record(pause)).filter(|(second, _)| *second != first).map(|(_, other)| other);
+    let differing = |pause| {
+        let (second, other_recording) = record(pause);
+        (second != first).then_some(other_recording)
+    };
     let pause = Pause::halfway_through(&first, &whole_pause);
     let mut lines = Vec::new();
     if let Some(other) = (0..repetitions_of(&first)).find_map(|_| differing(None)) {
@@ -141,10 +144,10 @@ pub(super) fn explain_difference(simulator: &Simulator, scenario: &Scenario, see
 
 /// The first event in which two recordings differ, as text.
 pub(super) fn difference_of_traces(one: &Recording, other: &Recording) -> String {
+    if one.omitted.until.is_some() || other.omitted.until.is_some() {
+        return "the run is too long to compare its traces: give it a shorter duration".into();
+    }
     match compare_traces(&one.trace, &other.trace) {
-        _ if one.omitted.until.or(other.omitted.until).is_some() => {
-            "the run is too long to compare its traces: give it a shorter duration".into()
-        }
         Some(difference) => difference.to_string(),
         None => "the traces of two recorded runs are identical: the difference is not in the trace".into(),
     }

@@ -1,4 +1,4 @@
-//! The scenario files in a folder, and the entries that are left out.
+//! Finds the scenario files in a folder, and records why each other entry was skipped.
 
 use crate::base::safe_text::portable_path;
 use crate::base::short_text::printable;
@@ -23,7 +23,7 @@ pub struct SkippedPath {
 }
 
 impl ScenarioFolder {
-    /// Empty if `path` is no folder.
+    /// Walks the folder at `path`. The result is empty if `path` is not a folder.
     pub(super) fn read(path: &Path) -> Self {
         let mut folder = Self::default();
         if !path.is_dir() {
@@ -53,27 +53,35 @@ impl ScenarioFolder {
     }
 }
 
-/// The reason, and whether the user might expect the entry to be run. `None` for a scenario, and for a folder that we enter.
+/// Says why an entry is skipped, and whether the user might expect it to be run. Returns `None` for a scenario, and for
+/// a folder that should be entered.
 fn why_skipped(entry: &DirEntry) -> Option<(&'static str, bool)> {
     let path = entry.path();
     let name = entry.file_name().to_string_lossy();
     let is_inside = 0 < entry.depth();
-    Some(match path.is_dir() {
-        _ if is_inside && path.to_str().is_none() => ("its name is not UTF-8", true),
-        true if is_inside && name.starts_with('.') => ("it is a hidden folder", false),
-        true if is_inside && entry.path_is_symlink() => ("it is a link to a folder", true),
-        true if [RESULT, SCENARIO].iter().all(|name| path.join(name).is_file()) => {
-            ("it is a saved failure", false)
-        }
-        true => return None,
-        false if name.ends_with(".schema.json") => ("it is a schema", false),
-        false if name.ends_with(".json") => return None,
-        false => {
-            let name = name.to_ascii_lowercase();
-            let is_data = ["json", ".yaml", ".yml", ".toml"].iter().any(|part| name.contains(part));
-            ("its name does not end in .json", is_data || !name.contains('.'))
-        }
-    })
+    if is_inside && path.to_str().is_none() {
+        return Some(("its name is not UTF-8", true));
+    }
+    if path.is_dir() {
+        return if is_inside && name.starts_with('.') {
+            Some(("it is a hidden folder", false))
+        } else if is_inside && entry.path_is_symlink() {
+            Some(("it is a link to a folder", true))
+        } else if [RESULT, SCENARIO].iter().all(|name| path.join(name).is_file()) {
+            Some(("it is a saved failure", false))
+        } else {
+            None
+        };
+    }
+    if name.ends_with(".schema.json") {
+        return Some(("it is a schema", false));
+    }
+    if name.ends_with(".json") {
+        return None;
+    }
+    let name = name.to_ascii_lowercase();
+    let is_data = ["json", ".yaml", ".yml", ".toml"].iter().any(|part| name.contains(part));
+    Some(("its name does not end in .json", is_data || !name.contains('.')))
 }
 
 impl fmt::Display for SkippedPath {

@@ -1,4 +1,4 @@
-//! The names by which scenarios are selected: of bundled and random ones, and of their topics.
+//! Handles the names that select scenarios on the command line: those of bundled scenarios, generators and topics.
 
 use super::scenario_folder::ScenarioFolder;
 use crate::base::program::program;
@@ -13,6 +13,7 @@ pub(super) fn holds_for(entry: &Bundled, system: &SystemDescription) -> bool {
     parse_if_it_holds(entry, system).is_some()
 }
 
+/// Parses a bundled scenario, if the system supports it and must pass it.
 pub(super) fn parse_if_it_holds(
     entry: &Bundled,
     system: &SystemDescription,
@@ -20,7 +21,7 @@ pub(super) fn parse_if_it_holds(
     system.parse(entry.path, entry.text).ok().filter(|(scenario, _)| system.must_pass(scenario))
 }
 
-/// The names of the random and the bundled scenarios that are wanted.
+/// The names of the generators and bundled scenarios that the predicates select.
 pub(super) fn names_where(
     is_wanted_random: impl Fn(&Generator) -> bool,
     is_wanted_bundled: impl Fn(&Bundled) -> bool,
@@ -49,7 +50,8 @@ pub(super) fn names_in_topic(argument: &str, system: &SystemDescription) -> Opti
     Some(names.collect())
 }
 
-/// The right argument, if `argument` is a folder of files or of bundled scenarios; `None` if it is no folder.
+/// Suggests what to pass instead, if `argument` is a folder or a topic of bundled scenarios. Returns `None` if it is
+/// neither.
 pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<String> {
     let path = Path::new(argument);
     if path.join(RESULT).is_file() {
@@ -61,18 +63,12 @@ pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<Strin
     if path.is_dir() {
         let name = |entry: std::io::Result<std::fs::DirEntry>| entry.ok()?.file_name().into_string().ok();
         let files = path.read_dir().into_iter().flatten().filter_map(name);
-        let first = files.filter(|name| name.ends_with(".json")).min();
-        return Some(first.map_or_else(
-            || {
-                let skipped =
-                    ScenarioFolder::read(path).skipped.into_iter().map(|skipped| format!("\n  {skipped}"));
-                format!(
-                    "name a scenario file; this folder contains no .json file{}",
-                    String::from_iter(skipped)
-                )
-            },
-            |first| format!("name a file in it, such as {}", path_argument(path.join(first))),
-        ));
+        if let Some(first) = files.filter(|name| name.ends_with(".json")).min() {
+            return Some(format!("name a file in it, such as {}", path_argument(path.join(first))));
+        }
+        let skipped = ScenarioFolder::read(path).skipped;
+        let skipped = String::from_iter(skipped.iter().map(|skipped| format!("\n  {skipped}")));
+        return Some(format!("name a scenario file; this folder contains no .json file{skipped}"));
     }
     Some(match names_in_topic(argument, system)?.first() {
         Some(first) => format!("name a scenario in it, such as {first}"),
@@ -80,20 +76,20 @@ pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<Strin
     })
 }
 
-/// The name that a path such as `./scenarios/clocks/` resembles. Only the name itself selects something bundled: otherwise a
-/// test of a user's missing file would pass.
+/// The bundled name that a path such as `./scenarios/clocks/` resembles, for use in hints. The path itself never
+/// selects a bundled scenario, because a test of a user's missing file would then pass.
 pub(super) fn name_in_path(path: &str) -> &str {
     bare(path.trim_end_matches('/'))
 }
 
-/// `elections/first-election` for `scenarios/elections/first-election.json`.
+/// Turns a path such as `scenarios/elections/first-election.json` into the name `elections/first-election`.
 pub(super) fn bare(path: &str) -> &str {
     let path = path.strip_prefix("./").unwrap_or(path);
     let path = path.strip_prefix("scenarios/").unwrap_or(path);
     path.strip_suffix(".json").unwrap_or(path)
 }
 
-/// `elections` for `elections/first-election`; empty for `swarm`.
+/// The topic of a name: `elections` for `elections/first-election`, and empty for `swarm`.
 pub(super) fn topic_of(name: &str) -> &str {
     name.rsplit_once('/').map_or("", |(topic, _)| topic)
 }

@@ -1,4 +1,4 @@
-//! Where a scenario comes from: a file, the bundled scenarios, or a generator.
+//! Represents where a sweep's scenarios come from: a file, the bundled scenarios, or a generator.
 
 use super::selection::{RandomSelection, inject};
 use crate::generators::{self, Generator};
@@ -10,13 +10,13 @@ use std::borrow::Cow;
 /// The argument that selects the swarm.
 pub const SWARM: &str = generators::SWARM.name;
 
-/// After the name of a scenario with injected bugs, this selects the same scenario without them.
+/// Appended to the name of a scenario with injected bugs, this selects the same scenario without them.
 pub(super) const WITHOUT_BUGS: &str = "#without-bugs";
 
-/// After the name of any scenario, and before that of a bug, this selects the scenario with the bug injected.
+/// An argument such as `swarm#inject=BUG` selects the scenario with that bug injected.
 pub(crate) const INJECT: &str = "#inject=";
 
-/// The scenario for each seed.
+/// Provides the scenario for each seed.
 #[derive(Clone, Debug)]
 pub enum Source {
     /// A single scenario that every seed runs, unchanged except for `varied_times`.
@@ -34,10 +34,11 @@ pub enum Source {
     Generated(RandomSelection),
 }
 
-/// How a search came by a scenario.
+/// How a search obtained a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Origin {
+    /// A scenario that was generated or written directly, and not mutated.
     Fresh,
     /// A mutant that depends only on its seed.
     Mutant,
@@ -59,9 +60,10 @@ impl Source {
         })
     }
 
-    /// A scenario that `argument` selects.
+    /// A scenario that was built in code, and that `argument` selects.
     pub fn fixed(argument: &str, scenario: Scenario) -> Self {
-        let (argument, scenario) = (argument.to_owned(), Box::new(scenario));
+        let argument = argument.to_owned();
+        let scenario = Box::new(scenario);
         Self::Fixed { argument, file: None, scenario, diagnostics: None }
     }
 
@@ -91,7 +93,7 @@ impl Source {
                 let mut scenario = Box::new(scenario.without_bugs());
                 scenario.name.push_str("-without-bugs");
                 let argument = format!("{argument}{WITHOUT_BUGS}");
-                // The scenario with its bugs has shown the warnings.
+                // The original scenario has already shown the warnings.
                 let mut diagnostics = diagnostics.clone();
                 diagnostics.iter_mut().for_each(|found| found.warnings.clear());
                 Some(Self::Fixed { argument, file: file.clone(), scenario, diagnostics })
@@ -179,7 +181,7 @@ impl Source {
         }
     }
 
-    /// The first of them, or 0.
+    /// The first listed seed, or 0 if there is none.
     pub fn first_seed(&self) -> u64 {
         self.listed_seeds().first().copied().unwrap_or(0)
     }
@@ -188,9 +190,11 @@ impl Source {
     pub fn scenario(&self, seed: u64) -> Cow<'_, Scenario> {
         match self {
             Self::Fixed { scenario, .. } if scenario.varied_times => {
-                Cow::Owned(match scenario.seeds.contains(&seed) {
-                    true => Scenario { varied_times: false, ..(**scenario).clone() },
-                    false => with_varied_times(scenario, seed),
+                // The listed seeds failed with the exact times, so they keep them.
+                Cow::Owned(if scenario.seeds.contains(&seed) {
+                    Scenario { varied_times: false, ..(**scenario).clone() }
+                } else {
+                    with_varied_times(scenario, seed)
                 })
             }
             Self::Fixed { scenario, .. } => Cow::Borrowed(scenario),

@@ -1,4 +1,4 @@
-//! The seeds of a batch, and how they are divided among machines.
+//! Represents the seeds of a batch, and divides them among the shards of a sweep.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -22,10 +22,13 @@ impl Shard {
         self.of
     }
 
-    /// The shard whose seeds this one runs, if `seed` has this turn and each further seed has the next.
+    /// Converts dealing by turn into dealing by seed. If `seed` has this `turn` and each later seed has the next, this
+    /// shard runs the seeds that would normally belong to the returned shard.
     pub(super) fn by_seed(self, turn: u64, seed: u64) -> Self {
-        let [own, turn, seed, of] = [self.number.get() - 1, turn, seed, self.of.get()].map(i128::from);
-        Self { number: NonZeroU64::MIN.saturating_add((own + seed - turn).rem_euclid(of) as u64), ..self }
+        let own_index = i128::from(self.number.get() - 1);
+        let offset = i128::from(seed) - i128::from(turn);
+        let index = (own_index + offset).rem_euclid(i128::from(self.of.get()));
+        Self { number: NonZeroU64::MIN.saturating_add(index as u64), ..self }
     }
 }
 
@@ -102,10 +105,8 @@ impl Seeds {
         let step = shard.of;
         let wanted = shard.number.get() - 1;
         // Distance from the start to the first seed with the wanted remainder.
-        let ahead = match (wanted, start % step) {
-            (wanted, remainder) if remainder <= wanted => wanted - remainder,
-            (wanted, remainder) => step.get() - remainder + wanted,
-        };
+        let remainder = start % step;
+        let ahead = if remainder <= wanted { wanted - remainder } else { step.get() - remainder + wanted };
         let (first, count) = match start.checked_add(ahead) {
             Some(first) if first < end => (first, (end - first).div_ceil(step.get())),
             _ => (start, 0),

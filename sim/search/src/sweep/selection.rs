@@ -1,13 +1,13 @@
-//! The random scenarios that an argument selects.
+//! A source of random scenarios: a generator, the system that it generates for, and any bugs to inject.
 
 use crate::generators::{Generator, MUTANTS, mutants};
 use crate::scenarios::{Scenario, SystemDescription};
 use std::borrow::Cow;
 
-/// A scenario for each seed.
+/// Generates a scenario for each seed.
 #[derive(Clone, Debug)]
 pub struct RandomSelection {
-    /// The argument that selects it again, with the injected bugs. It is only printed.
+    /// The argument that selects this source again, including the injected bugs. It is only printed.
     pub(crate) argument: Cow<'static, str>,
     pub(crate) generator: &'static Generator,
     pub(crate) system: Box<SystemDescription>,
@@ -17,7 +17,9 @@ pub struct RandomSelection {
 impl RandomSelection {
     pub(super) fn scenario(&self, seed: u64) -> Scenario {
         let mut scenario = self.generator.scenario(seed, &self.system);
-        self.injected.iter().for_each(|bug| inject(&mut scenario, bug));
+        for bug in &self.injected {
+            inject(&mut scenario, bug);
+        }
         scenario
     }
 
@@ -44,6 +46,7 @@ impl RandomSelection {
     }
 }
 
+/// Adds `bug` to the scenario's injected bugs, unless it is already there.
 pub(super) fn inject(scenario: &mut Scenario, bug: &str) {
     if !scenario.injected.iter().any(|name| name == bug) {
         scenario.injected.push(bug.to_owned());

@@ -1,4 +1,4 @@
-//! The result of one shard as JSON: its summary, and what [`merge`](super::merge) needs besides.
+//! Writes and reads the JSON result of one shard: its summary, plus the extra data that [`merge`](super::merge) needs.
 
 use super::causes::CauseGroup;
 use super::checks::Checks;
@@ -18,11 +18,11 @@ pub struct ShardResult {
     #[serde(flatten)]
     pub summary: Summary,
     causes: Vec<CauseGroup>,
-    /// For each failure.
+    /// The evidence of each failure, in the same order.
     evidence: Vec<Evidence>,
     pub plan: Plan,
     runs_by_scenario: Vec<Runs>,
-    /// For each scenario; empty unless the shard was resumed after an upgrade.
+    /// The runs that earlier versions made, for each scenario. Empty unless the shard was resumed after an upgrade.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     earlier_runs: Vec<Vec<EarlierRuns>>,
     steps_of_missed_expectations: Vec<(Fingerprint, u64)>,
@@ -34,7 +34,7 @@ pub struct ShardResult {
     pub shard: Shard,
 }
 
-/// What the JSON of a summary rounds or leaves out.
+/// The exact data about one scenario's runs, which a summary's JSON rounds or leaves out.
 #[derive(Debug, Serialize, Deserialize)]
 struct Runs {
     virtual_time: Duration,
@@ -86,7 +86,8 @@ impl ShardResult {
         let plan = Plan::deserialize(&json["plan"]).map_err(damaged)?;
         let runs = Vec::<Runs>::deserialize(&json["runs_by_scenario"]).map_err(damaged)?;
         for (figures, runs) in summary.scenarios.iter_mut().zip(runs) {
-            (figures.tally.virtual_time, figures.fingerprints) = (runs.virtual_time, runs.fingerprints);
+            figures.tally.virtual_time = runs.virtual_time;
+            figures.fingerprints = runs.fingerprints;
             figures.failed_runs = runs.failed_runs;
         }
         let earlier_runs =
@@ -110,7 +111,7 @@ impl ShardResult {
             Some((smallest.run_key(), cause["explanation"].as_str()?.to_owned()))
         });
         summary.explanations.extend(explained);
-        // That version has one text for all runs, and counts them under `steps`.
+        // Version 0.1.3 stored one reason for all unsupported runs, and counted them under `steps`.
         if let Some(reason) = summary.reached.unsupported.as_ref().filter(|_| plan.version == "0.1.3") {
             let runs = summary.undecided.iter_mut().filter(|run| run.cutoff == Cutoff::Steps);
             runs.for_each(|run| run.set_unsupported(reason));
@@ -137,20 +138,22 @@ impl ShardResult {
         if result.adds_up() { Ok(result) } else { Err("it is damaged: its counts do not add up".into()) }
     }
 
+    /// Whether the shard's counts agree with each other and with its plan.
     fn adds_up(&self) -> bool {
         let Self { summary, plan, shard, .. } = self;
-        let (mut all, mut planned) = (Tally::default(), 0_u64);
+        let mut all = Tally::default();
+        let mut planned = 0_u64;
         for (position, figures) in summary.scenarios.iter().enumerate() {
             let batch = plan.batches.get(position);
             let tally = &figures.tally;
             let seeds = batch.map_or(0, |batch| batch.seeds_of(*shard).len());
-            if tally.runs < tally.ok + tally.failed() + tally.cutoffs
+            let is_inconsistent = tally.runs < tally.ok + tally.failed() + tally.cutoffs
                 || tally.runs != figures.fingerprints.len() as u64
                 || seeds < tally.runs - EarlierRuns::count(&figures.earlier)
-                || batch.is_none() && figures.earlier.is_empty()
-                || summary.checks.is_some() && tally.failed() != figures.failed_runs.len() as u64
-                || figures.failed_runs.iter().any(|number| summary.tally.runs <= *number)
-            {
+                || (batch.is_none() && figures.earlier.is_empty())
+                || (summary.checks.is_some() && tally.failed() != figures.failed_runs.len() as u64)
+                || figures.failed_runs.iter().any(|number| summary.tally.runs <= *number);
+            if is_inconsistent {
                 return false;
             }
             all.add(tally);

@@ -1,4 +1,7 @@
-//! Which pairs of a situation and a move a sweep reached. A pair only counts if the wait for its situation succeeded.
+//! Reports which combinations of a situation and a move a sweep reached.
+//!
+//! The `situations` generator waits until a node is in some situation, and then makes a move, such as a fault. A pair
+//! counts only if that wait succeeded.
 
 use super::{Batch, Lists, Summary};
 use crate::base::serialized_name::serialized_name;
@@ -7,11 +10,12 @@ use crate::engine::report::Gap;
 use crate::generators::{Generator, SITUATIONS, SituationTable};
 use crate::scenarios::SystemDescription;
 
-/// The most characters of a move's label.
+/// A move's label is cut off after this many characters.
 const LABEL_MAX: usize = 60;
 
 impl Summary {
-    /// Notes the pairs that the generator could have tried. Its first run has already made the survey that this needs.
+    /// Records the pairs that the generator could have tried. This needs a survey, which the generator's first run has
+    /// already made.
     pub fn note_situation_table(&mut self, system: &SystemDescription, batches: &[Batch]) {
         let mut with_runs = batches.iter().zip(&self.scenarios).filter(|(_, figures)| 0 < figures.tally.runs);
         let batch = with_runs.find(|(batch, _)| batch.source.is_of_generator(&SITUATIONS));
@@ -25,16 +29,21 @@ impl Summary {
         let of_generator = self.checks.as_ref().and_then(|checks| checks.situations.clone());
         let mut table = of_generator.unwrap_or(SituationTable { situations: Vec::new(), moves: Vec::new() });
         for (situation, moves) in &self.reached.waits.moves {
-            table.situations.extend((!table.situations.contains(situation)).then_some(*situation));
+            if !table.situations.contains(situation) {
+                table.situations.push(*situation);
+            }
             for label in moves.keys() {
-                table.moves.extend((!table.moves.contains(label)).then(|| label.clone()));
+                if !table.moves.contains(label) {
+                    table.moves.push(label.clone());
+                }
             }
         }
         table.situations.sort();
         (!table.moves.is_empty()).then_some(table)
     }
 
-    /// Other shards reach what this one leaves out, so only the whole sweep reports this.
+    /// The gap for the pairs that were never reached. A shard does not report it, because other shards may reach the
+    /// rest.
     pub(super) fn unreached_situations(&self, lists: Lists) -> Option<Gap> {
         let table = self.situation_table().filter(|_| self.shard.is_none())?;
         let planned = self.checks.as_ref().and_then(|checks| checks.situations.as_ref());
@@ -50,13 +59,14 @@ impl Summary {
                     planned.is_some_and(|it| it.situations.contains(&situation) && it.moves.contains(label));
                 if is_planned || 0 < tries.tried {
                     pairs += 1;
-                    missing.extend(
-                        (tries.succeeded == 0).then(|| format!("{} at {name}", printable(label, LABEL_MAX))),
-                    );
+                    if tries.succeeded == 0 {
+                        missing.push(format!("{} at {name}", printable(label, LABEL_MAX)));
+                    }
                 }
             }
-            let tries = waits.situations.get(&situation);
-            never_reached.extend(tries.is_some_and(|it| it.succeeded == 0).then(|| format!("`{name}`")));
+            if waits.situations.get(&situation).is_some_and(|tries| tries.succeeded == 0) {
+                never_reached.push(format!("`{name}`"));
+            }
         }
         let count = missing.len();
         let what = format!(

@@ -1,12 +1,12 @@
-//! Counts the bundled scenarios that are meant for a kind of system, but not for this one.
+//! Counts the bundled scenarios that a sweep skips because they need a design that this system does not have.
 
 use super::Batch;
 use super::scenario_names::{bare, holds_for};
 use crate::scenarios::{SystemDescription, bundled, parse};
 use std::collections::BTreeMap;
 
-/// The numbers of skipped scenarios, by the part of the declaration that they contradict. Only those of the topics among
-/// the `arguments` count, unless there are no arguments. Those of the `batches` are not read again.
+/// Counts the skipped scenarios by the part of the declaration that they contradict. If there are `arguments`, only the
+/// topics among them are considered. Scenarios that are in `batches` were not skipped, so they are not parsed again.
 pub fn skipped_scenarios(
     system: &SystemDescription,
     arguments: &[String],
@@ -22,11 +22,14 @@ pub fn skipped_scenarios(
         system.fit_bundled_expectations(&mut scenario);
         if system.is_addressed_by(&scenario) && !holds_for(entry, system) {
             let declaration = &system.declaration;
-            let reason = match declaration.conflict_with(&scenario) {
-                _ if !declaration.has_clients && scenario.workload.is_some() => "clients",
-                Some(part) => part,
-                None if scenario.expect.iter().any(|expected| expected.is_violation()) => "unchecked",
-                None => "features",
+            let reason = if !declaration.has_clients && scenario.workload.is_some() {
+                "clients"
+            } else if let Some(part) = declaration.conflict_with(&scenario) {
+                part
+            } else if scenario.expect.iter().any(|expected| expected.is_violation()) {
+                "unchecked"
+            } else {
+                "features"
             };
             *counts.entry(reason.to_owned()).or_default() += 1;
         }

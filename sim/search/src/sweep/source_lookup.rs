@@ -1,4 +1,4 @@
-//! Finds the scenarios that an argument names: those of a generator, of files, or bundled ones.
+//! Resolves a command-line argument to scenarios: a generator, a file, a folder, or a bundled scenario or topic.
 
 use super::crash_points::CRASH_POINT;
 use super::scenario_folder::{ScenarioFolder, SkippedPath};
@@ -117,7 +117,7 @@ impl Source {
         Ok(Self::parsed(argument, file, parsed))
     }
 
-    /// As [`Source::find`], but a folder stands for all scenarios in it and in the folders below, and a topic such as
+    /// Like [`Source::find`], but a folder stands for all scenarios in it and in the folders below, and a topic such as
     /// `elections` for those of its scenarios that the system must pass.
     pub fn find_all(argument: &str, system: &SystemDescription) -> Result<Vec<Self>, SourceError> {
         let files = folder_of(argument).files;
@@ -147,7 +147,7 @@ impl Source {
         Self::parsed(bare(entry.path), Some(format!("scenarios/{}", entry.path)), parsed)
     }
 
-    /// As [`Source::find`], but only among the generators.
+    /// Like [`Source::find`], but accepts only generators.
     pub fn find_generator(argument: &str, system: &SystemDescription) -> Result<Self, String> {
         let name = argument.split_once(INJECT).map_or(argument, |(name, _)| name);
         if Generator::named(name).is_none() {
@@ -175,22 +175,21 @@ fn not_found(argument: &str, system: &SystemDescription) -> SourceError {
     if let Some(right) = folder(argument, system) {
         return SourceError::Folder { argument: argument.to_owned(), right };
     }
-    let (wanted, names) = (name_in_path(argument), || names_where(|_| true, |_| true));
+    let wanted = name_in_path(argument);
+    let names = || names_where(|_| true, |_| true);
+    let topics = names().map(topic_of).filter(|topic| !topic.is_empty());
     let windows =
         SINGLE_WINDOWS.iter().map(|window| window.name).filter(|name| topic_of(name) == topic_of(wanted));
     let near = match bundled_with_name(wanted).first() {
         Some((name, _)) => Some((*name).to_owned()),
-        None => nearest(
-            wanted,
-            windows.chain(names()).chain(names().map(topic_of).filter(|topic| !topic.is_empty())),
-        ),
+        None => nearest(wanted, windows.chain(names()).chain(topics)),
     };
     SourceError::Unknown { argument: argument.to_owned(), near }
 }
 
-/// The folder that `argument` names. As in [`Source::find`], the names of random scenarios come before those of files.
+/// Reads the folder that `argument` names. As in [`Source::find`], a generator's name takes precedence over a path.
 fn folder_of(argument: &str) -> ScenarioFolder {
-    // A project of any other system may have a folder `servers` or `upgrades`.
+    // Only the generators for protocols do so, because any other project may have a folder `servers` or `upgrades`.
     let is_random = GENERATORS
         .iter()
         .filter(|generator| generator.is_for_protocols())
@@ -208,13 +207,13 @@ pub fn skipped_paths(argument: &str) -> Vec<SkippedPath> {
     skipped
 }
 
-/// For a caller that asks for bundled scenarios: their name, if `argument` is their path in the repository.
+/// Converts the repository path of bundled scenarios to their name, unless that path exists here.
 pub fn bundled_name(argument: &str) -> String {
     let (path, changes) = argument.split_at(argument.find('#').unwrap_or(argument.len()));
     if Path::new(path).exists() { argument.to_owned() } else { format!("{}{changes}", name_in_path(path)) }
 }
 
-/// For a caller that asks for files: an error if `path` would select a bundled topic instead.
+/// Returns an error if `path`, which the caller meant as a file or folder, would select a bundled topic instead.
 pub fn refuse_topic(path: &str, system: &SystemDescription) -> Result<(), String> {
     if names_in_topic(path, system).is_some()
         && folder_of(path).files.is_empty()
@@ -243,7 +242,8 @@ pub fn find_sources(argument: &str, system: &SystemDescription) -> Result<Vec<So
     Source::find_all(argument, system).map(with_controls)
 }
 
-/// After each scenario that tests the checkers, the same without its injected bugs: there the checkers must find nothing.
+/// Follows each scenario that tests the checkers with a copy without its injected bugs, in which the checkers must find
+/// nothing.
 fn with_controls(sources: Vec<Source>) -> Vec<Source> {
     let with_control = |source: Source| {
         let control = if source.expects_violation() { source.without_bugs() } else { None };
@@ -282,7 +282,8 @@ mod tests {
                 let general = generate(name, seed);
                 if name == "storage-histories" {
                     // Not every Raft has our fault points.
-                    (ours.fault_points, ours.claim) = (Vec::new(), general.claim.clone());
+                    ours.fault_points = Vec::new();
+                    ours.claim = general.claim.clone();
                 }
                 assert_eq!(ours, general);
             }

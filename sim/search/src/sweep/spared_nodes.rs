@@ -1,4 +1,4 @@
-//! The faults that the random scenarios of a sweep kept away from a server, or from some of its services.
+//! Reports the faults that a sweep's random scenarios never applied to a server, or to some of its services.
 
 use super::Summary;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
@@ -11,25 +11,29 @@ use std::collections::BTreeMap;
 const ENDINGS: [FaultKind; 3] = [FaultKind::Crash, FaultKind::Kill, FaultKind::Stop];
 
 impl Summary {
+    /// The gaps for services that no run stopped or killed.
     pub(super) fn spared_nodes(&self) -> Vec<Gap> {
         let Some((activity, ruled_out)) = self.random_runs_of_server() else { return Vec::new() };
         let never_ended = never_ended(activity, ruled_out, self.remedy_for_faults());
         services_with_tests(activity).into_iter().chain(never_ended).collect()
     }
 
+    /// The gaps for faults that the system's configuration rules out.
     pub(super) fn ruled_out_faults(&self) -> Vec<Gap> {
         let Some((activity, ruled_out)) = self.random_runs_of_server() else { return Vec::new() };
         ruled_out_for_roles(activity, ruled_out).into_iter().chain(ruled_out_for_system(ruled_out)).collect()
     }
 
-    /// `None` unless the sweep has random scenarios of a server. The author of a written scenario knows its faults.
+    /// Returns `None` unless the sweep ran random scenarios on a server. The author of a handwritten scenario knows its
+    /// faults.
     fn random_runs_of_server(&self) -> Option<(&Activity, &RuledOutFaults)> {
         let activity = self.reached.activity.as_deref().filter(|_| self.has_random_scenarios())?;
         Some((activity, &self.checks.as_ref()?.ruled_out))
     }
 }
 
-/// A node that only runs the tests is not part of the application, so it is left out.
+/// The gap for services that cannot be stopped because the tests run there. A node that runs only tests is not part of
+/// the application, so it is left out.
 fn services_with_tests(activity: &Activity) -> Option<Gap> {
     let servers = activity.test_hosts.iter().filter(|(_, is_listening)| **is_listening);
     let names = Vec::from_iter(servers.map(|(name, _)| name));
@@ -39,6 +43,7 @@ fn services_with_tests(activity: &Activity) -> Option<Gap> {
     })
 }
 
+/// The gap for services that could have been stopped, killed or crashed, but never were.
 fn never_ended(activity: &Activity, ruled_out: &RuledOutFaults, remedy: &str) -> Option<Gap> {
     let is_spared = |(service, faults): &(&String, &BTreeMap<String, u64>)| {
         let aimed_endings = FAULT_KINDS.iter().filter(|kind| kind.facts().is_aimed_ending);

@@ -1,4 +1,4 @@
-//! How fast a sweep ran.
+//! Computes how fast a sweep ran, for its summary.
 
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

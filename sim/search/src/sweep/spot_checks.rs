@@ -1,8 +1,8 @@
-//! Repeats a few runs of a sweep, to find nondeterminism for a small part of the cost of repeating all.
+//! Repeats a sample of a sweep's runs, to find nondeterminism for a fraction of the cost of repeating them all.
 //!
-//! The first runs are repeated beside the sweep, and pause while it goes on. The others are repeated after it, when the real time,
-//! the thread and the runs before them are all different. Runs that did something new come first, because the mistake may be in
-//! code that only one fault reaches.
+//! The first runs are repeated alongside the sweep, and pause halfway while it goes on. The others are repeated after
+//! the sweep, when the real time, the thread and the preceding runs are all different. Runs that did something new have
+//! priority, because the mistake may be in code that only one fault reaches.
 
 use super::parallel::{run_parallel_ordered, spawn_for_runs, spawn_job};
 use super::repetition::{PAUSE, repeat, repeat_failure, repetitions_of};
@@ -16,26 +16,26 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Condvar, Mutex, OnceLock};
 use std::thread::Scope;
 
-/// The repetitions may take one step for so many steps of the sweep.
+/// The budget for repeats is one step for this many steps of the sweep.
 const STEPS_PER_REPEATED_STEP: u64 = 20;
 
-/// A small sweep may repeat so many steps anyway, which takes a fraction of a second. Half of them can be in runs that pause.
+/// The minimum budget in steps, which takes a fraction of a second. Half of it may go to runs that pause.
 const STEPS_MIN: u64 = 10_000;
 
-/// Each run that pauses needs a thread.
+/// How many runs may pause. Each of them needs a thread.
 const PAUSED_RUNS_MAX: u64 = 16;
 
-/// How far apart the runs are that may be repeated although they did nothing new. Generators take turns, so we use a prime to
-/// reach all of them.
+/// One in this many runs is a candidate even if it did nothing new. Generators take turns, so a prime reaches all of
+/// them.
 const RUNS_PER_CANDIDATE: u64 = 13;
 
-/// The most candidates of each of the two kinds.
+/// How many new runs, and how many other runs, are kept as candidates.
 const CANDIDATES_MAX: usize = 256;
 
 /// A run, as the position of its batch and its report.
 type Run = (usize, RunReport);
 
-/// The checks of one sweep.
+/// The determinism checks of one sweep.
 pub struct SpotChecks<'a> {
     simulator: &'a Simulator,
     batches: &'a [Batch],
@@ -76,7 +76,7 @@ impl<'a> SpotChecks<'a> {
         &self.has_difference
     }
 
-    /// Notes the next run that has passed. It may be repeated on a new thread of `scope`.
+    /// Notes the next run that passed. It may be repeated at once, on a new thread of `scope`.
     pub fn note<'scope>(&'scope self, scope: &'scope Scope<'scope, '_>, position: usize, report: &RunReport) {
         let mut sample = self.sample.lock().expect(NEVER_POISONED);
         let is_new = sample.count(position, report);
@@ -100,10 +100,11 @@ impl<'a> SpotChecks<'a> {
             drop(self.pauses_end.wait_timeout_while(have_ended, PAUSE, |have_ended| !*have_ended));
         };
         let outcome = repeat(self.simulator, &self.batches[position].source, report, Some(&wait));
-        self.keep(position, report.seed, outcome);
+        self.record_difference(position, report.seed, outcome);
     }
 
-    fn keep(&self, position: usize, seed: u64, difference: Option<Outcome>) {
+    /// Remembers the first run that differed.
+    fn record_difference(&self, position: usize, seed: u64, difference: Option<Outcome>) {
         if let Some(outcome) = difference {
             self.difference.get_or_init(|| (position, seed, outcome));
             self.has_difference.store(true, Ordering::Relaxed);
@@ -121,7 +122,7 @@ impl<'a> SpotChecks<'a> {
         };
         run_parallel_ordered(runs.len() as u64, jobs, &self.has_difference, &work, &mut |number, outcome| {
             let (position, report) = &runs[number as usize];
-            self.keep(*position, report.seed, outcome);
+            self.record_difference(*position, report.seed, outcome);
             ControlFlow::Continue(())
         });
     }
@@ -168,7 +169,7 @@ struct Sample {
 }
 
 impl Sample {
-    /// Returns whether the run is the first of its batch, or the first with some fault or mark.
+    /// Counts a run, and returns whether it is the first of its batch, or the first with some fault or mark.
     fn count(&mut self, position: usize, report: &RunReport) -> bool {
         self.runs += 1;
         self.steps += report.steps;
@@ -182,6 +183,7 @@ impl Sample {
         is_new
     }
 
+    /// Keeps a run as a candidate, if it qualifies and there is room.
     fn offer(&mut self, position: usize, report: &RunReport, is_new: bool) {
         let candidates = if is_new { &mut self.new_runs } else { &mut self.other_runs };
         if (is_new || self.runs.is_multiple_of(RUNS_PER_CANDIDATE)) && candidates.len() < CANDIDATES_MAX {

@@ -1,5 +1,5 @@
-//! The counts of an unfinished sweep, in a form that loses nothing. The JSON of a [`Summary`] is a report, which rounds some counts
-//! and leaves out others.
+//! Stores the exact counts of an unfinished sweep, so that it can be resumed. The JSON of a [`Summary`] would not do,
+//! because it is a report that rounds some counts and leaves out others.
 
 use super::checks::Checks;
 use super::earlier_runs::EarlierRuns;
@@ -29,7 +29,8 @@ pub struct StoredSummary {
 
 #[derive(Default, Serialize, Deserialize)]
 struct StoredFigures {
-    /// 0.1.7 did not store it. The sweep's plan has it too, unless only an earlier version ran this scenario.
+    /// The scenario's argument, which 0.1.7 did not store. The plan has it too, unless only an earlier version ran the
+    /// scenario.
     #[serde(default)]
     argument: String,
     tally: ExactTally,
@@ -40,6 +41,7 @@ struct StoredFigures {
     earlier: Vec<EarlierRuns>,
 }
 
+/// A tally with its exact virtual time, which the JSON of a [`Tally`] rounds.
 #[derive(Default, Serialize, Deserialize)]
 struct ExactTally {
     counts: Tally,
@@ -47,7 +49,8 @@ struct ExactTally {
 }
 
 impl StoredSummary {
-    /// Fails if JSON would lose a part of [`Reached`]. The engine skips some of its fields, which are meant to stay empty in a sum.
+    /// Captures a summary. Fails if JSON would lose part of [`Reached`], some of whose fields are not serialized
+    /// because they should stay empty in a sum.
     pub fn of(summary: &Summary) -> Result<Self, String> {
         let reached = serde_json::to_vec(&summary.reached).and_then(|json| serde_json::from_slice(&json));
         let reached = reached.ok().filter(|reached| *reached == summary.reached);
@@ -73,8 +76,8 @@ impl StoredSummary {
         self.tally.counts.runs
     }
 
-    /// Notes that `version` made the runs under the `old` plan, and arranges the scenarios as in the `new` plan. Returns the new
-    /// position of each scenario that has runs.
+    /// Carries the counts over an upgrade: records that `version` made the runs of the `old` plan, and rearranges the
+    /// scenarios to match the `new` plan. Returns the new position of each scenario that has runs.
     pub fn carry_over(
         &mut self,
         version: &str,
@@ -83,7 +86,7 @@ impl StoredSummary {
     ) -> Vec<Option<usize>> {
         for (figures, batch) in self.scenarios.iter_mut().zip(old) {
             figures.argument.clone_from(&batch.argument);
-            // It points into the scenario, which may have changed if it is bundled.
+            // `unused` refers to positions in the scenario, which the upgrade may have changed if it is bundled.
             figures.unused = None;
             let runs = figures.tally.counts.runs.saturating_sub(EarlierRuns::count(&figures.earlier));
             if 0 < runs {
@@ -126,7 +129,7 @@ impl StoredSummary {
         batches.iter().zip(&self.scenarios).map(rest).collect()
     }
 
-    /// Puts the counts into the empty summary of the same batches.
+    /// Copies the counts into an empty summary of the same batches.
     pub fn restore(self, summary: &mut Summary, system: &SystemDescription) {
         summary.tally = self.tally.into_tally();
         summary.reached = self.reached;

@@ -1,4 +1,4 @@
-//! The summary of a sweep: counts per scenario and in total, and the failures in the order of their seeds.
+//! Accumulates the summary of a sweep: counts per scenario and in total, and the failures in the order of their seeds.
 
 use super::checks::Checks;
 use super::earlier_runs::EarlierRuns;
@@ -77,7 +77,7 @@ pub struct Summary {
     /// The explanation of the smallest run of each cause, by its argument and seed.
     #[serde(skip)]
     pub(super) explanations: BTreeMap<(String, u64), String>,
-    /// By the id of the suspect.
+    /// A short explanation of each saved suspect, by its id.
     #[serde(skip)]
     pub(super) briefs_of_suspects: BTreeMap<String, Brief>,
     /// The CPU time depends on the machine. Scripts rely on `speed` being the only such part of the JSON.
@@ -90,8 +90,10 @@ pub struct Summary {
     #[serde(skip)]
     pub observed: Option<Arc<dyn Observed>>,
     /// Whether a new suspect makes the sweep fail, instead of leaving it undecided.
+    /// The distinct fingerprints so far.
     #[serde(skip)]
     pub fail_on_suspects: bool,
+    /// The hasher behind `fingerprint`.
     #[serde(skip)]
     fingerprints: BTreeSet<u64>,
     #[serde(skip)]
@@ -163,22 +165,22 @@ pub struct ScenarioFigures {
     /// The counts.
     #[serde(flatten)]
     pub tally: Tally,
-    /// Of each run, in the order of the seeds; `None` for a run without a verdict.
+    /// Each run's fingerprint, in the order of the seeds, or `None` for a run without a verdict.
     #[serde(skip)]
     pub(super) fingerprints: Vec<Option<Fingerprint>>,
     /// For each failed run, in the same order, the number of runs of all scenarios that were counted before it.
     #[serde(skip)]
     pub failed_runs: Vec<u64>,
-    /// What no run has used of the scenario; `None` before the first run.
+    /// The parts of the scenario that no run has used, or `None` before the first run.
     #[serde(skip)]
     pub(super) unused: Option<Unused>,
-    /// `None` for a scenario that Seaworthy provides, and in the result of a shard.
+    /// The scenario, if the user wrote it. This is `None` in a shard's result.
     #[serde(skip)]
     pub(super) handwritten: Option<Handwritten>,
     /// The parts of a scenario that you wrote which never happened, each with the keys `what` and `remedy`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) unexercised: Vec<Gap>,
-    /// The part of the runs that other versions made before the sweep was resumed.
+    /// The runs that earlier versions made before the sweep was resumed.
     #[serde(skip)]
     pub(super) earlier: Vec<EarlierRuns>,
 }
@@ -198,7 +200,7 @@ impl ScenarioFigures {
         }
     }
 
-    /// Call this whenever `unused` or the tally has changed.
+    /// Recomputes `unexercised`. Call this whenever `unused` or the tally has changed.
     pub(super) fn note_unexercised(&mut self) {
         if let (Some(scenario), Some(unused)) = (&self.handwritten, &self.unused) {
             let runs = Runs {
@@ -268,13 +270,16 @@ impl Summary {
     pub fn count_run(&mut self, position: usize, (argument, seed): (&str, u64), outcome: &Outcome) {
         let figures = &mut self.scenarios[position];
         let tally = Tally::of(outcome);
-        figures.failed_runs.extend((0 < tally.failed()).then_some(self.tally.runs));
+        if 0 < tally.failed() {
+            figures.failed_runs.push(self.tally.runs);
+        }
         figures.tally.add(&tally);
         self.tally.add(&tally);
         let report = if let Outcome::Finished(report) = outcome { Some(report) } else { None };
         if let Some(cutoff) = report.and_then(|report| report.cutoff) {
-            let (scenario, argument) = (figures.scenario.clone(), argument.to_owned());
-            // The list is in the order of the batches, also if they take turns.
+            let scenario = figures.scenario.clone();
+            let argument = argument.to_owned();
+            // The list stays in the order of the batches, even if they take turns.
             let so_far: u64 = self.scenarios[..=position].iter().map(|figures| figures.tally.cutoffs).sum();
             let place = self.undecided.len().min(so_far as usize - 1);
             let unsupported = report.filter(|_| place < UNDECIDED_KEPT).and_then(Self::unsupported_text);
@@ -292,7 +297,7 @@ impl Summary {
         }
     }
 
-    /// Counts a failed run of the batch at `position` as another kind of failure. Its other counts stay.
+    /// Recounts a failed run of the batch at `position` as another kind of failure. Its other counts stay the same.
     pub(super) fn change_verdict(&mut self, position: usize, old: &Outcome, new: &Outcome) {
         let [old, new] = [old, new].map(Tally::of);
         for tally in [&mut self.tally, &mut self.scenarios[position].tally] {
@@ -308,7 +313,7 @@ impl Summary {
         self.speed = Speed::of(wall, self.tally.steps, self.tally.virtual_time);
     }
 
-    /// Calculates the fingerprint again, scenario by scenario, for runs that were counted in another order.
+    /// Recomputes the fingerprint scenario by scenario, for runs that were counted in another order.
     pub fn hash_in_order(&mut self) {
         self.running = Default::default();
         self.fingerprint = Fingerprint(self.running.value());
@@ -400,7 +405,7 @@ impl UndecidedRun {
         self.unsupported.as_deref().unwrap_or(self.cutoff.words())
     }
 
-    /// For the readers of files that count an unsupported run under `steps`, and store its reason elsewhere.
+    /// Marks the run as unsupported. Older files count such a run under `steps`, and store its reason elsewhere.
     pub(super) fn set_unsupported(&mut self, reason: &str) {
         self.cutoff = Cutoff::Unsupported;
         self.unsupported = Some(reason.to_owned());

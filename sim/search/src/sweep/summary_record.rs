@@ -1,4 +1,4 @@
-//! A [`Summary`] as JSON. It is not derived, because some of its keys are computed.
+//! Serializes a [`Summary`] as JSON. The implementation is not derived, because some of the keys are computed.
 
 use super::observed::ObservedRecord;
 use super::{Failure, KnownCause, ScenarioFigures, Shard, Speed, Summary, Tally, UndecidedRun};

@@ -1,4 +1,5 @@
-//! The suspects of a sweep: which of them are new, and the saved run of each.
+//! Handles the suspects of a sweep, which are events that may be bugs but violate no property. It finds the new ones,
+//! and saves a run for each.
 //!
 //! A suspect's run has passed, so there is no failure to save. Instead we repeat the run with the suspect's id in the scenario's
 //! `fail_on_suspects`. That run fails at the suspect, so `replay`, `shrink` and `keep` treat it like any other saved failure.
@@ -39,7 +40,8 @@ impl Summary {
         self.fail_on_suspects && self.new_suspects().next().is_some()
     }
 
-    /// Marks the suspects that are listed as known causes. Their ids leave that list, which would say that they did not appear.
+    /// Marks the suspects that are listed as known causes. Their ids are removed from the known causes, which would
+    /// otherwise report that they did not appear.
     pub fn mark_known_suspects(&mut self) {
         let mut listed = BTreeSet::new();
         for suspect in &mut self.reached.suspects.ranked {
@@ -62,10 +64,10 @@ impl Summary {
     }
 }
 
-/// The lines that describe a suspect, for every format that is text.
+/// Formats a suspect, for all text output formats.
 pub struct SuspectText<'a> {
     pub suspect: &'a Suspect,
-    /// What the commands begin with.
+    /// The program name that the commands start with.
     pub program: &'a str,
     /// The number of runs in the sweep.
     pub runs: u64,
@@ -106,11 +108,12 @@ impl SuspectText<'_> {
 pub struct SuspectSources {
     /// The scenarios of those runs, by their arguments.
     sources: BTreeMap<String, Source>,
-    /// The runs that were saved during the sweep, by the id of the suspect, the argument and the seed.
+    /// The folder and brief of each run that was saved during the sweep, keyed by suspect id, argument and seed.
     saved_early: BTreeMap<(String, String, u64), (String, Brief)>,
 }
 
 impl SuspectSources {
+    /// Remembers a run's source if the run has a suspect.
     pub fn note(&mut self, source: &Source, report: &RunReport) {
         if !report.reached.suspects.ranked.is_empty() && !self.sources.contains_key(source.argument()) {
             self.sources.insert(source.argument().to_owned(), source.clone());
@@ -131,7 +134,8 @@ impl SuspectSources {
         Some(folder)
     }
 
-    /// The sources of the suspects in a resumed `summary`; `None` if one of this version belongs to none of the batches.
+    /// Restores the suspects' sources for a resumed `summary`. Returns `None` if a suspect that this version found
+    /// belongs to no batch.
     pub fn restored(summary: &Summary, batches: &[super::Batch]) -> Option<Self> {
         let mut sources = Self::default();
         let examples =
@@ -146,7 +150,8 @@ impl SuspectSources {
         Some(sources)
     }
 
-    /// Saves a run of each new suspect below `out`, until `must_stop`. Returns a warning for each that could not be saved.
+    /// Saves a run for each new suspect below `out`, until `must_stop` returns true. Returns a warning for each that
+    /// could not be saved.
     pub fn save(
         &self,
         simulator: &Simulator,
@@ -163,19 +168,22 @@ impl SuspectSources {
             }
             let (argument, seed) =
                 suspect.argument.as_ref().zip(suspect.seed).expect("a sweep names each example");
-            // Control runs are slow, and only the suspect that ends a sweep's output has room for their result.
-            let is_told = summary.failures.is_empty() && summary.briefs_of_suspects.is_empty();
-            let wants_controls = || is_told && !must_stop();
+            // Control runs are slow, so they are made only for the one suspect that the sweep's output explains in
+            // full.
+            let is_explained = summary.failures.is_empty() && summary.briefs_of_suspects.is_empty();
+            let wants_controls = || is_explained && !must_stop();
             let mut saved = match self.saved_early.get(&(suspect.id.clone(), argument.clone(), seed)) {
                 Some(saved) if !wants_controls() => Ok(saved.clone()),
                 None if must_stop() => continue,
                 _ => self.save_one(simulator, suspect, (argument, seed), &out, &wants_controls),
             };
-            if let (Err(_), Some(version)) = (&saved, summary.earlier_version_of(argument, seed)) {
-                saved =
-                    find_saved(simulator, suspect, &out).map(|folder| (folder, Brief::default())).ok_or_else(
-                        || format!("Seaworthy {version} made it, and this version does not repeat it"),
-                    );
+            if saved.is_err()
+                && let Some(version) = summary.earlier_version_of(argument, seed)
+            {
+                saved = match find_saved(simulator, suspect, &out) {
+                    Some(folder) => Ok((folder, Brief::default())),
+                    None => Err(format!("Seaworthy {version} made it, and this version does not repeat it")),
+                };
             }
             match saved {
                 Ok((folder, brief)) => {
@@ -221,7 +229,7 @@ impl SuspectSources {
     }
 }
 
-/// The folder in `out` that has the suspect's run. The progress of a sweep does not name it.
+/// Searches `out` for the folder with the suspect's run, since a sweep's saved progress does not name it.
 fn find_saved(simulator: &Simulator, suspect: &Suspect, out: &Path) -> Option<String> {
     let has_run = |folder: &PathBuf| {
         artifact::read(folder, simulator.system()).is_ok_and(|saved| {

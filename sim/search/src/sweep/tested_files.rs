@@ -1,4 +1,4 @@
-//! The programs that a sweep has tested, and how they differ from those of another sweep.
+//! Records which programs and files a sweep tested, and describes how they differ from another sweep's.
 
 use super::Summary;
 use super::checks::TestedFile;
@@ -8,7 +8,7 @@ use crate::scenarios::{SystemDescription, UsedImage};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// Roughly the most characters of a list of names.
+/// Roughly how many characters a list of names may take.
 const NAMES_WIDTH: usize = 400;
 
 /// The system's program, followed by its old version if it has one.
@@ -38,18 +38,19 @@ pub fn program_differences(earlier: &[TestedProgram], later: &[TestedProgram]) -
     phrases
 }
 
+/// A phrase that lists the container images which have changed, if any.
 pub fn image_differences(earlier: &BTreeSet<UsedImage>, later: &BTreeSet<UsedImage>) -> Option<String> {
     named_list("changed images", later.difference(earlier).map(|image| &image.name))
 }
 
-/// Such as `new scenarios: a.json, b.json`; `None` without any name.
+/// Formats a list such as `new scenarios: a.json, b.json`. Returns `None` if there are no names.
 pub fn named_list<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<String> {
     let names = Vec::from_iter(names.map(|name| printable(name, NAMES_WIDTH)));
     (!names.is_empty()).then(|| format!("{what}: {}", first_items(&names, NAMES_WIDTH, "")))
 }
 
 impl Summary {
-    /// Completes the summary for a shard's result or a page.
+    /// Records the tested programs and files in the summary, for a shard's result or an HTML page.
     pub fn note_tested_files(&mut self, system: &SystemDescription) {
         let Some(checks) = &mut self.checks else { return };
         checks.programs = tested_programs(system);
@@ -64,6 +65,7 @@ impl Summary {
     }
 }
 
+/// The entry for the system file itself, which is the program's first part.
 fn system_file(files: &dyn TestedFiles, program: &TestedProgram) -> Option<TestedFile> {
     let part = program.parts.first()?;
     let name = Path::new(&part.name).file_name()?.to_str()?;
@@ -71,7 +73,7 @@ fn system_file(files: &dyn TestedFiles, program: &TestedProgram) -> Option<Teste
 }
 
 impl TestedFile {
-    /// `None` unless the file is executable or belongs to the project.
+    /// Describes a file for the page. Returns `None` unless it is executable or belongs to the project.
     fn shown(path: &Path, name: &str, hash: &str) -> Option<Self> {
         let metadata = path.metadata().ok()?;
         #[cfg(unix)]
@@ -80,8 +82,10 @@ impl TestedFile {
         let is_executable = false;
         let shown = if Path::new(name).is_relative() {
             format!("./{name}")
+        } else if is_executable {
+            name.to_owned()
         } else {
-            is_executable.then(|| name.to_owned())?
+            return None;
         };
         Some(Self { path: shown, bytes: metadata.len(), hash: hash.to_owned() })
     }

@@ -1,3 +1,5 @@
+//! Tests for running sweeps, and for the summaries that they produce.
+
 use super::parallel::AHEAD_MAX;
 use super::*;
 use crate::base::fault::FaultKind;
@@ -69,7 +71,8 @@ fn the_summary_does_not_depend_on_the_number_of_threads() {
 
 #[test]
 fn merged_shards_have_the_panics_and_the_first_undecided_runs_of_the_whole_sweep() {
-    let (sources, seeds) = (Vec::from_iter(batches().into_iter().map(|batch| batch.source)), 5..70);
+    let sources = Vec::from_iter(batches().into_iter().map(|batch| batch.source));
+    let seeds = 5..70;
     let run = |shard: Option<Shard>| {
         let batches = Vec::from_iter(sources.iter().map(|source| Batch::new(source.clone(), &seeds, shard)));
         let mut summary = summary_of(&batches, 1, usize::MAX);
@@ -85,7 +88,8 @@ fn merged_shards_have_the_panics_and_the_first_undecided_runs_of_the_whole_sweep
         let json = serde_json::to_value(ShardResult::new(plan.clone(), shard, run(Some(shard)))).unwrap();
         (name.to_owned(), ShardResult::read(&json).unwrap())
     });
-    let (whole, merged) = (run(None), merge(&results).unwrap().1);
+    let whole = run(None);
+    let merged = merge(&results).unwrap().1;
     assert_eq!((whole.tally.panics, whole.tally.cutoffs), (18, 15));
     assert_eq!(serde_json::to_value(merged).unwrap(), serde_json::to_value(whole).unwrap());
 }
@@ -119,7 +123,8 @@ fn a_fault_that_was_enabled_but_never_happened_is_listed() {
         assert_eq!(summary.scenarios[0].tally, summary.tally);
         summary.tally.never_fired.iter().map(|(name, runs)| (*name, *runs)).collect::<Vec<_>>()
     };
-    let (crash, wipe) = (FaultKind::Crash, FaultKind::Wipe);
+    let crash = FaultKind::Crash;
+    let wipe = FaultKind::Wipe;
     assert_eq!(never_fired(&[], &[]), []);
     assert_eq!(never_fired(&[crash, wipe], &[]), [("crash", 1), ("wipe", 1)]);
     assert_eq!(never_fired(&[wipe], &[]), [("crash", 1), ("wipe", 2)]);

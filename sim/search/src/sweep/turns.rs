@@ -1,6 +1,9 @@
-//! The order in which several sources take turns, so that a search which ends early has had some runs of each. Short runs come
-//! first, because they find most bugs, and all of them together cost as much as a few long ones. A round of a system file takes
-//! minutes, so each of its generators is spread over the whole round.
+//! Decides the order in which several sources of scenarios take turns, so that a search which ends early has made some
+//! runs of each.
+//!
+//! The order repeats in rounds. Short runs come first in a round, because they find most bugs, and together cost as
+//! much as a few long ones. For a system file, a round takes minutes, so each generator is instead spread over the
+//! whole round.
 
 use super::Source;
 use crate::base::shared_sort::SharedSort;
@@ -8,38 +11,42 @@ use crate::generators::{FIRST_FAULTS, RUNS_PER_SEED};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// A generator with at most so many runs per seed has the longest. They begin in this turn of the runs that are not short.
+/// Generators with at most this many runs per seed make the longest runs.
 const LONG_RUNS_MAX: u64 = 2;
+/// The turn in which those generators get their first run, among the generators whose runs are not short.
 const FIRST_LONG_TURN: u64 = 5;
 
-/// For a system file, the generators of long runs begin after so many runs, and so far apart.
+/// For a system file, the place in the round at which the first generator of long runs begins.
 const FIRST_LONG_RUN: u64 = 4;
+/// How many places later each further one begins.
 const LONG_RUNS_APART: u64 = 2;
 
-/// The round of an application begins with so many runs of its first faults, and the others follow so far apart.
+/// An application's round opens with this many runs of its first faults.
 pub(super) const FIRST_FAULTS_AT_ONCE: u64 = 8;
+/// How many places apart the remaining runs of its first faults are.
 const FIRST_FAULTS_APART: u64 = 2;
 
-/// Random scenarios find more than fixed ones, so a round has a seed of their mix for so many of those.
+/// Random scenarios find more than fixed ones, so a round has one seed of the random mix for this many fixed scenarios.
 const FIXED_PER_SEED: usize = 4;
 
-/// Rounds of runs. A round has one run of each fixed scenario, and the share of each generator.
+/// The order of runs within a round. A round has one run of each fixed scenario, and each generator's share of runs.
 #[derive(Clone, Debug)]
 pub(super) struct Turns {
     /// For each source, its runs per round.
     pub(super) shares: Vec<u64>,
-    /// For each run of a round, the position of its source, and its number among the runs of that.
+    /// For each run of a round, the position of its source, and its number among that source's runs in the round.
     round: Vec<(usize, u64)>,
 }
 
-/// Rounds that become shorter as their sources end.
+/// Rounds that become shorter as their sources run out of seeds.
 pub(super) struct FiniteTurns {
     turns: Turns,
     stages: Vec<Stage>,
 }
 
-/// Consecutive rounds that have the same runs left.
+/// Consecutive rounds that consist of the same runs.
 struct Stage {
+    /// The index of the stage's first run among all runs.
     first_index: u64,
     first_round: u64,
     round: Vec<(usize, u64)>,
@@ -47,7 +54,10 @@ struct Stage {
 
 impl Turns {
     pub(super) fn of<'a>(sources: impl ExactSizeIterator<Item = &'a Source>) -> Self {
-        let (mut fixed, mut short, mut long, mut spread) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        let mut fixed = Vec::new();
+        let mut short = Vec::new();
+        let mut long = Vec::new();
+        let mut spread = Vec::new();
         let mut first_long_runs = (FIRST_LONG_RUN..).step_by(LONG_RUNS_APART as usize);
         let shares = vec![0; sources.len()];
         for (position, source) in sources.enumerate() {
@@ -55,9 +65,12 @@ impl Turns {
                 Source::Fixed { .. } => fixed.push(position),
                 Source::Generated(random) if random.is_surveyed() => {
                     let first = if random.comes_first() { None } else { first_long_runs.next() };
-                    let place = |number: u64| match source.is_of_generator(&FIRST_FAULTS) {
-                        true => number.saturating_sub(FIRST_FAULTS_AT_ONCE - 1) * FIRST_FAULTS_APART,
-                        false => first.unwrap_or(0) + number * RUNS_PER_SEED / random.share(),
+                    let place = |number: u64| {
+                        if source.is_of_generator(&FIRST_FAULTS) {
+                            number.saturating_sub(FIRST_FAULTS_AT_ONCE - 1) * FIRST_FAULTS_APART
+                        } else {
+                            first.unwrap_or(0) + number * RUNS_PER_SEED / random.share()
+                        }
                     };
                     spread.extend((0..random.share()).map(|number| (place(number), position)));
                 }
@@ -74,9 +87,11 @@ impl Turns {
         let short =
             Vec::from_iter(in_turns(&short).into_iter().chain(spread.iter().map(|(_, position)| *position)));
         let long = in_turns(&long);
-        let random = [&short[..], &long].concat().repeat(fixed.len().div_ceil(FIXED_PER_SEED).max(1));
+        let seeds_per_round = fixed.len().div_ceil(FIXED_PER_SEED).max(1);
+        let random = [&short[..], &long].concat().repeat(seeds_per_round);
         let later = &random[short.len()..];
-        // The two kinds alternate, so that many fixed scenarios do not delay the generators.
+        // After the short runs, fixed and random scenarios alternate, so that many fixed ones do not delay the
+        // generators.
         let alternating = (0..fixed.len().max(later.len()))
             .flat_map(|place| fixed.get(place).into_iter().chain(later.get(place)));
         let mut turns = Self { shares, round: Vec::new() };
@@ -96,19 +111,19 @@ impl Turns {
         self.round.len() as u64
     }
 
-    /// For the run `index`, counted from the round `first`: the position of its source, and its number among the runs of that.
+    /// Locates run `index`, counted from round `first`. Returns the position of its source, and its number among that
+    /// source's runs.
     pub(super) fn locate(&self, first: u64, index: u64) -> (usize, u64) {
-        self.in_round(
-            first + index / self.runs_per_round(),
-            self.round[(index % self.runs_per_round()) as usize],
-        )
+        let round = first + index / self.runs_per_round();
+        let place = index % self.runs_per_round();
+        self.in_round(round, self.round[place as usize])
     }
 
     fn in_round(&self, round: u64, (source, place): (usize, u64)) -> (usize, u64) {
         (source, round.saturating_mul(self.shares[source]).saturating_add(place))
     }
 
-    /// The order from the first round on, if each source ends after its number of runs in `lengths`.
+    /// The order from the first round on, if each source has only as many runs as `lengths` gives it.
     pub(super) fn within(self, lengths: &[u64]) -> FiniteTurns {
         // A source has some of its runs in its last round, and none after that.
         let last_rounds =
@@ -126,7 +141,8 @@ impl Turns {
     }
 }
 
-/// The positions of sources in the order of their runs. Each has one run in each turn of its range.
+/// Interleaves sources, and returns their positions in the order of their runs. Each gets one run in every turn of its
+/// range.
 fn in_turns(sources: &[(usize, Range<u64>)]) -> Vec<usize> {
     let of_turn =
         |turn| sources.iter().filter(move |(_, own)| own.contains(&turn)).map(|(position, _)| *position);
@@ -134,10 +150,11 @@ fn in_turns(sources: &[(usize, Range<u64>)]) -> Vec<usize> {
 }
 
 impl FiniteTurns {
-    /// How many of the first `runs` runs each source has. `lengths` are those that [`Turns::within`] has got.
+    /// How many of the first `runs` runs each source gets. `lengths` must be the same as for [`Turns::within`].
     pub(super) fn counts(&self, runs: u64, lengths: &[u64]) -> Vec<u64> {
         let stage = self.stage_of(runs);
-        let (offset, length) = (runs - stage.first_index, stage.round.len() as u64);
+        let offset = runs - stage.first_index;
+        let length = stage.round.len() as u64;
         let Some(rounds) = offset.checked_div(length) else { return lengths.to_vec() };
         let done =
             |(share, most): (&u64, &u64)| (stage.first_round + rounds).saturating_mul(*share).min(*most);
@@ -152,10 +169,11 @@ impl FiniteTurns {
         &self.stages[self.stages.partition_point(|stage| stage.first_index <= index) - 1]
     }
 
-    /// As [`Turns::locate`]. `index` must be below the number of all runs.
+    /// Like [`Turns::locate`]. `index` must be below the total number of runs.
     pub(super) fn locate(&self, index: u64) -> (usize, u64) {
         let stage = self.stage_of(index);
-        let (offset, length) = (index - stage.first_index, stage.round.len() as u64);
+        let offset = index - stage.first_index;
+        let length = stage.round.len() as u64;
         self.turns.in_round(stage.first_round + offset / length, stage.round[(offset % length) as usize])
     }
 }

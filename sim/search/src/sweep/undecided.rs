@@ -1,4 +1,4 @@
-//! Why the runs of a sweep are undecided, and when further ones would be a waste.
+//! Explains why the runs of a sweep are undecided, and stops the sweep when further runs would be wasted.
 
 use super::known_runs::id_of_withdrawn_failure;
 use super::summary::UNDECIDED_KEPT;
@@ -7,17 +7,17 @@ use crate::base::short_text::{first_items, printable};
 use crate::engine::report::{Gap, RunReport};
 use seaworthy_printed::log_template::template;
 
-/// Roughly the most characters of a list of files.
+/// Roughly how many characters a list of files may take.
 const FILES_WIDTH: usize = 300;
 
-/// Such as `server.py changed`.
+/// A phrase such as `server.py changed`.
 pub fn changed_files_text<'a>(files: impl IntoIterator<Item = &'a String>) -> String {
     let names = Vec::from_iter(files.into_iter().map(|name| printable(name, FILES_WIDTH)));
     format!("{} changed", first_items(&names, FILES_WIDTH, ""))
 }
 
 impl Summary {
-    /// Why a run is undecided, unless it has only reached a limit.
+    /// Says why a run is undecided. Returns `None` if it merely reached a limit.
     pub(super) fn unsupported_text(report: &RunReport) -> Option<String> {
         let reason = report.reached.unsupported.as_ref()?;
         Some(match id_of_withdrawn_failure(report) {
@@ -26,10 +26,10 @@ impl Summary {
         })
     }
 
-    /// Whether the sweep ends with the run that was counted last: its first ten runs are all undecided for one cause.
+    /// Decides whether the sweep should stop now, because its first ten runs were all undecided for the same reason.
     pub fn stop_if_undecided(&mut self) -> bool {
         let Self { tally, undecided, planned, .. } = &*self;
-        // The host and the place may differ.
+        // The host and the source location may differ between the runs, so they are not compared.
         let cause = |run: &UndecidedRun| run.reason().split(", at ").next().map(template);
         self.stopped_undecided = tally.runs == UNDECIDED_KEPT as u64
             && tally.cutoffs == tally.runs
@@ -50,6 +50,7 @@ impl Summary {
         if let Some(doubt) = self.doubt_of_changed_files() {
             return Some(doubt.to_string());
         }
+        // A merged summary has more runs than the shard that stopped.
         let sweep = if self.shard.is_none() && UNDECIDED_KEPT < self.tally.runs as usize {
             "a shard"
         } else {
