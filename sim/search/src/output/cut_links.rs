@@ -1,4 +1,4 @@
-//! Cut links, as periods of the timeline in which the same links were cut.
+//! Divides a run's trace into periods during which the same network links were cut, for explanations and the viewer.
 
 use crate::base::shared_sort::tree_of;
 use crate::base::sorted_map::SortedMap;
@@ -21,7 +21,7 @@ pub struct CutPeriod {
     pub links: BTreeSet<(u64, u64)>,
 }
 
-/// The periods of a run that ended at `end`.
+/// Finds the periods with cut links in the trace of a run that ended at `end`.
 pub fn cut_periods(trace: &[TraceLine], end: Time) -> Vec<CutPeriod> {
     let nodes = trace.iter().filter_map(|line| line.node).max();
     let mut links = CutLinks::new(nodes.map_or(0, |last| last.get()));
@@ -42,9 +42,11 @@ pub fn cut_periods(trace: &[TraceLine], end: Time) -> Vec<CutPeriod> {
 struct CutLinks {
     nodes: u64,
     periods: Vec<CutPeriod>,
-    /// By sender and receiver, the faults that have cut the link.
+    /// The faults that are cutting each link, keyed by sender and receiver.
     cuts: SortedMap<(u64, u64), Vec<Owner>>,
+    /// The time at which the current period began.
     since: Time,
+    /// The trace line at which the current period began.
     line: usize,
 }
 
@@ -71,7 +73,7 @@ impl CutLinks {
         self.cuts.retain(|_, owners| !owners.is_empty());
     }
 
-    /// All periods, when the run has ended.
+    /// Closes the last period at the end of the run, and returns all periods.
     fn finish(mut self, end: Time) -> Vec<CutPeriod> {
         self.close(0, end);
         self.periods
@@ -84,16 +86,17 @@ impl CutLinks {
         }
         if !self.cuts.is_empty() {
             let links = tree_of(self.cuts.keys().copied());
-            let text = text(&links, self.nodes);
+            let text = describe_cuts(&links, self.nodes);
             self.periods.push(CutPeriod { from: self.since.0, until: at.0, line: self.line, text, links });
         }
-        (self.since, self.line) = (at, line);
+        self.since = at;
+        self.line = line;
     }
 }
 
-/// The groups of nodes, if exactly the links between the groups are cut; otherwise the cut links.
-fn text(cuts: &BTreeSet<(u64, u64)>, nodes: u64) -> String {
-    const MOST_LINKS: usize = 4;
+/// Describes the cuts as a partition, such as `n1 | n2 n3`, if they form one. Otherwise lists the cut links.
+fn describe_cuts(cuts: &BTreeSet<(u64, u64)>, nodes: u64) -> String {
+    const LISTED_LINKS_MAX: usize = 4;
     let is_cut = |one: u64, other: u64| cuts.contains(&(one, other));
     let mut groups: Vec<Vec<u64>> = Vec::new();
     for node in 1..=nodes {
@@ -113,10 +116,10 @@ fn text(cuts: &BTreeSet<(u64, u64)>, nodes: u64) -> String {
             |group: &Vec<u64>| group.iter().map(|node| format!("n{node}")).collect::<Vec<_>>().join(" ");
         return groups.iter().map(names).collect::<Vec<_>>().join(" | ");
     }
-    let links = cuts.iter().take(MOST_LINKS).map(|(from, to)| format!("n{from} ⇥ n{to}"));
+    let links = cuts.iter().take(LISTED_LINKS_MAX).map(|(from, to)| format!("n{from} ⇥ n{to}"));
     let mut text = links.collect::<Vec<_>>().join(", ");
-    if cuts.len() > MOST_LINKS {
-        text += &format!(" and {} more", cuts.len() - MOST_LINKS);
+    if cuts.len() > LISTED_LINKS_MAX {
+        text += &format!(" and {} more", cuts.len() - LISTED_LINKS_MAX);
     }
     text
 }
@@ -128,18 +131,19 @@ mod tests {
     #[test]
     fn cuts_are_described_as_groups_if_they_separate_groups() {
         let both = |pairs: &[(u64, u64)]| pairs.iter().flat_map(|(a, b)| [(*a, *b), (*b, *a)]).collect();
-        assert_eq!(text(&both(&[(1, 2), (1, 3)]), 3), "n1 | n2 n3");
-        assert_eq!(text(&both(&[(1, 2), (1, 3), (2, 3)]), 3), "n1 | n2 | n3");
-        assert_eq!(text(&both(&[(1, 2)]), 3), "n1 ⇥ n2, n2 ⇥ n1");
-        assert_eq!(text(&BTreeSet::from([(1, 2), (1, 3)]), 3), "n1 ⇥ n2, n1 ⇥ n3");
+        assert_eq!(describe_cuts(&both(&[(1, 2), (1, 3)]), 3), "n1 | n2 n3");
+        assert_eq!(describe_cuts(&both(&[(1, 2), (1, 3), (2, 3)]), 3), "n1 | n2 | n3");
+        assert_eq!(describe_cuts(&both(&[(1, 2)]), 3), "n1 ⇥ n2, n2 ⇥ n1");
+        assert_eq!(describe_cuts(&BTreeSet::from([(1, 2), (1, 3)]), 3), "n1 ⇥ n2, n1 ⇥ n3");
         let bridge = both(&[(1, 4), (1, 5), (2, 4), (2, 5)]);
-        assert_eq!(text(&bridge, 5), "n1 ⇥ n4, n1 ⇥ n5, n2 ⇥ n4, n2 ⇥ n5 and 4 more");
+        assert_eq!(describe_cuts(&bridge, 5), "n1 ⇥ n4, n1 ⇥ n5, n2 ⇥ n4, n2 ⇥ n5 and 4 more");
     }
 
     #[test]
     fn a_link_stays_cut_until_every_owner_has_healed_it() {
         let mut links = CutLinks::new(2);
-        let (one, other) = (Owner::Nemesis(0), Owner::Nemesis(1));
+        let one = Owner::Nemesis(0);
+        let other = Owner::Nemesis(1);
         links.cut(3, Time(10), (1, 2), one);
         links.cut(4, Time(10), (2, 1), one);
         links.cut(5, Time(20), (1, 2), other);

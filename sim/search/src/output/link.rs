@@ -10,7 +10,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_zlib_with_limit};
 
-/// The limit of scenario files. Without it, a small link could expand to gigabytes.
+/// The same size limit as for scenario files. Without it, a small link could expand to gigabytes.
 const SCENARIO_BYTES_MAX: usize = 4 << 20;
 
 const BEST_COMPRESSION: u8 = 9;

@@ -1,4 +1,4 @@
-//! A run in a few lines, for snapshot tests.
+//! Summarizes a run in a few lines, for users' snapshot tests.
 //!
 //! Users commit this text, so its wording must not change. It has no times, no version, and no sentence of a report.
 
@@ -12,7 +12,7 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::Term;
 use std::collections::BTreeMap;
 
-/// The actions, the leaders and the operations of the timeline in their order, and then the counts and the verdict.
+/// Lists the actions, elections and scripted operations in order of time, followed by the counts and the verdict.
 pub fn outline(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
     let mut events = Vec::from_iter(actions(recording).chain(leaders(recording)));
     events.extend(operations_of_timeline(scenario, recording));
@@ -22,7 +22,7 @@ pub fn outline(scenario: &Scenario, report: &RunReport, recording: &Recording) -
     Vec::from_iter(events.into_iter().map(|(_, text)| text).chain([counts, verdict(report)])).join("\n")
 }
 
-/// As a scenario writes them, with numbers in place of roles such as `leader`.
+/// The actions as a scenario would write them, but with node numbers in place of roles such as `leader`.
 fn actions(recording: &Recording) -> impl Iterator<Item = (Time, String)> {
     let applied = recording.applied.iter();
     applied.filter(|applied| !matches!(applied.action, Action::Invoke { .. })).map(|applied| {
@@ -42,13 +42,15 @@ fn leaders(recording: &Recording) -> impl Iterator<Item = (Time, String)> {
     })
 }
 
-/// Each at the time of its end. The clients of the workload have the lowest numbers.
+/// The operations that the timeline scripts, each at the time at which it ended. The workload's clients have the lowest
+/// numbers, and are skipped.
 fn operations_of_timeline(scenario: &Scenario, recording: &Recording) -> Vec<(Time, String)> {
-    let of_workload = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
-    let (mut open, mut ended) = (BTreeMap::new(), Vec::new());
+    let workload_clients = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
+    let mut open = BTreeMap::new();
+    let mut ended = Vec::new();
     for event in &recording.history {
         match event {
-            HistoryEvent::Invoked { client, command, .. } if of_workload < client.0 => {
+            HistoryEvent::Invoked { client, command, .. } if workload_clients < client.0 => {
                 open.insert(client, &command.text);
             }
             HistoryEvent::Invoked { .. } => {}

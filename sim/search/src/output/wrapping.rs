@@ -1,9 +1,9 @@
-//! Breaks text into lines.
+//! Wraps text to a given width, for reports in the terminal.
 
 use textwrap::core::Word;
 use textwrap::wrap_algorithms::wrap_first_fit;
 
-/// The columns that a text takes in a terminal.
+/// How many terminal columns a text takes.
 pub fn columns_of(text: &str) -> usize {
     textwrap::core::display_width(text)
 }
@@ -16,6 +16,7 @@ pub fn wrapped<'a>(
     indent: usize,
     width: usize,
 ) -> Vec<String> {
+    // A unit is a piece, together with any following pieces that must not start a line.
     let mut units = Vec::<String>::new();
     for piece in pieces {
         // GitHub Actions would run a line that starts with `::` as a command.

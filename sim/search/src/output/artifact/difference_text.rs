@@ -1,4 +1,4 @@
-//! The first difference between two traces, as text.
+//! Formats the first difference between two traces, showing the event before and now.
 
 use super::Difference;
 use crate::base::short_text::grouped;
@@ -6,7 +6,7 @@ use crate::engine::trace::TraceLine;
 use std::fmt;
 
 impl fmt::Display for Difference {
-    /// Three lines, without a line end after the last.
+    /// Writes three lines, without a trailing newline.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "the traces first differ at event {}:", grouped(self.event))?;
         for (word, record) in [("before", &self.before), ("now", &self.now)] {

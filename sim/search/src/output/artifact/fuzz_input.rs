@@ -1,5 +1,7 @@
-//! An input of the fuzz target `message_orders`: the JSON of a scenario, compressed with Zstandard to keep a corpus
-//! small. The run uses the scenario's first seed. A plain scenario file is an input, too.
+//! Encodes and decodes the inputs of the `message_orders` fuzz target.
+//!
+//! An input is a scenario's JSON, compressed with Zstandard to keep the corpus small. The run uses the scenario's first
+//! seed. A plain scenario file is a valid input too.
 
 use super::platform;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
@@ -7,7 +9,7 @@ use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
 /// The first bytes of all compressed data (RFC 8878 §3.1.1).
 const MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 
-/// One run. It depends on no generator and no mutator, so that it keeps its meaning when those change.
+/// A scenario and a seed. An input depends on no generator or mutator, so it keeps its meaning when those change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FuzzInput {
     /// The scenario, with its `seeds` left empty.
@@ -16,17 +18,18 @@ pub struct FuzzInput {
 }
 
 impl FuzzInput {
-    /// The fuzzer's default for `-max_len`. With libFuzzer's own, it would leave out the scenarios with the longest timelines.
+    /// Our default for the fuzzer's `-max_len`. libFuzzer's own default would exclude the scenarios with the longest
+    /// timelines.
     pub const DEFAULT_BYTES_MAX: usize = 1 << 18;
 
-    /// The size limit of an input, which is that of a scenario file.
+    /// The size limit of an input, which is the same as for a scenario file.
     pub const BYTES_MAX: u64 = 4 << 20;
 
     pub fn is_compressed(bytes: &[u8]) -> bool {
         bytes.starts_with(&MAGIC)
     }
 
-    /// Reads the content of the file `name`, which is only used in messages.
+    /// Parses an input file's content. `name` is used only in error messages.
     pub fn decode(name: &str, bytes: &[u8], system: &SystemDescription) -> Result<Self, Diagnostics> {
         let (mut scenario, _) = match Self::is_compressed(bytes).then(|| platform::decompress(bytes)) {
             Some(Ok(plain)) => system.read(name, plain)?,
@@ -36,6 +39,7 @@ impl FuzzInput {
         Ok(Self { scenario, seed })
     }
 
+    /// Serializes and compresses the input. The scenario is mutated only temporarily, to avoid a copy.
     pub fn encode(&mut self) -> Vec<u8> {
         self.scenario.seeds.push(self.seed);
         let text = serde_json::to_vec(&self.scenario).expect("a scenario is plain data with text keys");

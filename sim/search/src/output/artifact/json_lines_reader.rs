@@ -17,8 +17,9 @@ const LINE_MAX: u64 = 1 << 20;
 pub struct JsonLines<T> {
     path: PathBuf,
     reader: Box<dyn BufRead>,
+    /// The number of lines read so far.
     line: u64,
-    left: u64,
+    bytes_left: u64,
     done: bool,
     record: PhantomData<fn() -> T>,
 }
@@ -43,29 +44,38 @@ impl<T: DeserializeOwned> JsonLines<T> {
     }
 
     fn new(path: &Path, reader: Box<dyn BufRead>) -> Self {
-        Self { path: path.to_owned(), reader, line: 0, left: TEXT_MAX, done: false, record: PhantomData }
+        Self {
+            path: path.to_owned(),
+            reader,
+            line: 0,
+            bytes_left: TEXT_MAX,
+            done: false,
+            record: PhantomData,
+        }
     }
 
     fn read(&mut self) -> Result<Option<T>, ArtifactError> {
         let mut bytes = Vec::new();
-        let limit = LINE_MAX.min(self.left);
+        let limit = LINE_MAX.min(self.bytes_left);
         let read = (&mut self.reader).take(limit).read_until(b'\n', &mut bytes).map_err(at(&self.path))?;
         if read == 0 && limit > 0 {
             return Ok(None);
         }
         self.line += 1;
-        self.left -= read as u64;
+        self.bytes_left -= read as u64;
         if bytes.last() != Some(&b'\n') {
-            return Err(match read as u64 == limit {
-                true if self.left == 0 => ArtifactError::TooBig { path: self.path.clone(), limit: TEXT_MAX },
-                true => self.malformed(format!("the line is longer than {LINE_MAX} bytes")),
-                false => self.malformed("the file ends in the middle of a line".to_owned()),
+            return Err(if read as u64 != limit {
+                self.malformed("the file ends in the middle of a line".to_owned())
+            } else if self.bytes_left == 0 {
+                ArtifactError::TooBig { path: self.path.clone(), limit: TEXT_MAX }
+            } else {
+                self.malformed(format!("the line is longer than {LINE_MAX} bytes"))
             });
         }
         serde_json::from_slice(&bytes).map(Some).map_err(|error| self.malformed(error.to_string()))
     }
 
-    /// An error in the line that was read last.
+    /// Builds an error about the line that was read last.
     pub(super) fn malformed(&self, reason: String) -> ArtifactError {
         ArtifactError::Malformed { path: self.path.clone(), line: self.line, reason }
     }

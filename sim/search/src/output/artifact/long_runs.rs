@@ -1,4 +1,5 @@
-//! The history and the trace of a run that is too long to be recorded whole. Their older parts are compressed JSON lines.
+//! Keeps the history and the trace of a run that is too long to hold in memory as it is. The recorder compresses their
+//! older parts into JSON lines, and this module reads them back.
 
 use super::{HistoryRecord, compressed_lines, platform, write_lines};
 use crate::engine::report::RunReport;
@@ -7,15 +8,17 @@ use std::io::{self, Write};
 
 const IN_MEMORY: &str = "plain data is compressed into memory";
 
-/// From so many steps on, a recording takes noticeable time and memory.
+/// From this many steps on, recording a run takes noticeable time and memory.
 pub const LONG_RUN_STEPS: u64 = 10_000;
 
-/// Whether a run is so long that its verdict must not wait for its recording, during which the process may run out of memory.
+/// Whether a run is so long that its verdict should be reported before it is recorded, since recording may run out of
+/// memory.
 pub fn is_long(report: &RunReport) -> bool {
     LONG_RUN_STEPS <= report.steps
 }
 
-/// For a run that may be saved. A history without its beginning would not be linearizable.
+/// The limit for a run that may be saved. It keeps the whole history, which would not be linearizable without its
+/// beginning.
 pub const WHOLE_HISTORY: RecordingLimit = RecordingLimit {
     pack_history: Some(|events, first| {
         compressed_lines(HistoryRecord::all(events).skip(first)).expect(IN_MEMORY)
@@ -23,7 +26,7 @@ pub const WHOLE_HISTORY: RecordingLimit = RecordingLimit {
     ..RecordingLimit::END_ONLY
 };
 
-/// For a run whose trace is also printed.
+/// The limit for a run whose trace is also printed. It keeps both the whole history and the whole trace.
 pub const WHOLE_TRACE: RecordingLimit = RecordingLimit {
     pack_trace: Some(|lines, first| {
         compressed_lines(lines[first..].iter().map(super::TraceRecord::from)).expect(IN_MEMORY)
@@ -31,7 +34,7 @@ pub const WHOLE_TRACE: RecordingLimit = RecordingLimit {
     ..WHOLE_HISTORY
 };
 
-/// Writes the history, with the part that [`WHOLE_HISTORY`] has compressed.
+/// Writes the history, including the part that [`WHOLE_HISTORY`] compressed.
 pub fn write_history(recording: &Recording, file: &mut dyn Write) -> io::Result<()> {
     for part in &recording.omitted.history {
         io::copy(&mut platform::decompress(&part[..])?, file)?;
@@ -39,7 +42,7 @@ pub fn write_history(recording: &Recording, file: &mut dyn Write) -> io::Result<
     write_lines(file, HistoryRecord::all(&recording.history).skip(recording.omitted.carried_events))
 }
 
-/// Visits the lines of the trace, with those that [`WHOLE_TRACE`] has compressed.
+/// Visits every line of the trace, including the lines that [`WHOLE_TRACE`] compressed.
 pub fn for_each_line(
     recording: &Recording,
     visit: &mut dyn FnMut(&crate::engine::trace::TraceLine) -> io::Result<()>,
@@ -74,7 +77,8 @@ mod tests {
 
     #[test]
     fn a_limit_changes_neither_history_and_trace_nor_the_nodes_at_the_end() {
-        let (simulator, limit) = (Simulator::default(), RecordingLimit { lines: 150, ..WHOLE_TRACE });
+        let simulator = Simulator::default();
+        let limit = RecordingLimit { lines: 150, ..WHOLE_TRACE };
         let short = (0..plain_or_gate(10, 40)).map(|seed| generate("message-orders", seed));
         let long =
             (0..).map(|seed| generate("swarm", seed)).filter(|scenario| scenario.duration < Span::seconds(5));

@@ -61,7 +61,7 @@ pub fn out_of_environment() -> PathBuf {
 pub const SCENARIO: &str = "scenario.json";
 pub const RESULT: &str = "result.json";
 
-/// The runs of suspects have a subfolder, so that they are not taken for failures.
+/// The subfolder for runs with a suspect. It keeps them from being mistaken for failures.
 pub const SUSPECTS: &str = "suspects";
 const HISTORY: &str = "history.jsonl";
 pub const TRACE: &str = "trace.jsonl.zst";
@@ -112,7 +112,7 @@ pub enum ArtifactError {
     Scenario(#[from] Diagnostics),
 }
 
-/// Whether the recording of the second run may stand for the first.
+/// Whether the second run repeats the first, so that its recording can be used in place of the first run's.
 pub(crate) fn is_repetition(first: &RunReport, second: &RunReport) -> bool {
     // This violation says that the run cannot be repeated, and why.
     second == first || first.violated() == Some(Property::DeterministicApplication)
@@ -129,7 +129,8 @@ pub fn write(
     write_or_renew(out, scenario, report, Some(recording))
 }
 
-/// As [`write()`], but without a recording, the folder has no trace and no history, and replaces no other.
+/// Like [`write()`], but the recording is optional. Without one, the folder gets no trace or history, and an existing
+/// folder is only marked as recent.
 pub(crate) fn write_or_renew(
     out: &Path,
     scenario: &Scenario,
@@ -141,7 +142,8 @@ pub(crate) fn write_or_renew(
         renew_result(&target).map_err(at(&target))?;
         return Ok(target);
     }
-    // All that takes time or memory comes first, so that a process which ends meanwhile leaves no unfinished folder.
+    // Everything that takes time or memory comes first, so that a process killed meanwhile leaves no unfinished
+    // folder.
     let files = contents(&target, scenario, report, recording).map_err(at(&target))?;
     fs::create_dir_all(out).map_err(at(out))?;
     let staging = files::temporary_folder(out).map_err(at(out))?;
@@ -154,12 +156,12 @@ pub(crate) fn write_or_renew(
         write_draft(&fresh.join(HISTORY), |file| long_runs::write_history(recording, file))
             .map_err(at(&target.join(HISTORY)))?;
     }
-    let names =
-        Vec::from_iter(recording.map(|_| HISTORY).into_iter().chain(files.iter().map(|(name, _)| *name)));
+    let history = recording.map(|_| HISTORY);
+    let names = Vec::from_iter(history.into_iter().chain(files.iter().map(|(name, _)| *name)));
     checksums::write(&fresh, &names)
         .and_then(|()| Readers::of_inputs().restrict(&fresh))
         .map_err(at(&target))?;
-    // A folder cannot replace another one that is not empty.
+    // A rename cannot replace a folder that is not empty. In that case, the files move one by one.
     if fs::rename(&fresh, &target).is_err() {
         // Only a recorded run reveals which files its servers read, so an earlier save may not have known of a private one.
         Readers::of_inputs().restrict(&target).map_err(at(&target))?;
@@ -170,14 +172,14 @@ pub(crate) fn write_or_renew(
     Ok(target)
 }
 
-/// Writes the same result again, because its time says which failure is the last one.
+/// Rewrites `result.json` unchanged, because its modification time identifies the most recent failure.
 fn renew_result(folder: &Path) -> io::Result<()> {
     let path = folder.join(RESULT);
     files::replace(&path, &fs::read(&path)?)
 }
 
-/// Scenarios that differ in their expectations or injected bugs can give the same run. The later ones get `<fingerprint>-2`
-/// and so on, and so does a run whose earlier folder was edited.
+/// Chooses the folder for a run. Scenarios that differ only in their expectations or injected bugs can have the same
+/// fingerprint. The later ones get `<fingerprint>-2` and so on, as does a run whose earlier folder was edited.
 fn folder_for(out: &Path, scenario: &Scenario, report: &RunReport) -> PathBuf {
     let first = out.join(Fingerprint(report.fingerprint).to_string());
     let holds_same_failure = |folder: &Path| {

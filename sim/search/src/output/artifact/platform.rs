@@ -1,10 +1,12 @@
-//! Compression, whose library needs C.
+//! Zstandard compression for saved runs. The library is written in C, so WebAssembly builds use `platform_wasm.rs`
+//! instead.
 
 use std::io::{self, Read, Write};
 
 /// This level is fast, and compresses a trace to a fifteenth of its size.
 const COMPRESSION_LEVEL: i32 = 3;
 
+/// Compresses everything that `fill` writes into `file`.
 pub(super) fn compress(
     file: &mut dyn Write,
     fill: impl FnOnce(&mut dyn Write) -> io::Result<()>,
@@ -15,7 +17,7 @@ pub(super) fn compress(
     encoder.finish().map(drop)
 }
 
-/// Compresses a short text. Much faster than [`compress`], whose tables suit any length.
+/// Compresses a short text. This is much faster than [`compress`], which sets up tables for input of any length.
 pub(super) fn compress_bytes(bytes: &[u8]) -> io::Result<Vec<u8>> {
     let mut compressor = zstd::bulk::Compressor::new(COMPRESSION_LEVEL)?;
     compressor.include_checksum(true)?;

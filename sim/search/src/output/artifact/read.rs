@@ -1,4 +1,4 @@
-//! Reads saved runs. Any change or damage of their files leads to an error, never to a panic.
+//! Reads saved runs. An edited or damaged file leads to an error, never to a panic.
 
 use super::{
     ArtifactError, HISTORY, HistoryRecord, JsonLines, RESULT, ResultRecord, SCENARIO, TRACE, TraceRecord, at,
@@ -42,7 +42,7 @@ pub fn find_artifact(path: &Path) -> Option<PathBuf> {
 /// rest.
 pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, ArtifactError> {
     let path = dir.join(RESULT);
-    let bytes = bounded(&path)?;
+    let bytes = read_bounded(&path)?;
     let malformed = |error: serde_json::Error| ArtifactError::Malformed {
         path: path.clone(),
         line: error.line() as u64,
@@ -54,7 +54,7 @@ pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, Artifact
     }
     let mut result: ResultRecord = serde_json::from_slice(&bytes).map_err(malformed)?;
     check_program(dir, &result, system)?;
-    let Stored { evidence } = serde_json::from_slice(&bytes).map_err(malformed)?;
+    let StoredEvidence { evidence } = serde_json::from_slice(&bytes).map_err(malformed)?;
     result.run.restore_evidence(evidence);
     let path = dir.join(SCENARIO);
     if !system.declaration.design.upgrades && has_old_nodes(&path) {
@@ -69,14 +69,15 @@ pub fn system_of(dir: &Path) -> Option<String> {
     text_in_result(dir, "system")
 }
 
-/// What the commands begin with that repeat the run in `dir`; `None` if a test has made it, or its result is damaged.
+/// The program name that starts the commands for repeating the run in `dir`. Returns `None` if a test made the run, or
+/// if its result is damaged.
 pub fn program_of(dir: &Path) -> Option<String> {
     let program = text_in_result(dir, "program").filter(|program| !program.is_empty())?;
     Some(printable(&program, usize::MAX))
 }
 
 fn text_in_result(dir: &Path, key: &str) -> Option<String> {
-    let result: serde_json::Value = serde_json::from_slice(&bounded(&dir.join(RESULT)).ok()?).ok()?;
+    let result: serde_json::Value = serde_json::from_slice(&read_bounded(&dir.join(RESULT)).ok()?).ok()?;
     result[key].as_str().map(str::to_owned)
 }
 
@@ -92,9 +93,11 @@ fn check_program(dir: &Path, result: &ResultRecord, system: &SystemDescription) 
     Err(other_program(dir, result, what))
 }
 
+/// Whether the saved scenario starts some nodes on an old version of the system.
 fn has_old_nodes(scenario: &Path) -> bool {
-    let json =
-        bounded(scenario).ok().and_then(|bytes| serde_json::from_slice::<serde_json::Value>(&bytes).ok());
+    let json = read_bounded(scenario)
+        .ok()
+        .and_then(|bytes| serde_json::from_slice::<serde_json::Value>(&bytes).ok());
     json.is_some_and(|json| json["old_nodes"].is_array())
 }
 
@@ -112,13 +115,14 @@ struct Schema {
     schema_version: u64,
 }
 
-/// The releases up to 0.1.4 have saved no evidence.
+/// The evidence in `result.json`. Releases up to 0.1.4 did not save any.
 #[derive(serde::Deserialize)]
-struct Stored {
+struct StoredEvidence {
     evidence: Option<Evidence>,
 }
 
-fn bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {
+/// Reads a whole file, unless it is larger than [`RESULT_MAX`].
+fn read_bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {
     let mut bytes = Vec::new();
     let file = File::open(path).map_err(at(path))?;
     file.take(RESULT_MAX + 1).read_to_end(&mut bytes).map_err(at(path))?;
@@ -129,7 +133,7 @@ fn bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {
 }
 
 impl Artifact {
-    /// What the saved failure rests on.
+    /// The structured facts behind the saved failure.
     pub fn evidence(&self) -> &Evidence {
         self.result.run.evidence()
     }

@@ -1,4 +1,4 @@
-//! The JSON objects in the files of an artifact.
+//! The JSON formats of a saved run's result, trace and history.
 
 use crate::base::history::{CommandText, Completion, HistoryEvent, OperationId, RecordedEvent};
 use crate::base::sorted_map::SortedMap;

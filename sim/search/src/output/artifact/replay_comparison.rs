@@ -1,4 +1,4 @@
-//! Compares a saved run with a repetition of it.
+//! Compares a replay with the saved run, to tell whether the failure is the same, different or fixed.
 
 use super::{Artifact, ArtifactError, TraceRecord};
 use crate::base::property::Property;
@@ -39,7 +39,7 @@ pub struct Difference {
 }
 
 impl Artifact {
-    /// Compares the saved verdict with that of a repetition.
+    /// Compares the saved verdict with a replay's verdict.
     pub fn outcome_of(&self, report: &RunReport) -> ReplayOutcome {
         match outcome(&self.result.run, report, self.misses_the_same_as(report)) {
             ReplayOutcome::Fixed if self.is_of_another_version() => ReplayOutcome::NotRepeated,
@@ -48,7 +48,8 @@ impl Artifact {
         }
     }
 
-    /// The first difference between the saved trace and that of a repetition; `None` if the runs are equal, or if no trace was saved.
+    /// The first difference between the saved trace and a replay's trace. Returns `None` if the runs are equal or no
+    /// trace was saved.
     ///
     /// # Errors
     /// If the saved trace cannot be read.
@@ -65,21 +66,26 @@ impl Artifact {
         }
     }
 
-    /// Whether both runs miss the same expectation, whatever they have found instead, or neither misses one.
+    /// Whether both runs miss the same expectation, regardless of what they found instead, or neither misses one.
     pub fn misses_the_same_as(&self, report: &RunReport) -> bool {
         // Releases differ in whether they write a term of 0.
-        let lasting = |text: Option<&str>| text.map(|text| text.replace("@0", ""));
-        lasting(self.evidence().expected.as_deref()) == lasting(report.evidence().expected.as_deref())
-            // A release up to 0.1.4 has saved only a text, in which a user's value can hide the end of what was expected.
-            || self.result.run.missed.as_ref().map(|it| &it.text) == report.missed.as_ref().map(|it| &it.text)
+        let normalize = |text: Option<&str>| text.map(|text| text.replace("@0", ""));
+        let saved_expectation = normalize(self.evidence().expected.as_deref());
+        let new_expectation = normalize(report.evidence().expected.as_deref());
+        // Releases up to 0.1.4 saved only a text, in which a user's value can hide where the expectation ends.
+        let saved_text = self.result.run.missed.as_ref().map(|missed| &missed.text);
+        let new_text = report.missed.as_ref().map(|missed| &missed.text);
+        saved_expectation == new_expectation || saved_text == new_text
     }
 
-    /// Whether a panic, an exit or a failed test command in `report` is unrelated to the saved one. An edit moves lines and changes
-    /// numbers, so the same place is enough, and so are the same templates with the same exit code in the same function.
+    /// Whether a panic, an exit or a failed test command in `report` is unrelated to the saved one. Editing the code
+    /// moves lines and changes numbers, so two failures match if they have the same source location, or else the same
+    /// log patterns, exit code and function.
     pub fn has_other_end_than(&self, report: &RunReport) -> bool {
         let saved = self.evidence();
         let new = report.evidence();
-        // Any change of a server may change what it logs during the same standstill.
+        // Liveness failures are not compared, because any change to a server may alter what it logs during the same
+        // stall.
         let Some(found) =
             self.result.run.violation.as_ref().filter(|found| found.property != Property::Liveness)
         else {
@@ -91,15 +97,14 @@ impl Artifact {
                 before == now || Some(before) == former
             }
             _ if found.property != Property::NoPanic => return false,
-            // A release up to 0.1.5 has saved no templates, and one up to 0.1.4 only a text that has the message somewhere.
+            // Releases up to 0.1.5 saved no log patterns, and those up to 0.1.4 only a text that contains the message.
             (None, Some(message)) => {
                 let text = saved.message.as_ref().unwrap_or(&found.detail);
-                message
-                    .split_whitespace()
-                    .filter(|word| !word.contains(['#', '/', '=']))
-                    .all(|word| text.contains(word))
-                    || saved.signature == new.signature
-                        && saved.signature.as_ref().is_some_and(|it| !it.words.is_empty())
+                let mut stable_words =
+                    message.split_whitespace().filter(|word| !word.contains(['#', '/', '=']));
+                let has_same_signature = saved.signature == new.signature
+                    && saved.signature.as_ref().is_some_and(|signature| !signature.words.is_empty());
+                stable_words.all(|word| text.contains(word)) || has_same_signature
             }
             (None, None) => saved.message.is_none(),
         };
@@ -108,19 +113,21 @@ impl Artifact {
         let [before, now] =
             [saved, new].map(|evidence| evidence.place.as_ref().and(evidence.functions().first()));
         let has_same_function = before.zip(now).is_none_or(|(before, now)| before == now);
-        !(saved.place.is_some() && saved.place == new.place
-            || has_same_words && has_same_code && has_same_function)
+        let has_same_place = saved.place.is_some() && saved.place == new.place;
+        let is_same_end = has_same_place || (has_same_words && has_same_code && has_same_function);
+        !is_same_end
     }
 }
 
 fn outcome(saved: &RunRecord, report: &RunReport, misses_the_same: bool) -> ReplayOutcome {
     let now = RunRecord::new(report, None);
     let property = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.property);
-    // Another version may have other words for the same failure.
-    let place = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.step);
+    // The violation's text is not compared, because another version may word the same failure differently.
+    let step = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.step);
     if now.verdict == saved.verdict
         && now.fingerprint == saved.fingerprint
-        && (property(&now), place(&now)) == (property(saved), place(saved))
+        && property(&now) == property(saved)
+        && step(&now) == step(saved)
         && misses_the_same
     {
         return ReplayOutcome::Same;
@@ -156,8 +163,9 @@ fn first_difference<E>(
 ) -> Result<Option<Difference>, E> {
     let mut now = now.iter().map(TraceRecord::from);
     for event in 1.. {
-        let (before, now) = (before.next().transpose()?, now.next());
-        // Older traces give an input the number of the step before it.
+        let before = before.next().transpose()?;
+        let now = now.next();
+        // Step numbers are ignored, because older traces give an input the number of the step before it.
         let unnumbered = |record: &TraceRecord| TraceRecord { step: 0, ..record.clone() };
         if before.as_ref().map(unnumbered) != now.as_ref().map(unnumbered) {
             return Ok(Some(Difference { event, before, now }));

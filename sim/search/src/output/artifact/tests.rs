@@ -1,3 +1,5 @@
+//! Tests for saving runs, and for reading them back even when their files are damaged.
+
 use super::*;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::time::Time;
@@ -19,7 +21,8 @@ fn recording() -> Recording {
         line(11, Some(2), "n2@3 ⇨ leader"),
         line(12, Some(1), "n1@3 ⇨ leader"),
     ];
-    let (client, at) = (ClientId(1), |nanos| Time(nanos));
+    let client = ClientId(1);
+    let at = |nanos| Time(nanos);
     let get = Command::Get { key: Bytes::from("x") };
     let del = Command::Del { key: Bytes::from("y") };
     let history = [
@@ -119,8 +122,8 @@ fn an_artifact_is_replaced_and_other_files_in_its_folder_stay() {
 fn a_run_that_fails_again_without_a_recording_keeps_its_files_and_becomes_the_newest() {
     let (out, dir) = written();
     let modified = || dir.join(RESULT).metadata().unwrap().modified().unwrap();
-    let (content, earlier) =
-        (fs::read(dir.join(RESULT)).unwrap(), modified() - std::time::Duration::from_secs(100));
+    let content = fs::read(dir.join(RESULT)).unwrap();
+    let earlier = modified() - std::time::Duration::from_secs(100);
     fs::File::options().write(true).open(dir.join(RESULT)).unwrap().set_modified(earlier).unwrap();
     write_or_renew(out.path(), &scenario(), &sample(7, Verdict::Violation), None).unwrap();
     assert!(earlier < modified());
@@ -208,7 +211,8 @@ struct Content {
 
 fn read_all(dir: &Path) -> Result<Content, ArtifactError> {
     let artifact = read(dir, &Default::default())?;
-    let (trace, history) = (trace_of(&artifact)?, artifact.history()?.collect::<Result<_, _>>()?);
+    let trace = trace_of(&artifact)?;
+    let history = artifact.history()?.collect::<Result<_, _>>()?;
     Ok(Content { scenario: artifact.scenario, result: artifact.result, trace, history })
 }
 

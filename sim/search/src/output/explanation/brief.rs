@@ -1,4 +1,4 @@
-//! The parts of an explanation that tell its cause, for a report with little room.
+//! Shortens an explanation to the parts that show the cause, for reports with little room.
 
 use super::property_text::harm_or_rule;
 use super::{Explanation, LEAD, NODES_OF_SERVICES, ShownStep};
@@ -6,7 +6,7 @@ use crate::base::property::{Property, PropertyRule};
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 
-/// Each list begins with its most important item, so that a report can leave out the end.
+/// A shortened explanation. Each list begins with its most important item, so that a report can cut off the rest.
 #[derive(Clone, Debug, Default)]
 pub struct Brief {
     /// What happened, in sentences.
@@ -20,19 +20,25 @@ pub struct Brief {
 impl Explanation {
     /// Leaves out the definition of the property, the steps that are only background, and usually the states at the end.
     pub fn brief(&self, report: &RunReport, recording: &Recording) -> Brief {
-        let general = harm_or_rule(report, recording.missing_declaration);
-        let is_particular =
-            |note: &&String| Some(*note) != general.as_ref() && !note.starts_with(NODES_OF_SERVICES);
-        let particular = self.notes.iter().filter(is_particular).cloned();
+        let general_note = harm_or_rule(report, recording.missing_declaration);
+        let is_specific =
+            |note: &&String| Some(*note) != general_note.as_ref() && !note.starts_with(NODES_OF_SERVICES);
+        let specific_notes = self.notes.iter().filter(is_specific).cloned();
         let is_lead = |note: &String| note.starts_with(LEAD) || Some(note) == recording.without_bugs.as_ref();
-        let (mut lead, mut notes): (Vec<_>, Vec<_>) = particular.partition(is_lead);
-        // A system with another design may break a rule, so its author must learn how to switch the rule off.
-        notes.extend(general.filter(|_| breaks_only_a_rule(report)));
-        // Only this sentence says what a missed expectation has asked for.
-        lead.extend(self.statement.clone().filter(|_| report.violation.is_none()));
-        lead.extend(
-            self.lacks_leader.then(|| format!("At the end, no node leads:\n{}", self.states.join("\n"))),
-        );
+        let (mut lead, mut notes): (Vec<_>, Vec<_>) = specific_notes.partition(is_lead);
+        // A system with another design may break a rule on purpose, so its author must learn how to switch the rule
+        // off.
+        if breaks_only_a_rule(report) {
+            notes.extend(general_note);
+        }
+        // The statement is the only sentence that says what a missed expectation asked for.
+        if report.violation.is_none() {
+            lead.extend(self.statement.clone());
+        }
+        if self.lacks_leader {
+            lead.push(format!("At the end, no node leads:\n{}", self.states.join("\n")));
+        }
+        // The facts come first, and then their causes. Other steps appear only if nothing else explains the failure.
         let latest_first = (0..self.steps.len()).rev();
         let (mut chosen, others): (Vec<_>, Vec<_>) = latest_first.partition(|step| self.steps[*step].is_fact);
         chosen.extend(self.causes.iter().filter(|step| !self.steps[**step].is_fact));
@@ -49,6 +55,7 @@ impl Explanation {
     }
 }
 
+/// Whether the run broke an internal rule of the protocol, as opposed to doing visible harm.
 fn breaks_only_a_rule(report: &RunReport) -> bool {
     report.violated().is_some_and(|property| {
         property != Property::SUSPECT && !PropertyRule::is_harm(property, report.evidence().rule)

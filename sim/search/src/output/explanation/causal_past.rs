@@ -1,4 +1,4 @@
-//! The causal past of events: all that can have caused them.
+//! Computes the causal past of a violation: every event in the trace that could have caused it.
 //!
 //! An event happened before another one if it came earlier at the same node or client, or sent the message that arrived
 //! there (Lamport 1978).
@@ -39,7 +39,7 @@ pub(super) struct CausalPast {
 }
 
 impl CausalPast {
-    /// The past of all events at the nodes that a violation is about.
+    /// The causal past of all events at the nodes that a violation names, or at every node if it names none.
     pub(super) fn of(found: Option<&FoundViolation>, nodes: &[NodeId], recording: &Recording) -> Self {
         let trace = &recording.trace;
         let mut nodes = nodes.to_vec();
@@ -50,7 +50,8 @@ impl CausalPast {
         Self::up_to(nodes.into_iter().map(|node| (node, trace.len())).collect(), all_clients, recording)
     }
 
-    /// The past of one line per node, and with `all_clients` also that of everything that clients saw.
+    /// The causal past of the given trace line of each node. With `all_clients`, it also covers everything that clients
+    /// saw.
     pub(super) fn up_to(
         mut nodes: SortedMap<NodeId, usize>,
         all_clients: bool,
@@ -62,6 +63,7 @@ impl CausalPast {
             let reached = nodes.get_or_insert_with(node, || line);
             *reached = (*reached).max(line);
         };
+        // Walk the trace backwards. Each delivery inside the past extends the past to its sender.
         let sending_lines = sending_lines(&recording.trace);
         let mut inside = vec![false; recording.trace.len()];
         for (number, line) in recording.trace.iter().enumerate().rev() {

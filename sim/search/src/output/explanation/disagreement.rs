@@ -1,4 +1,4 @@
-//! The steps in which nodes have stated different values for one key.
+//! Explains a violation in which two nodes stated different values for the same key.
 
 use super::selection::Rank::{Cause, Context, Fact};
 use super::selection::Selection;
@@ -8,26 +8,31 @@ use crate::engine::trace::TraceEvent;
 use seaworthy_core::role::Role;
 
 impl Steps<'_> {
-    /// Puts the two statements into their steps, in place of all other facts of these steps, which could be thousands.
+    /// Adds the two conflicting statements to their steps, and removes those steps' other statements, of which there
+    /// could be thousands.
     pub(super) fn add_disagreement(&mut self, Disagreement { key, statements }: &Disagreement) {
         for statement in statements {
             let is_its_step = |step: &&mut Step| {
                 step.number == statement.step && step.is_at(statement.node) && step.after.is_some()
             };
             let Some(step) = self.steps.iter_mut().find(is_its_step) else { continue };
-            step.effects
-                .retain(|effect| !matches!(effect, Effect::Other(line) if matches!(line.event(), Some(TraceEvent::Statement { .. }))));
-            step.effects
-                .push(Effect::Stated(TraceEvent::of_statement(key, statement).line_text(statement.node)));
+            step.effects.retain(|effect| match effect {
+                Effect::Other(line) => !matches!(line.event(), Some(TraceEvent::Statement { .. })),
+                _ => true,
+            });
+            let text = TraceEvent::of_statement(key, statement).line_text(statement.node);
+            step.effects.push(Effect::Stated(text));
         }
     }
 }
 
 impl Selection<'_> {
-    /// Adds both steps, what led to each, the election of its node, and the faults that may have made its node forget something.
+    /// Selects the two conflicting steps. For each, it adds the causes, the node's election, and the faults that may
+    /// have made the node forget something.
     pub(super) fn disagreement(&mut self) {
-        let states = |step: &Step| step.effects.iter().any(|effect| matches!(effect, Effect::Stated(_)));
-        for position in self.last(Fact, 2, states) {
+        let has_statement =
+            |step: &Step| step.effects.iter().any(|effect| matches!(effect, Effect::Stated(_)));
+        for position in self.last(Fact, 2, has_statement) {
             let node = self.run.steps[position].node;
             self.add_causes(position, &[Cause, Cause, Context]);
             self.last_in(0..position, Cause, 2, |step| step.node == node && step.is_disturbance());

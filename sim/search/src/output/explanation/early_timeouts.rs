@@ -1,5 +1,7 @@
-//! A node that ignores the input to campaign gets jumps of its clock and timeouts instead. Those in which nothing happens
-//! are no steps of an explanation.
+//! Folds the clock jumps that force an early timeout into the timeout's step.
+//!
+//! If a node ignores the input that tells it to campaign, the simulator advances its clock and fires timeouts instead.
+//! The steps in which nothing else happens would only clutter an explanation.
 
 use super::steps::{Step, Steps};
 use crate::base::time::{Span, Time};
@@ -7,21 +9,27 @@ use crate::engine::trace::Record;
 use seaworthy_core::types::NodeId;
 
 impl Steps<'_> {
-    /// Removes the last steps if they have only led to a timeout of `node` now. Returns how far its clock has jumped in them.
+    /// Removes the latest steps if all they did was bring about a timeout of `node` at `now`. Returns how far they
+    /// moved its clock.
     pub(super) fn take_way_to_timeout(&mut self, node: Option<NodeId>, now: Time) -> Option<Span> {
-        let [.., before, jump] = &self.steps[..] else { return None };
-        let record = |step: &Step| {
-            self.recording.trace[*step.lines.first()?].record.filter(|_| (step.node, step.at) == (node, now))
+        let [.., before_jump, jump] = &self.steps[..] else { return None };
+        // The record that began a step, provided that the step is at this node and this time.
+        let first_record = |step: &Step| {
+            let record = self.recording.trace[*step.lines.first()?].record;
+            record.filter(|_| step.node == node && step.at == now)
         };
-        let Record::ClockJumped { by, .. } = record(jump).filter(|_| self.has_system_text)? else {
+        let Record::ClockJumped { by, .. } = first_record(jump).filter(|_| self.has_system_text)? else {
             return None;
         };
-        let earlier =
-            if let Record::Campaign { .. } = record(before)? { Span::ZERO } else { before.early_by? };
-        let is_idle = before.effects.is_empty()
-            && !before.changes_state()
-            && before.state_texts.0 == before.state_texts.1;
-        self.steps.truncate(self.steps.len() - 1 - usize::from(is_idle));
-        Some(if is_idle { Span(earlier.0 + by.0) } else { by })
+        let earlier_jumps = match first_record(before_jump)? {
+            Record::Campaign { .. } => Span::ZERO,
+            _ => before_jump.early_by?,
+        };
+        let (text_before, text_after) = before_jump.state_texts;
+        let was_idle =
+            before_jump.effects.is_empty() && !before_jump.changes_state() && text_before == text_after;
+        let removed_steps = if was_idle { 2 } else { 1 };
+        self.steps.truncate(self.steps.len() - removed_steps);
+        Some(if was_idle { Span(earlier_jumps.0 + by.0) } else { by })
     }
 }

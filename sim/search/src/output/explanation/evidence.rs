@@ -1,4 +1,7 @@
-//! For each property: the steps that are the facts of its violation, and the steps that these facts rest on.
+//! Chooses the steps that explain a violation. For each property, it ranks the steps that show the violation itself
+//! (`Fact`), the steps that led to them (`Cause`), and useful background (`Context`).
+//!
+//! A call such as `self.last(Cause, 2, predicate)` gives that rank to the last two steps that match the predicate.
 //!
 //! Steps are recognized by what they do to the state of a node wherever that is possible, since not every system says
 //! what its messages mean.
@@ -20,27 +23,32 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 use std::collections::BTreeMap;
 
-/// The most entries, terms or operations of a violation that are followed through the run.
+/// How many of the entries, terms or operations that a violation names are followed through the run.
 const SUBJECTS_MAX: usize = 3;
 
 /// Ranks the steps of a run that failed.
 pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a Subjects) -> Selection<'a> {
     let mut selection = Selection::new(run, subjects);
     match report.violated() {
-        // It names the nodes that work, not the one that is stuck.
+        // These violations name the nodes that work, not the one that is stuck.
         Some(Property::Availability | Property::ELECTION_PROGRESS) => selection.lack_of_progress(None),
         Some(Property::NODE_AVAILABILITY | Property::CATCH_UP) => {
             selection.lack_of_progress(subjects.nodes.first().copied());
         }
-        Some(Property::REQUESTS_ANSWERED) => report
-            .violation
-            .iter()
-            .zip(report.evidence().request)
-            .for_each(|(found, request)| selection.neglected_request(found.node, request)),
+        Some(Property::REQUESTS_ANSWERED) => {
+            if let Some(found) = &report.violation
+                && let Some(request) = report.evidence().request
+            {
+                selection.neglected_request(found.node, request);
+            }
+        }
         Some(Property::FACTS_AGREE) => selection.disagreement(),
         None | Some(Property::Liveness) => {
-            selection.lack_of_progress(subjects.nodes.first().copied().filter(|_| subjects.nodes.len() <= 2));
-            subjects.operations.iter().take(1).for_each(|operation| selection.unanswered(*operation));
+            let stuck = subjects.nodes.first().copied().filter(|_| subjects.nodes.len() <= 2);
+            selection.lack_of_progress(stuck);
+            if let Some(operation) = subjects.operations.first() {
+                selection.unanswered(*operation);
+            }
         }
         Some(property) => {
             let is_violating = |last: &usize| {
@@ -51,7 +59,9 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
             selection.quoted.extend(selection.violating);
             selection.operations();
             selection.request();
-            report.evidence().request.into_iter().for_each(|request| selection.unconfirmed_read(request));
+            if let Some(request) = report.evidence().request {
+                selection.unconfirmed_read(request);
+            }
             let node = subjects.nodes.first().copied().or(run.steps.last().and_then(|step| step.node));
             if let Some(node) = node {
                 selection.violation_at(node, property);
@@ -66,7 +76,7 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
 }
 
 impl Selection<'_> {
-    /// The arrivals of the request of a client, or only that at a time, and the election before them.
+    /// Selects the arrivals of a client's request, or only the arrival at time `at`, and the elections before them.
     fn neglected_request(&mut self, node: Option<NodeId>, (client, at): (ClientId, Option<Time>)) {
         let is_named = |step: &Step| {
             let Input::Request(Some((caller, _))) = step.input else { return false };
@@ -77,7 +87,8 @@ impl Selection<'_> {
         }
     }
 
-    /// The arrival of a read that the violating step answers too early, and what the node heard before and after it.
+    /// Selects the arrival of a read that the violating step answers too early, and what the node heard before and
+    /// after it.
     fn unconfirmed_read(&mut self, (client, at): (ClientId, Option<Time>)) {
         let Some(replied) = self.violating else { return };
         let node = self.run.steps[replied].node;
@@ -94,6 +105,7 @@ impl Selection<'_> {
         self.last_in(0..replied, Cause, 1, |step| step.becomes(Role::Leader).is_some());
     }
 
+    /// Selects the steps that matter for a violation of `property` at `node`.
     fn violation_at(&mut self, node: NodeId, property: Property) {
         let term = self.run.nodes.get(&node).and_then(|node| node.view).map_or(Term::ZERO, |view| view.term);
         let term = self.subjects.terms.iter().find(|named| named.0 == node).map_or(term, |named| named.1);
@@ -159,7 +171,7 @@ impl Selection<'_> {
         self.last(Context, 2, |step| step.is_at(node) && step.changes_state());
     }
 
-    /// The votes of a node in a term, and all that may have made it forget one.
+    /// Selects a node's votes in a term, and everything that may have made it forget one.
     fn votes(&mut self, node: NodeId, term: Term) {
         let vote = |view: &View| view.vote.filter(|_| view.term == term);
         let grants =
@@ -172,7 +184,7 @@ impl Selection<'_> {
         });
     }
 
-    /// The leaders of a term, each with its campaign and the replies that it got.
+    /// Selects the elections of a term's leaders, each with its campaign and the replies that it got.
     fn election(&mut self, term: Term, rank: Rank) {
         let steps = &self.run.steps;
         for elected in self.last_in(0..steps.len(), rank, 2, |step| step.becomes(Role::Leader) == Some(term))
@@ -192,7 +204,8 @@ impl Selection<'_> {
         }
     }
 
-    /// Where the named entries were created and committed, and how they entered and left the logs of the named nodes.
+    /// Selects the steps that created and committed the named entries, and those in which the entries entered or left
+    /// the named nodes' logs.
     fn entries(&mut self, rank: Rank) {
         for entry in self.subjects.entries.iter().take(SUBJECTS_MAX) {
             self.first(Cause, |step| step.appends(|id| id == entry));
@@ -207,7 +220,7 @@ impl Selection<'_> {
         }
     }
 
-    /// The replies by which a leader believes that followers have the first named entry.
+    /// Selects the replies that made a leader believe that its followers have the first named entry.
     fn acknowledgements(&mut self, leader: NodeId) {
         let index = self.subjects.indexes.first().copied().unwrap_or(LogIndex::ZERO);
         for &peer in self.run.nodes.keys() {
@@ -221,7 +234,7 @@ impl Selection<'_> {
         }
     }
 
-    /// The steps that had set the values which the violating step changes.
+    /// Selects the steps that had set the values which the violating step changes.
     fn earlier_values(&mut self, node: NodeId) {
         let Some(violating) = self.violating.map(|step| &self.run.steps[step]) else { return };
         let peer = self.subjects.nodes.get(1).copied().unwrap_or(node);
@@ -246,8 +259,8 @@ impl Selection<'_> {
         self.entries(Context);
     }
 
-    /// Why a follower has left a leader: the last message that it had from it, and what the leader's timer sent before and
-    /// after that. The cause is often a message that is missing there.
+    /// Shows why a follower left its leader: the last message that it received from the leader, and the heartbeats sent
+    /// before and after that. The cause is often a heartbeat that never arrived.
     fn missed_heartbeats(&mut self, leader: NodeId) {
         let steps = &self.run.steps;
         let is_elected = |step: &Step| step.is_at(leader) && step.becomes(Role::Leader).is_some();
@@ -268,7 +281,7 @@ impl Selection<'_> {
         self.last_in(heard..left, Cause, 2, is_heartbeat);
     }
 
-    /// The last messages between two nodes.
+    /// Selects the last messages between two nodes.
     fn exchange(&mut self, node: NodeId, peer: NodeId) {
         let is_from_peer =
             |step: &Step| step.is_at(node) && step.received().is_some_and(|message| message.from == peer);
@@ -277,13 +290,13 @@ impl Selection<'_> {
         }
     }
 
-    /// The last writes of a node, and its last syncs.
+    /// Selects a node's last writes and syncs.
     fn disk(&mut self, node: NodeId) {
         self.last(Cause, 3, |step| step.is_at(node) && step.writes(|_| true));
         self.last(Cause, 2, |step| step.is_at(node) && matches!(step.input, Input::Sync | Input::Boot));
     }
 
-    /// The last changes of a node's configuration.
+    /// Selects the last changes to a node's configuration.
     fn configurations(&mut self, node: NodeId, rank: Rank, count: usize) {
         let is_change =
             |write: &Write| matches!(write, Write::Entries { memberships, .. } if !memberships.is_empty());
@@ -292,7 +305,7 @@ impl Selection<'_> {
         });
     }
 
-    /// The last snapshot of a node, the parts in which one arrived, and the last restart.
+    /// Selects a node's last snapshot, the chunks in which it received one, and its last restart.
     fn snapshots(&mut self, node: NodeId) {
         let is_snapshot = |write: &Write| matches!(write, Write::Snapshot(_));
         self.last(Cause, 1, |step| step.is_at(node) && step.writes(is_snapshot));
@@ -305,7 +318,7 @@ impl Selection<'_> {
         });
     }
 
-    /// The first application of each named entry.
+    /// Selects the step that first applied each named entry.
     fn applications(&mut self) {
         self.shows_requests = true;
         for index in self.subjects.indexes.iter().take(SUBJECTS_MAX) {
@@ -315,7 +328,7 @@ impl Selection<'_> {
         }
     }
 
-    /// The arrivals of the named request, and the last uses of its session.
+    /// Selects the arrivals of the named request, and the last uses of its session.
     fn request(&mut self) {
         let Some(named) = self.subjects.request else { return };
         self.last(Cause, 3, |step| {
@@ -327,15 +340,12 @@ impl Selection<'_> {
         self.last(Cause, 2, |step| step.node == node && step.effects.iter().any(uses_session));
     }
 
-    /// The replies that gave the older leader its lease, and the election of the newer one.
+    /// Selects the replies that gave the older leader its lease, and the election of the newer leader.
     fn lease(&mut self) {
         self.shows_leases = true;
         let terms = || self.subjects.terms.iter().copied();
-        let (Some((holder, old)), Some((_, new))) =
-            (terms().min_by_key(|named| named.1), terms().max_by_key(|named| named.1))
-        else {
-            return;
-        };
+        let Some((holder, old)) = terms().min_by_key(|(_, term)| *term) else { return };
+        let Some((_, new)) = terms().max_by_key(|(_, term)| *term) else { return };
         let extends = |step: &Step| step.is_at(holder) && step.changes(|view| view.lease_until);
         for extended in self.last_in(0..self.run.steps.len(), Fact, 1, extends) {
             self.add_causes(extended, &[Cause, Cause]);
@@ -350,7 +360,7 @@ impl Selection<'_> {
         }
     }
 
-    /// The operations that contradict each other, and the steps that answered them.
+    /// Selects the operations that contradict each other, and the steps that answered them.
     fn operations(&mut self) {
         for (position, operation) in self.subjects.operations.iter().take(SUBJECTS_MAX).enumerate() {
             let Some(steps) = self.run.operations.get(operation) else { continue };
@@ -365,7 +375,7 @@ impl Selection<'_> {
         }
     }
 
-    /// What a node knew when it answered, what it had heard since the request, and who led then.
+    /// Shows what a node knew when it answered, what it had heard since the request, and who was leader at the time.
     fn wrong_answer(&mut self, operation: OperationId, arrived: usize, replied: usize) {
         let run = self.run;
         let Some(node) = run.steps[replied].node else { return };
@@ -393,7 +403,7 @@ impl Selection<'_> {
         }
     }
 
-    /// The beginning of an operation that waits too long, and the last of its requests that reached a node.
+    /// Selects the start of an operation that waits too long, and its last requests that reached a node.
     fn unanswered(&mut self, operation: OperationId) {
         self.add(Cause, self.run.operations.get(&operation).map(|steps| steps.began));
         self.last(Cause, 4, |step| {
@@ -401,7 +411,8 @@ impl Selection<'_> {
         });
     }
 
-    /// No step is wrong by itself. Shows the last progress, and what the nodes have been repeating since then.
+    /// Explains a stall, in which no single step is wrong. Shows the last progress, and what the nodes have been
+    /// repeating since.
     fn lack_of_progress(&mut self, stuck: Option<NodeId>) {
         let steps = &self.run.steps;
         let is_stuck = |step: &Step| stuck.is_none_or(|node| step.is_at(node));
@@ -418,24 +429,20 @@ impl Selection<'_> {
         }
         self.last(Context, 3, |step| is_stuck(step) && step.node.is_some() && step.is_disturbance());
         let calm_since = self.last(Cause, 3, |step| step.is_disturbance()).first().copied().unwrap_or(0);
-        // For each link and kind of message, and each node's timer, the last step.
+        // `latest` holds the last step for each link and kind of message, and for each node's timer. `by_text` holds
+        // how often each step's text occurs, and where it occurs first.
         let mut latest = SortedMap::new();
         let mut by_text: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
         for (position, step) in steps.iter().enumerate().skip(calm_since) {
             let message = step.received();
-            let concerns_it = is_stuck(step)
+            let involves_stuck_node = is_stuck(step)
                 || message.is_some_and(|message| Some(message.from) == stuck)
                 || matches!(step.input, Input::Timeout) && step.sends(|message| Some(message.to) == stuck);
-            if concerns_it
-                && (message.is_some() || matches!(step.input, Input::Timeout) && !step.effects.is_empty())
-            {
-                latest.insert(
-                    (
-                        step.node,
-                        message.map(|message| (message.from, step.received_kind(), 0 < message.entries)),
-                    ),
-                    position,
-                );
+            let is_active_timeout = matches!(step.input, Input::Timeout) && !step.effects.is_empty();
+            if involves_stuck_node && (message.is_some() || is_active_timeout) {
+                let message_class =
+                    message.map(|message| (message.from, step.received_kind(), 0 < message.entries));
+                latest.insert((step.node, message_class), position);
                 by_text.entry(step.text).or_insert((0, position)).0 += 1;
             }
         }

@@ -1,4 +1,4 @@
-//! Why a Raft has no leader at the end of a run.
+//! Explains why a Raft cluster has no leader at the end of a run.
 //!
 //! The requests that clients keep sending only show the consequence. The cause is in the votes that the nodes refuse each other.
 
@@ -9,9 +9,10 @@ use crate::base::sorted_map::SortedMap;
 use crate::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_core::role::Role;
 
-/// The most requests for votes that are shown before all other causes.
+/// How many refused vote requests are shown ahead of all other causes.
 const REQUESTS_MAX: usize = 4;
 
+/// Whether the system exposes its Raft state, and no node is leader at the end of the run.
 pub(super) fn lacks_leader(run: &Steps) -> bool {
     run.shows_raft_state
         && run.nodes.iter().all(|(_, node)| node.view.is_none_or(|it| it.role != Role::Leader))

@@ -1,4 +1,4 @@
-//! Writes that took effect although their clients were told that they had failed.
+//! Finds writes that took effect although their clients were told that they had failed.
 //!
 //! A checker leaves such a write out of the history, so its violation names only the later operation that saw the effect.
 
@@ -12,14 +12,14 @@ use crate::base::short_text::printable;
 use seaworthy_core::types::SessionId;
 use std::collections::BTreeMap;
 
-/// The most writes that an explanation names.
+/// How many such writes an explanation names, at most.
 const NAMED_MAX: usize = 2;
-/// The most characters of a command.
+/// A quoted command is cut off after this many characters.
 const COMMAND_MAX: usize = 80;
 
-/// A failed write with an effect.
+/// A write that was reported as failed, but took effect.
 pub(super) struct FailedWrite {
-    /// A sentence about it.
+    /// The sentence that describes the write in the explanation.
     pub(super) note: String,
     /// The steps in which it failed, and in which a node ran it.
     pub(super) steps: Vec<usize>,
@@ -38,10 +38,12 @@ struct Operation<'a> {
     executed: Option<usize>,
 }
 
-/// The failed writes that bear most on a violation: those of the key with the wrong answer, the latest first.
+/// Finds the failed writes that matter most for a violation. Writes to the key with the wrong answer come first, and
+/// then later writes before earlier ones.
 pub(super) fn failed_writes(run: &Steps, history: &[RecordedEvent], subjects: &Subjects) -> Vec<FailedWrite> {
     let operations = operations(run, history);
     let wrong = subjects.operations.first().and_then(|id| operations.iter().find(|other| other.id == *id));
+    // The write whose value the wrong answer shows, and the operation that read it.
     let seen = wrong.and_then(|wrong| Some((seen_write(&operations, wrong)?, wrong.id)));
     let mut failed: Vec<&Operation> = operations
         .iter()
@@ -54,7 +56,10 @@ pub(super) fn failed_writes(run: &Steps, history: &[RecordedEvent], subjects: &S
         let ended = run.operations.get(&write.id)?.ended?;
         let effect = match write.executed.map(|step| &run.steps[step]) {
             Some(step) => format!("{} ran it at {}", step.node?, clock(step.at)),
-            None => format!("#{} read its value", seen?.1.0),
+            None => {
+                let (_, reader) = seen?;
+                format!("#{} read its value", reader.0)
+            }
         };
         let note = format!(
             "The write #{} of c{}, {}, was reported as failed at {}, but took effect: {effect}.",
@@ -68,7 +73,7 @@ pub(super) fn failed_writes(run: &Steps, history: &[RecordedEvent], subjects: &S
     failed.into_iter().filter_map(describe).take(NAMED_MAX).collect()
 }
 
-/// The operations in the order of their ids.
+/// Lists the history's operations in the order of their ids, each with the step that executed it.
 fn operations<'a>(run: &Steps, history: &'a [RecordedEvent]) -> Vec<Operation<'a>> {
     let mut all: Vec<Operation> = Vec::new();
     let position = |all: &[Operation], id: OperationId| all.binary_search_by_key(&id, |other| other.id).ok();
@@ -91,7 +96,8 @@ fn operations<'a>(run: &Steps, history: &'a [RecordedEvent]) -> Vec<Operation<'a
             }
         }
     }
-    // `None` if several operations have sent the request, as after two clients were given the same session.
+    // The operation that sent each request, or `None` if several did, as happens when two clients get the same
+    // session.
     let mut senders: BTreeMap<(SessionId, u64), Option<usize>> = BTreeMap::new();
     for (number, step) in run.steps.iter().enumerate() {
         if let Input::Request(Some((caller, RequestKind::Write { session, sequence }))) = step.input
@@ -112,7 +118,7 @@ fn operations<'a>(run: &Steps, history: &'a [RecordedEvent]) -> Vec<Operation<'a
     all
 }
 
-/// The only write whose value is the wrong answer. It is all the evidence if nodes do not show what they apply.
+/// Finds the one write whose value is the wrong answer. This is the only evidence if nodes do not show what they apply.
 fn seen_write(operations: &[Operation], wrong: &Operation) -> Option<OperationId> {
     let Some(Completion::Ok(answer)) = wrong.completion else { return None };
     let value = answer.strip_prefix('"')?.strip_suffix('"')?;

@@ -1,5 +1,7 @@
 //! Groups the lines and the details of a recording into steps, and links each step to its cause.
 
+mod writes;
+
 use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps, TextWrite};
 use crate::base::history::{ClientId, HistoryEvent, OperationId, RecordedEvent};
 use crate::base::shared_sort::SharedSort;
@@ -46,11 +48,14 @@ impl<'a> Steps<'a> {
         let mut details = recording.details.iter().peekable();
         for line in 0..=trace.len() {
             while let Some(placed) = details.next_if(|placed| placed.lines_before <= line) {
-                (grouping.at, grouping.number) = (placed.at, placed.step);
+                grouping.at = placed.at;
+                grouping.number = placed.step;
                 grouping.detail(&placed.detail);
             }
             let Some(traced) = trace.get(line) else { break };
-            (grouping.at, grouping.number, grouping.line) = (traced.at, traced.step, line);
+            grouping.at = traced.at;
+            grouping.number = traced.step;
+            grouping.line = line;
             match (traced.event(), traced.node) {
                 (Some(TraceEvent::End(text)), Some(node)) => {
                     grouping.node(node).end_texts.push(text);
@@ -72,6 +77,7 @@ impl<'a> Steps<'a> {
     }
 }
 
+/// The state of the single pass that turns a recording into [`Steps`].
 struct Grouping<'a> {
     run: Steps<'a>,
     /// Time, step and line of the current event.
@@ -85,7 +91,7 @@ struct Grouping<'a> {
     pending: Pending,
 }
 
-/// The position of a step, and that of one of its effects.
+/// The index of a step, and the index of one of that step's effects.
 type EffectPlace = (usize, usize);
 
 /// Earlier events that later ones refer to.
@@ -97,7 +103,9 @@ struct Pending {
     held: SortedMap<NodeId, WaitingMessages>,
     /// For each node, the steps of its writes that are not durable.
     writes: SortedMap<NodeId, VecDeque<usize>>,
+    /// The step in which each node last crashed.
     crashes: SortedMap<NodeId, usize>,
+    /// Each client's operation in progress.
     operations: SortedMap<ClientId, OperationId>,
     callers: SortedMap<Token, Caller>,
     /// The step at which a request arrived, and the one that replied to it.
@@ -107,6 +115,7 @@ struct Pending {
 }
 
 impl<'a> Grouping<'a> {
+    /// Handles a structured record of the trace, which either begins a step or adds to the current one.
     fn record(&mut self, record: Record, text: &'a str) {
         let node = record.node();
         match record {
@@ -155,7 +164,7 @@ impl<'a> Grouping<'a> {
             | Record::Unclogged
             | Record::LinksHealed { .. }
             | Record::Healed => self.begin(node, Input::Fault, text),
-            // The text of their action says more.
+            // The scenario action that caused these has its own step, with a more informative text.
             Record::Cut { .. }
             | Record::Fault { .. }
             | Record::Hold
@@ -174,6 +183,7 @@ impl<'a> Grouping<'a> {
         self.claim_line();
     }
 
+    /// Handles a detail that the recording holds beside the trace lines.
     fn detail(&mut self, detail: &'a Detail) {
         match *detail {
             Detail::Action => {
@@ -205,7 +215,8 @@ impl<'a> Grouping<'a> {
             Detail::Disagreement(ref disagreement) => self.run.add_disagreement(disagreement),
             Detail::SoFar(node, ref state) => self.resume(node, state),
             Detail::StateText(node, ref text) => {
-                (self.node(node).state_text, self.current().state_texts.1) = (text, text);
+                self.node(node).state_text = text;
+                self.current().state_texts.1 = text;
             }
             Detail::Held(message) => {
                 let (step, effect) = self.add_message(message, true);
@@ -248,17 +259,20 @@ impl<'a> Grouping<'a> {
         }
     }
 
-    /// Takes over a node from the part of the run that the recording leaves out.
+    /// Restores a node's state from the part of the run that the recording leaves out.
     fn resume(&mut self, node: NodeId, state: &'a NodeSoFar) {
         self.run.shows_writes |= 0 < state.log.last().index.0;
         let node = self.node(node);
-        (node.is_up, node.view) = (state.is_up, state.view.as_deref().filter(|_| state.is_up));
-        (node.log, node.durable_log) = (state.log.clone(), state.durable_log.clone());
-        (node.omitted_writes, node.omitted_texts) = (state.pending_writes, state.pending_texts);
+        node.is_up = state.is_up;
+        node.view = state.view.as_deref().filter(|_| state.is_up);
+        node.log = state.log.clone();
+        node.durable_log = state.durable_log.clone();
+        node.omitted_writes = state.pending_writes;
+        node.omitted_texts = state.pending_texts;
         node.state_text = state.state_text.as_deref().unwrap_or_default();
     }
 
-    /// A line of a node that is only text.
+    /// Handles a node's trace line that has only text, and no structured record.
     fn node_line(&mut self, node: Option<NodeId>, text: &'a str) {
         if self.run.steps.last().is_some_and(|step| step.node == node) {
             self.add(Effect::Other(&self.run.recording.trace[self.line]));
@@ -268,9 +282,9 @@ impl<'a> Grouping<'a> {
         self.claim_line();
     }
 
-    /// The lines of clients correspond to the events of the history, in the same order.
+    /// Handles a client's trace line. These lines match the events of the history one for one, in order.
     fn client_line(&mut self, text: &'a str) {
-        // In a trace that was read from a file no line has a record, so those of clients cannot be told from others.
+        // A trace that was read from a file has no records, so its client lines cannot be told apart from the others.
         match self.history.next().filter(|_| !self.run.nodes.is_empty()) {
             Some(&HistoryEvent::Invoked { operation, client, .. }) => {
                 self.begin(None, Input::Client, text);
@@ -290,7 +304,8 @@ impl<'a> Grouping<'a> {
                 }
                 let ended = Some(self.position());
                 let steps = self.run.operations.get_or_default(operation);
-                (steps.served, steps.ended) = (served, ended);
+                steps.served = served;
+                steps.ended = ended;
             }
             None => self.begin(None, Input::Text, text),
         }
@@ -299,74 +314,12 @@ impl<'a> Grouping<'a> {
 
     fn replied(&mut self, token: Token, refusal: Option<&'a str>) {
         let position = self.position();
-        // Operators get replies too, but are no callers.
+        // Operators get replies too, but they are not listed as callers.
         if let Some((_, replied @ None)) = self.pending.requests.get_mut(&token)
             && let Some(&caller) = self.pending.callers.get(&token)
         {
             *replied = Some(position);
             self.add(Effect::Replied { caller, refusal });
-        }
-    }
-
-    fn wrote(&mut self, node: NodeId, write: &'a Write) {
-        let (removed, position) = (self.node(node).log.apply(write), self.position());
-        self.pending.writes.get_or_default(node).push_back(position);
-        self.run.shows_writes = true;
-        // Some libraries write the same term and vote again with all entries.
-        if let Write::HardState(state) = write
-            && self.node(node).hard_state.replace(*state) == Some(*state)
-        {
-            return;
-        }
-        self.add(Effect::Wrote { write, removed });
-    }
-
-    fn durable(&mut self, node: NodeId, write: &'a Write) {
-        self.continue_sync(node);
-        self.node(node).durable_log.apply(write);
-        match &mut self.node(node).omitted_writes {
-            0 => self.current().cause = self.pending.writes.get_or_default(node).pop_front(),
-            omitted => *omitted -= 1,
-        }
-        self.add(Effect::Durable(write));
-    }
-
-    fn wrote_text(&mut self, node: NodeId, write: TextWrite<'a>) {
-        let place = (self.position(), self.current().effects.len());
-        self.add(Effect::WroteText(write));
-        if self.run.has_system_text {
-            self.node(node).pending_writes.push_back(place);
-        }
-    }
-
-    fn text_write_is_durable(&mut self, node: NodeId, removed: &'a [RequestId]) {
-        self.continue_sync(node);
-        if let omitted @ 1.. = &mut self.node(node).omitted_texts {
-            *omitted -= 1;
-            return;
-        }
-        let Some((step, effect)) = self.node(node).pending_writes.pop_front() else { return };
-        self.current().cause = Some(step);
-        if let [Effect::WroteText(write), later @ ..] = &mut self.run.steps[step].effects[effect..]
-            && !removed.is_empty()
-        {
-            let mut again = Vec::new();
-            for effect in later {
-                if let Effect::WroteText(later) = effect {
-                    again.extend_from_slice(later.requests);
-                }
-            }
-            again.sort_shared();
-            write.removed =
-                removed.iter().copied().filter(|request| again.binary_search(request).is_err()).collect();
-        }
-    }
-
-    /// One sync makes several writes durable before the node takes its step.
-    fn continue_sync(&mut self, node: NodeId) {
-        let step = self.current();
-        if !(matches!(step.input, Input::Sync) && step.is_at(node) && step.after.is_none()) {
-            self.begin(Some(node), Input::Sync, "");
         }
     }
 
@@ -381,7 +334,9 @@ impl<'a> Grouping<'a> {
             }
         }
         let node = self.node(node);
-        (node.view, node.is_up, node.is_paused) = (None, false, false);
+        node.view = None;
+        node.is_up = false;
+        node.is_paused = false;
     }
 
     fn delivered(&mut self, message: MessageFacts, text: &'a str) {
@@ -397,7 +352,7 @@ impl<'a> Grouping<'a> {
         self.current().cause = sending.map(|(_, (step, _))| step);
     }
 
-    /// The line and the effect that sent the message which ends at the current line.
+    /// Finds the line and the effect that sent the message which arrives or is lost at the current line.
     fn sending(&self) -> Option<(usize, EffectPlace)> {
         let line = self.sending_lines[self.line]?;
         Some((line, *self.pending.sent.get(&line)?))
@@ -414,7 +369,8 @@ impl<'a> Grouping<'a> {
         self.run.steps[place.0].lines.push(self.line);
     }
 
-    /// A message that has waited for a sync is an effect of the step that made it, not of the sync.
+    /// Finds or creates the effect that sends `message`. A message that waited for a sync belongs to the step that
+    /// produced it, not to the sync.
     fn release(&mut self, message: MessageFacts) -> EffectPlace {
         let is_syncing = matches!(self.current().input, Input::Sync) && self.current().after.is_none();
         let held = self.pending.held.get_mut(&message.from).filter(|_| is_syncing);
@@ -447,10 +403,13 @@ impl<'a> Grouping<'a> {
     }
 
     fn begin(&mut self, node: Option<NodeId>, input: Input<'a>, text: &'a str) {
-        let (at, number, line) = (self.at, self.number, self.line);
+        let at = self.at;
+        let number = self.number;
+        let line = self.line;
         let before = node.and_then(|node| self.node(node).view);
         let state_text = node.map_or("", |node| self.node(node).state_text);
-        let (lines, effects) = (Vec::new(), Vec::new());
+        let lines = Vec::new();
+        let effects = Vec::new();
         self.pending.reply = None;
         self.run.steps.push(Step {
             at,

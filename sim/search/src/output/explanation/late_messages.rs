@@ -1,4 +1,4 @@
-//! The late messages on which a wrong answer may rest.
+//! Finds delayed messages that may have caused a wrong answer.
 //!
 //! A stale read often comes from a message that confirms a leader long after it was sent. That message need not be the input of
 //! the step that answers, and it may even arrive before the read. It is found by its age alone, so its kind does not matter.
@@ -12,7 +12,7 @@ use crate::base::history::OperationId;
 use crate::base::observation::RequestKind;
 use seaworthy_core::role::Role;
 
-/// The most late messages that are shown.
+/// How many late messages are shown, at most.
 const SHOWN_MAX: usize = 2;
 
 impl Selection<'_> {
@@ -34,6 +34,7 @@ impl Selection<'_> {
         // A node forgets its messages when it restarts.
         let booted =
             steps[..arrived].iter().rposition(|step| step.is_at(node) && matches!(step.input, Input::Boot));
+        // Late messages that arrived while the read was waiting come first, starting with those at the answering node.
         let (own, others): (Vec<_>, Vec<_>) =
             (arrived..=replied).rev().filter(is_late).partition(|position| steps[*position].is_at(node));
         let earlier = (booted.unwrap_or(0)..arrived).rev().filter(|position| steps[*position].is_at(node));
@@ -57,10 +58,11 @@ impl Selection<'_> {
         ))
     }
 
-    /// The steps that sent and received a late message: the input of this step, or the request to which that is a reply.
+    /// Finds the steps that sent and received a late message. That message is either the input of the step at
+    /// `position`, or the request to which this input replies.
     fn late_link(&self, position: usize) -> Option<(usize, usize)> {
         let steps = &self.run.steps;
-        // The step that sent it counts, because the message may have waited for the disk.
+        // The delay is measured from the step that produced the message, because it may have waited for the disk.
         let link = |received: usize| {
             let sent = steps[received].cause.filter(|_| steps[received].received().is_some())?;
             (LATE <= steps[received].at - steps[sent].at).then_some((sent, received))
@@ -71,16 +73,16 @@ impl Selection<'_> {
         link(position).or_else(|| link(steps[position].cause.filter(is_request)?))
     }
 
-    /// Adds a message with its sending, and what its receiver went through in the meantime.
+    /// Selects the steps that sent and received a late message, and any restart or election of its receiver in between.
     fn add_late_message(&mut self, position: usize) {
         let Some((sent, received)) = self.late_link(position) else { return };
         self.shows_rounds = true;
         self.add(Origin, [sent, received, position]);
         self.add_causes(sent, &[Cause]);
         let node = self.run.steps[position].node;
-        let begins_anew = |step: &Step| {
+        let restarts_or_is_elected = |step: &Step| {
             step.node == node && (matches!(step.input, Input::Boot) || step.becomes(Role::Leader).is_some())
         };
-        self.last_in(sent..position, Cause, 2, begins_anew);
+        self.last_in(sent..position, Cause, 2, restarts_or_is_elected);
     }
 }

@@ -63,17 +63,17 @@ use std::time::Duration;
 use steps::Steps;
 pub use subjects::{Subjects, subjects_of};
 
-/// The most lines that the steps of an explanation take, unless the facts alone need more.
+/// How many lines the steps of an explanation may take, unless the facts alone need more.
 const STEP_LINES_MAX: usize = 32;
 
 /// Like `STEP_LINES_MAX`, for systems other than Raft. Their steps are longer, and we know less about which ones
 /// matter.
 const OWN_STEP_LINES_MAX: usize = 64;
 
-/// How the note begins that tells the cause of a server's failure.
+/// The prefix of the note that states the cause of a server's failure.
 pub const LEAD: &str = "What happened: ";
 
-/// How the note begins that gives the node of each service.
+/// The prefix of the note that says which node each service runs on.
 pub const NODES_OF_SERVICES: &str = "In scenarios and in JSON, ";
 
 /// The column at which lines are wrapped.
@@ -89,21 +89,22 @@ pub struct Explanation {
     pub notes: Vec<String>,
     /// The selected steps, in the order of the run.
     pub steps: Vec<ShownStep>,
-    /// The positions in `steps` of those that the facts rest on, the most telling first. It is empty for a server.
+    /// The positions in `steps` of the steps that led to the facts, the most relevant first. Empty for a server.
     pub causes: Vec<usize>,
     /// The number of steps that were not selected.
     pub left_out: usize,
     /// The state of each node at the end, one per line. Indented lines belong to the node before them.
     pub states: Vec<String>,
-    /// Whether the run failed for want of progress while no node of a Raft led. Its `states` then belong in even a short report.
+    /// Whether a Raft cluster stalled without a leader. Even a short report should then include `states`.
     pub lacks_leader: bool,
     /// The operations whose answers contradict each other. The first one is wrong.
     pub operations: Vec<OperationId>,
-    /// The way of the values that the failure is about, which only the page draws. It is empty for a state machine.
+    /// How the values that the failure is about moved through packets and files. Only the HTML page shows this. Empty
+    /// for a state machine.
     pub path: Vec<PathItem>,
     /// The line of the trace with the fault that the control runs have found to be decisive.
     pub decisive_fault: Option<usize>,
-    /// The options with which `replay` stops at the most telling step.
+    /// The options that make `replay` stop at the most informative step.
     pub debug_options: Option<String>,
 }
 
@@ -131,12 +132,14 @@ pub struct ShownStep {
     pub lines: Vec<usize>,
 }
 
-/// Without the label, the definition would seem to contradict the verdict above it.
+/// The property's definition, prefixed with `Property:`. Without that label, it would seem to contradict the verdict
+/// above it.
 fn labeled_statement(property: Property, report: &RunReport, recording: &Recording) -> String {
-    match report.evidence().rule.filter(|rule| {
+    let rule_with_own_statement = report.evidence().rule.filter(|rule| {
         [OF_APPLICATIONS, OF_LIVELOCKS, OF_LAGGING_NODES].iter().any(|rules| rules.contains(rule))
             || rule.property == Property::SUSPECT
-    }) {
+    });
+    match rule_with_own_statement {
         _ if property.custom_name().is_some() => statement(property),
         Some(rule) => format!("Property: {}", rule.statement),
         None => format!("Property: {}", statement_for(property, !recording.has_system_text)),
@@ -155,7 +158,7 @@ impl Explanation {
         let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
         let mut notes = Vec::from_iter(recording.without_bugs.clone());
         notes.extend(property_text::harm_or_rule(report, recording.missing_declaration));
-        // The cluster has no part in these.
+        // These violations concern the application alone, so the cluster's steps would explain nothing.
         if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
         {
             return Self { statement, notes, ..Self::default() };
@@ -212,7 +215,8 @@ impl Explanation {
         for (rank, position) in selection.best_first() {
             let mut step = step_text::shown(&selection, position, rank == Rank::Fact);
             if selection.violating == Some(position) {
-                // A step that panics leaves only its input. That of a sync or of background work is no line.
+                // A step that panics records only its input, and a sync or background work has no trace line to take
+                // the number from.
                 step.number = report.steps;
             }
             lines += step.text_lines().len();
@@ -279,7 +283,7 @@ impl Explanation {
     }
 }
 
-/// The step at which a debugger learns the most: the last fact of a node, or else the last step of one.
+/// The best step to stop a debugger at: the last fact at a node, or else the last step at any node.
 pub fn telling_step(steps: &[ShownStep]) -> Option<&ShownStep> {
     steps.iter().filter(|step| step.node.is_some()).max_by_key(|step| step.is_fact)
 }
@@ -297,7 +301,7 @@ impl ShownStep {
         format!("{mark}{:>3}.{:06}s {:>7}  ", at.as_secs(), at.subsec_micros(), self.number)
     }
 
-    /// Time, step and text in the columns of the trace.
+    /// Formats the time, step number and text in the same columns as the trace.
     fn text_lines(&self) -> Vec<String> {
         let columns = self.columns();
         let indent = columns.len() + 3;
@@ -335,7 +339,7 @@ fn lines_of_note(note: &str) -> Vec<String> {
     shown
 }
 
-/// `text` after `start`, broken after a semicolon where that suffices, and otherwise between words.
+/// Wraps `text` after the prefix `start`. Lines break after a semicolon where possible, and otherwise between words.
 fn wrapped(start: &str, indent: usize, text: &str) -> Vec<String> {
     let width = |text: &str| text.chars().count();
     let clauses = text.split_inclusive("; ").flat_map(before_and_after_content);
@@ -346,7 +350,7 @@ fn wrapped(start: &str, indent: usize, text: &str) -> Vec<String> {
     wrapping::wrapped(start, pieces, indent, WIDTH)
 }
 
-/// Splits a clause between a message in the words of its system and the effects of that message.
+/// Splits a clause between a message, as its system formats it, and the effects of that message.
 fn before_and_after_content(clause: &str) -> [&str; 2] {
     clause.split_at(clause.find("} ⇨ ").map_or(0, |end| end + "} ".len())).into()
 }

@@ -1,7 +1,8 @@
-//! The steps that matter in a system whose writes and messages have no known meaning.
+//! Chooses the steps that explain a failure in a system other than Raft, whose writes and messages have no known
+//! meaning.
 //!
-//! Such a system still shows where the requests of clients are: in which writes, and on which disks. And a write is a
-//! decision, so steps that write say more than those that do not.
+//! Two clues remain. We can see which writes and disks contain each client request. And a write records a decision, so
+//! steps that write are more informative than steps that don't.
 
 use super::selection::Rank::{Background, Cause, Context, Fact, Origin};
 use super::selection::Selection;
@@ -13,17 +14,17 @@ use crate::engine::trace::bracketed_text::RequestId;
 use crate::interface::replica::{MessageKind, MessageName};
 use seaworthy_core::types::NodeId;
 
-/// The most requests, and the most values, that are followed through the run.
+/// How many requests, and how many values, are followed through the run.
 const FOLLOWED_MAX: usize = 3;
 
-/// The most other senders of a kind of message that are shown.
+/// How many other senders of the same kind of message are shown, at most.
 const SENDERS_MAX: usize = 6;
 
-/// The most kinds of steps that are told apart.
+/// The scan for different kinds of steps stops once it has selected more steps than this.
 const KINDS_MAX: usize = 200;
 
 impl Selection<'_> {
-    /// Adds where the requests of the violation were written and lost, and the last writes of each kind.
+    /// Selects the steps in which the violation's requests were written and lost, and the last writes of each kind.
     pub(super) fn add_own_evidence(&mut self) {
         let steps = &self.run.steps;
         for request in self.followed_requests() {
@@ -55,11 +56,19 @@ impl Selection<'_> {
             self.other_senders(fact);
             self.last_in(0..fact, Cause, 1, |step| step.node == steps[fact].node && forgets(step));
         }
-        // For each node, kind of input and kind of change, the last step and the two before it.
+        self.add_latest_changes();
+        self.last(Context, 3, |step| step.effects.iter().any(|effect| matches!(effect, Effect::Other(_))));
+    }
+
+    /// For each node, kind of input and kind of write, selects the last step that changed something, and the two
+    /// before it.
+    fn add_latest_changes(&mut self) {
+        let steps = &self.run.steps;
         let mut seen = Vec::new();
         for (position, step) in steps.iter().enumerate().rev() {
             let written = step.effects.iter().find_map(kind_of_write);
-            if written.is_none() && (step.state_texts.0 == step.state_texts.1 || step.at == Time::ZERO) {
+            let (text_before, text_after) = step.state_texts;
+            if written.is_none() && (text_before == text_after || step.at == Time::ZERO) {
                 continue;
             }
             let kind = (step.node, step.received_kind(), written);
@@ -73,13 +82,13 @@ impl Selection<'_> {
                 break;
             }
         }
-        self.last(Context, 3, |step| step.effects.iter().any(|effect| matches!(effect, Effect::Other(_))));
     }
 
-    /// For an update that `node` lacks, the first messages that should have brought it: those that the node which acknowledged it
-    /// has sent since, and those of any other node.
+    /// For an update that `node` is missing, selects the first messages that should have delivered it. These are the
+    /// later messages from the node that acknowledged the update, and the first one from any other node.
     pub(super) fn missed_exchanges(&mut self, node: NodeId) {
-        let (run, operations) = (self.run, &self.subjects.operations);
+        let run = self.run;
+        let operations = &self.subjects.operations;
         let Some((_, reply)) = operations.iter().find_map(|operation| run.operations.get(operation)?.served)
         else {
             return;
@@ -101,7 +110,7 @@ impl Selection<'_> {
         }
     }
 
-    /// The requests that the violation names: by themselves, by their operations, or by their place in the order.
+    /// The requests that the violation names, whether directly, through their operations, or through their log indexes.
     fn followed_requests(&self) -> Vec<RequestId> {
         let subjects = self.subjects;
         let mut found = Vec::from_iter(subjects.request);
@@ -128,8 +137,8 @@ impl Selection<'_> {
         found
     }
 
-    /// The first step that writes or logs a value. For each node, the last write that names it, and the next write, which may
-    /// have dropped it.
+    /// Selects the first step that writes or logs a value. For each node, it adds the last write that contains the
+    /// value, and the next write, which may have dropped it.
     fn follow_value(&mut self, value: &str) {
         let is_in = |text: &str| {
             text.match_indices(value).any(|(start, _)| {
@@ -149,7 +158,7 @@ impl Selection<'_> {
         }
     }
 
-    /// The last `count` steps with such a write, and what led to them.
+    /// Selects the last `count` steps with a write that matches `is_loss`, and what led to them.
     fn losses(&mut self, count: usize, is_loss: &dyn Fn(&TextWrite) -> bool) {
         for loss in self.last(Cause, count, |step| step.writes_text(is_loss)) {
             self.add_causes(loss, &[Cause, Context]);
@@ -157,7 +166,8 @@ impl Selection<'_> {
         }
     }
 
-    /// For a step with a message, the last one of its kind from each other node: the rest of a quorum.
+    /// For a step that receives a message, selects the last message of that kind from each other node, to show the rest
+    /// of a quorum.
     fn other_senders(&mut self, position: usize) {
         let Some(message) = self.run.steps[position].received() else { return };
         let kind = self.run.steps[position].received_kind();
@@ -170,7 +180,7 @@ impl Selection<'_> {
         }
     }
 
-    /// The last writes and the last restart of a node before one of its steps: what it knew then.
+    /// Selects a node's last writes and last restart before one of its steps, to show what it knew then.
     fn earlier_at_node(&mut self, position: usize) {
         let Some(node) = self.run.steps[position].node else { return };
         self.last_in(0..position, Context, 2, |step| step.is_at(node) && step.writes_text(|_| true));
@@ -180,7 +190,7 @@ impl Selection<'_> {
     }
 }
 
-/// The first word of a write: the name of its variant.
+/// Classifies a write by its first word, which is the name of its enum variant.
 fn kind_of_write(effect: &Effect) -> Option<MessageKind> {
     if let Effect::WroteText(write) = effect {
         Some(MessageKind::Other(MessageName::new(write.text)))

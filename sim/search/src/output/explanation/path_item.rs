@@ -1,10 +1,11 @@
-//! The way of a value through packets and files, as the page draws it.
+//! Describes the path that a value took through packets and files, for the HTML page to draw.
 
 use serde::Serialize;
 
-/// One part of that way.
+/// One event on a value's path.
 #[derive(Clone, Debug, Serialize)]
 pub struct PathItem {
+    /// The time, in nanoseconds since the start of the run.
     pub at: u64,
     /// The position in the trace.
     pub line: usize,
@@ -14,15 +15,13 @@ pub struct PathItem {
     pub part: Part,
 }
 
+/// What happened to the value.
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Part {
-    Packet {
-        from: String,
-        to: String,
-        sent: u64,
-    },
-    /// From its time to `until`, it is not synced.
+    /// The value travelled in a network packet.
+    Packet { from: String, to: String, sent: u64 },
+    /// The value was written to a file, and stayed unsynced from the item's time to `until`.
     Write {
         node: String,
         file: String,
@@ -31,13 +30,8 @@ pub enum Part {
         /// Whether the bytes contain the value. If not, an operation such as `add c 2` stands in for it.
         is_value: bool,
     },
-    Loss {
-        node: String,
-        file: String,
-    },
-    Answer {
-        node: Option<String>,
-        client: String,
-        is_wrong: bool,
-    },
+    /// The value was lost from a file.
+    Loss { node: String, file: String },
+    /// A client received an answer about the value.
+    Answer { node: Option<String>, client: String, is_wrong: bool },
 }

@@ -1,4 +1,4 @@
-//! The definitions of the properties as sentences.
+//! Writes the sentences that define a violated property or rule, and that advise the user what to do about it.
 
 use crate::base::property::{Property, PropertyRule};
 use crate::engine::report::RunReport;
@@ -17,10 +17,12 @@ pub fn statement_for(property: Property, is_raft: bool) -> String {
     }
 }
 
-/// Says whether a violation is a harm or a broken rule. `None` for a custom property, whose author knows that.
-/// With the `declaration`, the same events would be no violation.
+/// Says whether a violation harms users or only breaks an internal rule. Returns `None` for a custom property, whose
+/// author already knows. `declaration` names what the system could declare to make the same events legal.
 pub(super) fn harm_or_rule(report: &RunReport, declaration: Option<&str>) -> Option<String> {
-    let (property, broken) = (report.violated()?, report.evidence().rule);
+    let property = report.violated()?;
+    let broken = report.evidence().rule;
+    // A custom property has no definition.
     property.definition()?;
     let is_harm = PropertyRule::is_harm(property, broken);
     match broken {
@@ -37,7 +39,7 @@ pub(super) fn harm_or_rule(report: &RunReport, declaration: Option<&str>) -> Opt
     }
 }
 
-/// What a rule demands, what can go wrong without it, and what a system that differs can do.
+/// Says what a rule demands, what can go wrong without it, and how a system with another design can opt out.
 pub fn rule_text(rule: &PropertyRule, declaration: Option<&str>) -> String {
     let PropertyRule { name, statement, .. } = rule;
     let risk = rule.risk.map_or("A violation can affect the users of the system.".into(), |risk| {

@@ -1,4 +1,4 @@
-//! The steps that an explanation may show, ranked, and the causes that are added whatever the property is.
+//! Ranks the steps that an explanation may show, and adds the causes that matter for every property.
 
 use super::causal_past::CausalPast;
 use super::steps::{Effect, Input, Step, Steps};
@@ -9,7 +9,7 @@ use crate::engine::trace::{TraceEvent, UNKNOWN_WRITE};
 use seaworthy_core::role::Role;
 use std::cmp::Reverse;
 
-/// The most steps of a run that was probably shrunk or written by hand, so that all of it matters.
+/// A run with at most this many steps was probably shrunk or written by hand, so all of it matters.
 const SHORT_RUN: usize = 150;
 
 /// How much a step explains, from most to least.
@@ -17,11 +17,11 @@ const SHORT_RUN: usize = 150;
 pub(super) enum Rank {
     /// One of the facts that contradict each other.
     Fact,
-    /// A step in which a value that the violation names begins, or leaves a node.
+    /// A step in which a value that the violation names first appears, or is last seen at a node.
     Origin,
     /// A step that a fact rests on, such as a vote for a leader that should not be one.
     Cause,
-    /// A step that bears on a fact or a cause.
+    /// A step that helps to understand a fact or a cause.
     Context,
     /// Any other change in the causal past of the facts.
     Background,
@@ -36,7 +36,7 @@ pub(super) struct Selection<'a> {
     ranks: SortedMap<usize, Rank>,
     /// The step in which a checker has stopped the run; `None` if time ran out.
     pub(super) violating: Option<usize>,
-    /// For a step that stands for several with the same input, their number and the first of them.
+    /// For a step that stands for several with the same input: how many there are, and the position of the first.
     pub(super) repetitions: SortedMap<usize, (usize, usize)>,
     /// The steps whose message is also shown as the system prints it.
     pub(super) quoted: Vec<usize>,
@@ -71,7 +71,7 @@ impl<'a> Selection<'a> {
         }
     }
 
-    /// The steps of a rank.
+    /// Lists the steps that have exactly this rank.
     pub(super) fn ranked(&self, rank: Rank) -> Vec<usize> {
         self.ranks.keys().copied().filter(|step| self.ranks[step] == rank).collect()
     }
@@ -99,7 +99,7 @@ impl<'a> Selection<'a> {
         self.first_in(&mut steps.rev(), rank, count, &wanted)
     }
 
-    /// Not generic, because each kind of evidence would compile it again.
+    /// Adds the first `count` of `steps` that are `wanted`. This is not generic, so that it is compiled only once.
     fn first_in(
         &mut self,
         steps: &mut dyn Iterator<Item = usize>,
@@ -127,11 +127,15 @@ impl<'a> Selection<'a> {
         for fact in &facts {
             self.add_causes(*fact, &[Rank::Context]);
         }
-        let is_firing = |effect: &Effect| matches!(effect, Effect::Other(line) if matches!(line.event(), Some(TraceEvent::Firing(_))));
+        let is_firing = |effect: &Effect| match effect {
+            Effect::Other(line) => matches!(line.event(), Some(TraceEvent::Firing(_))),
+            _ => false,
+        };
         self.last(Rank::Context, 4, |step| step.effects.iter().any(is_firing));
         if let Some(violating) = self.violating {
             self.add_causes(violating, &[Rank::Cause, Rank::Cause, Rank::Context]);
         }
+        // `ends` holds the trace line of each node's last essential step. The causal past is computed from there.
         let essential = self.ranks.iter().filter(|(_, rank)| **rank <= Rank::Cause && !facts.is_empty());
         let ends: SortedMap<_, _> =
             essential.filter_map(|(step, _)| Some((steps[*step].node?, steps[*step].line))).collect();
@@ -143,7 +147,7 @@ impl<'a> Selection<'a> {
         let is_past =
             |step: &Step| matches!(step.input, Input::Action(_) | Input::Text) || past.inside[step.line];
         let is_involved = |step: &Step| step.node.is_some_and(|node| ends.contains_key(&node));
-        // Earlier changes have rarely anything to do with the facts, except in a short run.
+        // Changes before the first selected step rarely have anything to do with the facts, except in a short run.
         let since = if steps.len() <= SHORT_RUN { 0 } else { self.ranks.keys().next().copied().unwrap_or(0) };
         let recent = || (since..steps.len()).filter(|step| is_past(&steps[*step]));
         self.last_in(recent(), Rank::Context, 2, |step| step.is_disturbance() && is_involved(step));
@@ -159,7 +163,7 @@ impl<'a> Selection<'a> {
         }
     }
 
-    /// For a system whose state and messages have no known meaning: the last faults, losses, messages and changes.
+    /// Adds the last faults, losses, messages and changes, for a system whose state and messages have no known meaning.
     fn add_recent_past(&mut self, is_past: impl Fn(&Step) -> bool) {
         const PER_LINK_AND_KIND: usize = 2;
         const TRAFFIC_MAX: usize = 6;
@@ -172,24 +176,30 @@ impl<'a> Selection<'a> {
         // The limit keeps heartbeats from filling the explanation.
         let mut texts: SortedMap<_, SortedSet<&str>> = SortedMap::new();
         let past = self.run.steps.iter().enumerate().rev().filter(|(_, step)| is_past(step));
-        // Without writes, messages and applied entries are all that tells what a node knows.
+        // If writes are unknown, messages and applied entries are the only sign of what a node knows, so they rank
+        // higher.
         let knows_writes =
             self.run.steps.iter().any(|step| step.writes_text(|write| write.text != UNKNOWN_WRITE));
-        let (mut changes, mut traffic) = (Vec::new(), Vec::new());
+        let mut changes = Vec::new();
+        let mut traffic = Vec::new();
         for (position, step) in past {
             let is_new = step.received().is_some_and(|message| {
                 let seen = texts.get_or_default((message.from, message.to, step.received_kind()));
                 seen.len() < PER_LINK_AND_KIND && seen.insert(step.text)
             });
             if is_new || step.changes_state() || matches!(step.input, Input::Text) {
-                if knows_writes { &mut traffic } else { &mut changes }.push(position);
+                if knows_writes {
+                    traffic.push(position);
+                } else {
+                    changes.push(position);
+                }
             }
         }
         self.add(Rank::Traffic, traffic.into_iter().take(TRAFFIC_MAX));
         self.add(Rank::Background, changes.into_iter().take(SHORT_RUN));
     }
 
-    /// The steps by rank. Within a rank the latest comes first.
+    /// Lists the selected steps from the best rank to the worst, and the latest first within each rank.
     pub(super) fn best_first(&self) -> Vec<(Rank, usize)> {
         let mut steps: Vec<_> = self.ranks.iter().map(|(step, rank)| (*rank, *step)).collect();
         steps.sort_shared_by_key(|(rank, step)| (*rank, Reverse(*step)));

@@ -1,10 +1,11 @@
-//! Puts the names of services in place of `n1`, `n2` and so on.
+//! Replaces node names such as `n1` and `n2` with the names of their services, in trace lines and sentences.
 
 use crate::engine::trace::{Record, TraceEvent, TraceLine};
 
-/// `text` is that of the line, or a short form of it. What a program has printed, written or sent stays as it is.
+/// Replaces the node names in `text`, which is the text of `line` or a short form of it. Anything that a program
+/// printed, wrote or sent stays as it is.
 pub fn line_with_names(line: &TraceLine, text: &str, names: &[String]) -> String {
-    // A line begins with its own nodes.
+    // A line begins with the nodes that it is about. Any later ones may be part of a program's output.
     let nodes = match (line.record, line.event()) {
         (
             Some(
@@ -21,12 +22,12 @@ pub fn line_with_names(line: &TraceLine, text: &str, names: &[String]) -> String
     with_first_names(text, names, nodes)
 }
 
-/// For a sentence that quotes no program.
+/// Replaces every node name in a sentence that quotes no program output.
 pub fn with_names(text: &str, names: &[String]) -> String {
     with_first_names(text, names, usize::MAX)
 }
 
-/// Replaces at most `count` nodes.
+/// Replaces the first `count` node names.
 fn with_first_names(text: &str, names: &[String], mut count: usize) -> String {
     let mut named = String::with_capacity(text.len());
     for word in text.split_inclusive(' ') {

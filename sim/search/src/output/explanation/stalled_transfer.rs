@@ -1,4 +1,4 @@
-//! The leadership transfer after which a cluster stopped making progress.
+//! Finds the leadership transfer after which a cluster stopped making progress.
 //!
 //! A leader refuses writes during a transfer (thesis §3.10), so one that never ends blocks them all. It begins long before a
 //! checker gives up, and the most recent steps say nothing about it.
@@ -12,7 +12,7 @@ use crate::interface::replica::MessageKind;
 use seaworthy_core::role::Role;
 
 impl Selection<'_> {
-    /// Adds the transfer that a node began without giving up its role since, and returns a sentence about it.
+    /// Selects a transfer that a leader began and never finished, and returns a sentence about it.
     pub(super) fn add_stalled_transfer(&mut self) -> Option<String> {
         let run = self.run;
         let is_transfer = |step: &Step| {
@@ -22,20 +22,20 @@ impl Selection<'_> {
                 Some(Record::Instructed { instruction: InstructionName::TransferLeadership, .. })
             )
         };
-        // A system that shows no roles has no leaders either.
+        // In a system that exposes no roles, any node counts as a leader.
         let shows_roles = run.steps.iter().any(|step| step.becomes(Role::Leader).is_some());
         let by_leader =
             |step: &Step| !shows_roles || step.after.is_some_and(|view| view.role == Role::Leader);
         let last = run.steps.iter().rposition(|step| is_transfer(step) && by_leader(step))?;
         let node = run.steps[last].node?;
-        let ends_it = |step: &Step| {
+        let ends_transfer = |step: &Step| {
             step.is_at(node)
                 && (matches!(step.input, Input::Crash) || step.changes(|view| (view.role, view.term)))
         };
         // Later requests are usually refused, so the first one since the log last grew is to blame. A system without Raft's state
         // shows only what it applies, which goes on for a moment.
         let grows = |step: &Step| step.is_at(node) && step.changes(|view| view.last);
-        let since = run.steps.iter().rposition(|step| ends_it(step) || grows(step)).unwrap_or(0);
+        let since = run.steps.iter().rposition(|step| ends_transfer(step) || grows(step)).unwrap_or(0);
         let Some(first) =
             (since..=last).find(|step| run.steps[*step].is_at(node) && is_transfer(&run.steps[*step]))
         else {
@@ -49,9 +49,10 @@ impl Selection<'_> {
         if run.has_system_text {
             self.last_in(0..since, Cause, 1, |step| step.is_at(node) && is_transfer(step));
         }
-        let since_then = match run.has_system_text {
-            true => "It has applied nothing since.",
-            false => "It is still the leader, and has appended nothing since.",
+        let since_then = if run.has_system_text {
+            "It has applied nothing since."
+        } else {
+            "It is still the leader, and has appended nothing since."
         };
         Some(format!(
             "At {}, {node} was told to transfer its leadership. {since_then}",

@@ -1,4 +1,5 @@
-//! A step in the notation: `n2 ← n1@3 RequestVote last 7@2 ⇨ follower @3; writes term 3, vote n1`.
+//! Formats one step of an explanation in the trace's notation, for example `n2 ← n1@3 RequestVote last 7@2 ⇨ follower
+//! @3; writes term 3, vote n1`.
 
 use super::ShownStep;
 use super::selection::Selection;
@@ -21,15 +22,16 @@ use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{EntryId, NodeId, SessionId, Term};
 use std::{fmt, mem};
 
-/// The most effects of one kind that are shown for a step.
+/// How many effects of one kind are shown for a step.
 const EFFECTS_MAX: usize = 4;
 
-/// The most messages of a step that are read. Of more, the first and the last ones are.
+/// How many of a step's messages are considered. If there are more, the middle ones are skipped.
 const MESSAGES_MAX: usize = 64;
 
-/// The most logged lines that are shown for the step that violates the property.
+/// How many logged lines are shown for the step that violates the property.
 const LOGGED_MAX: usize = 24;
 
+/// Formats the step at `position`: its input, followed by `⇨` and its effects.
 pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> ShownStep {
     let step = &selection.run.steps[position];
     let message = quoted_message(selection, position);
@@ -45,14 +47,14 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
     let effects = [
         states.map_or(Vec::new(), |(before, after)| role_and_vote(step, before, after)),
         Vec::from_iter(own_role(step).filter(|_| selection.run.has_system_text)),
-        at_most(writes(step)),
-        step.effects.iter().filter_map(stated).collect(),
+        abridged(writes(step)),
+        step.effects.iter().filter_map(stated_text).collect(),
         states.map_or(Vec::new(), |(before, after)| progress(step, before, after, selection.shows_leases)),
         applied(selection, step),
-        at_most(replies(selection, step)),
+        abridged(replies(selection, step)),
         messages(selection, step),
         Vec::from_iter(own_state(step, is_fact)),
-        at_most(texts),
+        abridged(texts),
     ]
     .concat();
     if !effects.is_empty() {
@@ -84,7 +86,7 @@ fn round(selection: &Selection, label: Option<MessageLabel>) -> String {
 fn quoted_message(selection: &Selection, position: usize) -> Option<String> {
     let Input::Message { message, content, .. } = selection.run.steps[position].input else { return None };
     let width = Width::of(2 * VALUE_WIDTH);
-    // Without its names, nothing tells what the numbers of such a message mean.
+    // The numbers in a message of an unknown kind mean nothing without their field names, so it gets more room.
     let is_unknown = matches!(message.kind, MessageKind::Other(_));
     let width = if is_unknown { Width { named: 4 * width.bare, ..width } } else { width };
     let is_in_trace = is_unknown && content.len() <= VALUE_WIDTH;
@@ -92,8 +94,8 @@ fn quoted_message(selection: &Selection, position: usize) -> Option<String> {
         .then(|| shortened(content, &[], width))
 }
 
-/// The arrival of a message of the system's own kind, with the brief form of its content. A step that is worth quoting keeps
-/// all that the trace has.
+/// Formats the arrival of a message of a system-specific kind, with a brief form of its content. Returns `None` for a
+/// quoted step, which keeps the full text from the trace.
 fn brief_arrival(selection: &Selection, position: usize) -> Option<String> {
     let Input::Message { message, content, .. } = selection.run.steps[position].input else { return None };
     if !matches!(message.kind, MessageKind::Other(_)) || selection.quoted.contains(&position) {
@@ -103,6 +105,7 @@ fn brief_arrival(selection: &Selection, position: usize) -> Option<String> {
     Some(format!("{} ← {}{term} {}", message.to, message.from, brief_message(&message, content)?))
 }
 
+/// Formats the input that triggered a step.
 fn input(selection: &Selection, position: usize, is_quoted: bool) -> String {
     let step = &selection.run.steps[position];
     let node = list_nodes(step.node.into_iter());
@@ -112,8 +115,13 @@ fn input(selection: &Selection, position: usize, is_quoted: bool) -> String {
             let text = if is_in_line { &Record::Delivered { message }.to_string() } else { step.text };
             let text = brief_arrival(selection, position).unwrap_or_else(|| text.to_owned());
             let text = format!("{text}{}", round(selection, label));
-            let mut remarks = Vec::from_iter(is_duplicate.then(|| "a duplicate".to_owned()));
-            remarks.extend((LATE <= step.at - sent).then(|| format!("sent {} ago", rounded(step.at - sent))));
+            let mut remarks = Vec::new();
+            if is_duplicate {
+                remarks.push("a duplicate".to_owned());
+            }
+            if LATE <= step.at - sent {
+                remarks.push(format!("sent {} ago", rounded(step.at - sent)));
+            }
             remarks.extend(step.before.into_iter().flat_map(|view| receiver_state(&message, view)));
             if remarks.is_empty() { text } else { format!("{text} ({})", remarks.join(", ")) }
         }
@@ -135,7 +143,8 @@ fn input(selection: &Selection, position: usize, is_quoted: bool) -> String {
     }
 }
 
-/// A partition adds to the cuts that are in force, so its groups may not be the real ones.
+/// Formats a scenario action. A partition adds to the cuts already in force, so the real groups are noted if they
+/// differ.
 fn action_text(action: &Action, at: Time, cuts: &[CutPeriod]) -> String {
     let text = action.text().unwrap_or_default();
     let is_inside_group =
@@ -148,7 +157,7 @@ fn action_text(action: &Action, at: Time, cuts: &[CutPeriod]) -> String {
     }
 }
 
-/// The parts of a node's state that Raft compares with this message, unless they are as usual.
+/// The parts of the receiver's state that Raft compares with this message, if they are unusual.
 fn receiver_state(message: &MessageFacts, view: &View) -> impl Iterator<Item = String> + use<> {
     let is_old = Term::ZERO < message.term && message.term < view.term;
     let log_matters = match message.kind {
@@ -179,14 +188,14 @@ fn role_and_vote(step: &Step, before: &View, after: &View) -> Vec<String> {
     changes
 }
 
-/// The new role or term of a system that is no Raft, but shows them.
+/// The new role or term of a node in a system that exposes them, although it is not a Raft.
 fn own_role(step: &Step) -> Option<String> {
     let after = step.after.filter(|_| step.changes(|view| (view.role, view.term)))?;
     let term = if after.term == Term::ZERO { String::new() } else { format!(" @{}", after.term) };
     Some(format!("{}{term}", after.role.name()))
 }
 
-/// The parts of `Replica::state_text` that have changed, and for a fact all of them.
+/// The parts of `Replica::state_text` that changed in this step, or the whole text if the step is a fact.
 fn own_state(step: &Step, is_fact: bool) -> Option<String> {
     let (before, after) = step.state_texts;
     if after.is_empty() || before == after && !is_fact {
@@ -196,7 +205,8 @@ fn own_state(step: &Step, is_fact: bool) -> Option<String> {
         let other = fields(other);
         fields(one).into_iter().filter(|part| !other.contains(part)).collect::<Vec<_>>()
     };
-    let (parts, gone) = (only_in(after, before), only_in(before, after));
+    let parts = only_in(after, before);
+    let gone = only_in(before, after);
     if matches!(step.input, Input::Boot) && !parts.is_empty() && !gone.is_empty() {
         return Some(format!("now {} (before the crash: {})", parts.join(", "), gone.join(", ")));
     }
@@ -208,16 +218,18 @@ fn own_state(step: &Step, is_fact: bool) -> Option<String> {
 }
 
 fn text_write(write: &TextWrite) -> String {
-    let removed = at_most(write.removed.iter().copied().map(request_text).collect());
-    let remark = match write.is_lost {
-        true => " (not durable at the next crash)".to_owned(),
-        false if removed.is_empty() => String::new(),
-        false => format!(" (removes {} from the disk)", removed.join(", ")),
+    let removed = abridged(write.removed.iter().copied().map(request_text).collect());
+    let remark = if write.is_lost {
+        " (not durable at the next crash)".to_owned()
+    } else if removed.is_empty() {
+        String::new()
+    } else {
+        format!(" (removes {} from the disk)", removed.join(", "))
     };
     format!("writes {}{remark}", write.text)
 }
 
-/// Changes of match indexes, commit index, configuration and lease.
+/// Describes changes to the match indexes, the commit index, the configuration and the lease.
 fn progress(step: &Step, before: &View, after: &View, shows_leases: bool) -> Vec<String> {
     let mut changes = Vec::new();
     for follower in after.followers.iter().filter(|follower| follower.node != after.node) {
@@ -232,10 +244,19 @@ fn progress(step: &Step, before: &View, after: &View, shows_leases: bool) -> Vec
             changes.push(format!("gives up {}", follower.node));
         }
     }
-    let holds_it = |write: &Write| matches!(write, Write::Entries { memberships, .. } if memberships.last().is_some_and(|last| last.1 == *after.membership));
+    let has_new_membership = |write: &Write| match write {
+        Write::Entries { memberships, .. } => {
+            memberships.last().is_some_and(|last| last.1 == *after.membership)
+        }
+        _ => false,
+    };
     if before.membership != after.membership {
         let new = MembershipText(&after.membership);
-        changes.push(if step.writes(holds_it) { "uses it".to_owned() } else { format!("uses {new}") });
+        changes.push(if step.writes(has_new_membership) {
+            "uses it".to_owned()
+        } else {
+            format!("uses {new}")
+        });
     }
     if before.commit != after.commit {
         changes.push(format!("commit {}", after.commit));
@@ -246,7 +267,7 @@ fn progress(step: &Step, before: &View, after: &View, shows_leases: bool) -> Vec
     changes
 }
 
-/// A new term and the vote in it are shown as one write.
+/// Describes a step's writes. A new term and the vote in that term are shown as one write.
 fn writes(step: &Step) -> Vec<String> {
     let hard_state = |effect: &Effect| match effect {
         Effect::Wrote { write: Write::HardState(state), .. } | Effect::Durable(Write::HardState(state)) => {
@@ -267,6 +288,7 @@ fn writes(step: &Step) -> Vec<String> {
     texts.chunk_by(String::eq).map(counted).collect()
 }
 
+/// Describes an effect on the node's disk. Returns `None` for any other effect.
 fn storage(effect: &Effect) -> Option<String> {
     Some(match effect {
         Effect::Wrote { write, removed } if removed.is_empty() => format!("writes {}", written(write)),
@@ -304,7 +326,8 @@ fn applied(selection: &Selection, step: &Step) -> Vec<String> {
     if selection.run.has_system_text {
         return Vec::from_iter(own_applied(selection, step));
     }
-    let (mut ids, mut requests) = (Vec::new(), Vec::new());
+    let mut ids = Vec::new();
+    let mut requests = Vec::new();
     for effect in &step.effects {
         let Effect::Applied { id, executed, request: held } = *effect else { continue };
         ids.push(id);
@@ -317,7 +340,7 @@ fn applied(selection: &Selection, step: &Step) -> Vec<String> {
         }
     }
     let all = (!ids.is_empty()).then(|| format!("applies {}", entries_text(&ids)));
-    all.into_iter().chain(at_most(requests)).collect()
+    all.into_iter().chain(abridged(requests)).collect()
 }
 
 /// `applies its 3rd entry (s1.2)`, or `applies its 1st to 7th entries` with the requests that the violation names.
@@ -348,9 +371,11 @@ fn own_applied(selection: &Selection, step: &Step) -> Option<String> {
     })
 }
 
-/// Replies to clients, first those to the operations that the violation is about.
+/// Describes the replies to clients, starting with those to the operations that the violation is about.
 fn replies(selection: &Selection, step: &Step) -> Vec<String> {
-    let (mut named, mut others, mut seen) = (Vec::new(), Vec::new(), SortedSet::new());
+    let mut named = Vec::new();
+    let mut others = Vec::new();
+    let mut seen = SortedSet::new();
     for effect in &step.effects {
         let Effect::Replied { caller, refusal } = effect else { continue };
         let text =
@@ -358,13 +383,18 @@ fn replies(selection: &Selection, step: &Step) -> Vec<String> {
         if seen.insert(text.clone()) {
             let is_named =
                 caller.operation.is_some_and(|operation| selection.subjects.operations.contains(&operation));
-            if is_named { &mut named } else { &mut others }.push(text);
+            if is_named {
+                named.push(text);
+            } else {
+                others.push(text);
+            }
         }
     }
     named.into_iter().rev().chain(others).collect()
 }
 
-/// The messages of a step. Equal ones to several nodes are joined: `→ n2, n3 ⇥ n4 (cut) RequestVote last 7@2`.
+/// Describes the messages that a step sends. Equal messages to several nodes are joined: `→ n2, n3 ⇥ n4 (cut)
+/// RequestVote last 7@2`.
 fn messages(selection: &Selection, step: &Step) -> Vec<String> {
     let mut sent: Vec<&Effect> =
         step.effects.iter().filter(|effect| matches!(effect, Effect::Sent { .. })).collect();
@@ -389,19 +419,23 @@ fn messages(selection: &Selection, step: &Step) -> Vec<String> {
     };
     let text = |((content, waited), fates): ((String, bool), Vec<_>)| {
         let receivers: Vec<String> = grouped(fates).into_iter().map(receivers).collect();
-        let when = match waited {
-            true => "after sync ",
-            false if step.writes_text(|_| true) => "before sync ",
-            false => "",
+        let when = if waited {
+            "after sync "
+        } else if step.writes_text(|_| true) {
+            "before sync "
+        } else {
+            ""
         };
         format!("{when}{} {content}", receivers.join(" "))
     };
-    let mut texts = at_most(grouped(sent).into_iter().map(text).collect());
-    texts.extend((MESSAGES_MAX < count).then(|| format!("{count} messages in all")));
+    let mut texts = abridged(grouped(sent).into_iter().map(text).collect());
+    if MESSAGES_MAX < count {
+        texts.push(format!("{count} messages in all"));
+    }
     texts
 }
 
-/// Values by key, in the order in which the keys first appear.
+/// Groups values by key, in the order in which the keys first appear.
 fn grouped<K: PartialEq, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<(K, Vec<V>)> {
     let mut groups: Vec<(K, Vec<V>)> = Vec::new();
     for (key, value) in pairs {
@@ -413,7 +447,7 @@ fn grouped<K: PartialEq, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<(K, 
     groups
 }
 
-fn stated(effect: &Effect) -> Option<String> {
+fn stated_text(effect: &Effect) -> Option<String> {
     if let Effect::Stated(text) = effect { Some(text.clone()) } else { None }
 }
 
@@ -421,7 +455,7 @@ fn other(effect: &Effect) -> Option<String> {
     if let Effect::Other(line) = effect { Some(line.text.clone()) } else { None }
 }
 
-fn at_most(texts: Vec<String>) -> Vec<String> {
+fn abridged(texts: Vec<String>) -> Vec<String> {
     without_middle(texts, EFFECTS_MAX)
 }
 

@@ -1,4 +1,5 @@
-//! A recorded run as steps: each is one input with all its effects.
+//! Models a recorded run as a list of steps, each of which is one input with all its effects. `group_events` builds
+//! this model, and the other modules query it.
 
 use crate::base::history::{ClientId, OperationId};
 use crate::base::observation::{HardStateFact, RequestKind, View};
@@ -25,7 +26,7 @@ pub(super) struct Steps<'a> {
     pub(super) cuts: Vec<CutPeriod>,
     pub(super) end: Time,
     pub(super) replies: ReplyNotation,
-    /// Whether the system is no Raft.
+    /// Whether the system is not a Raft, and so describes its state and writes in its own text.
     pub(super) has_system_text: bool,
     pub(super) lacks_sessions: bool,
     /// Whether nodes have shown Raft's terms. Otherwise their roles and commit indexes mean nothing.
@@ -34,20 +35,22 @@ pub(super) struct Steps<'a> {
     pub(super) shows_writes: bool,
 }
 
+/// What the recording reveals about one node.
 #[derive(Default)]
 pub(super) struct Node<'a> {
-    /// `None` while it is down.
+    /// The node's latest state, or `None` while it is down.
     pub(super) view: Option<&'a View>,
     pub(super) is_up: bool,
     pub(super) is_paused: bool,
-    /// The term and the vote that it has written last.
+    /// The term and vote that the node wrote last.
     pub(super) hard_state: Option<HardStateFact>,
     pub(super) log: WrittenLog,
     pub(super) durable_log: WrittenLog,
     /// The step and the effect of each [`TextWrite`] that is not durable.
     pub(super) pending_writes: VecDeque<(usize, usize)>,
-    /// The numbers of writes, and of those in words, that are not durable and whose steps the recording leaves out.
+    /// How many of the node's writes are not yet durable and were made in the part of the run that the recording omits.
     pub(super) omitted_writes: usize,
+    /// The same count for [`TextWrite`]s.
     pub(super) omitted_texts: usize,
     /// The node's last state as its system describes it, or empty if there is no description.
     pub(super) state_text: &'a str,
@@ -59,18 +62,20 @@ pub(super) struct Node<'a> {
 #[derive(Clone, Copy, Default)]
 pub(super) struct OperationSteps {
     pub(super) began: usize,
-    /// The arrival of the request whose reply ended it, and the step that sent this reply.
+    /// The step in which the decisive request arrived at a node, and the step that sent the reply which ended the
+    /// operation.
     pub(super) served: Option<(usize, usize)>,
     pub(super) ended: Option<usize>,
 }
 
+/// One input with all its effects.
 pub(super) struct Step<'a> {
     pub(super) at: Time,
     pub(super) number: u64,
     /// `None` for clients and actions.
     pub(super) node: Option<NodeId>,
     pub(super) input: Input<'a>,
-    /// The input as the trace has it.
+    /// The input's text in the trace.
     pub(super) text: &'a str,
     /// See [`ShownStep`](super::ShownStep).
     pub(super) line: usize,
@@ -78,17 +83,18 @@ pub(super) struct Step<'a> {
     /// The step that sent the message, queued the write, or crashed the node that now starts.
     pub(super) cause: Option<usize>,
     pub(super) effects: Vec<Effect<'a>>,
-    /// The state of the node; `None` if it was down.
+    /// The node's state before the step, or `None` if it was down.
     pub(super) before: Option<&'a View>,
-    /// `None` if the node did not run, or a checker stopped it in the middle of the step.
+    /// The node's state after the step, or `None` if it did not run or a checker stopped it midway.
     pub(super) after: Option<&'a View>,
-    /// The state of the node before and after the step in the words of its system; empty if there is none. Before a
-    /// start, it is that before the crash.
+    /// The system's own description of the node's state before and after the step, or empty if there is none. When a
+    /// node restarts, the first text is its state before the crash.
     pub(super) state_texts: (&'a str, &'a str),
-    /// For a timeout that the node was told to have, how far its clock has jumped to reach it.
+    /// For a timeout that the scenario forced, how far the node's clock jumped to reach it.
     pub(super) early_by: Option<Span>,
 }
 
+/// What triggered a step.
 pub(super) enum Input<'a> {
     Message {
         message: MessageFacts,
@@ -120,6 +126,7 @@ pub(super) struct Caller {
     pub(super) operation: Option<OperationId>,
 }
 
+/// Something that a step did.
 pub(super) enum Effect<'a> {
     Wrote {
         write: &'a Write,
@@ -150,7 +157,7 @@ pub(super) enum Effect<'a> {
     Other(&'a TraceLine),
 }
 
-/// A write in the words of its system.
+/// A write that is known only by the system's own description of it.
 pub(super) struct TextWrite<'a> {
     pub(super) text: &'a str,
     pub(super) requests: &'a [RequestId],
@@ -165,6 +172,7 @@ pub(super) struct TextWrite<'a> {
 pub(super) enum Fate {
     /// The write that it waits for has not become durable.
     Held,
+    /// The message went out to the network.
     Left,
     Lost(LossCause),
 }
@@ -186,7 +194,7 @@ impl Step<'_> {
         Some((message.kind, label.filter(|label| matches!(label, MessageLabel::Wraps(_)))))
     }
 
-    /// The same kinds as the trace names them: `Probe`, or `Message(Probe)`.
+    /// The received message's kind as the trace names it, such as `Probe` or `Message(Probe)`.
     pub(super) fn received_name(&self) -> Option<String> {
         Some(match self.received_kind()? {
             (kind, Some(MessageLabel::Wraps(inner))) => format!("{kind}({inner:?})"),
@@ -210,7 +218,7 @@ impl Step<'_> {
         self.effects.iter().any(|effect| matches!(effect, Effect::WroteText(write) if wanted(write)))
     }
 
-    /// Whether such an entry comes into the log: by a write, or as part of the state with which the run begins.
+    /// Whether a `wanted` entry enters the log, either by a write or as part of the run's initial state.
     pub(super) fn appends(&self, wanted: impl Fn(&EntryId) -> bool) -> bool {
         self.effects.iter().any(|effect| match effect {
             Effect::Wrote { write: Write::Entries { entries, .. }, .. } => entries.iter().any(&wanted),

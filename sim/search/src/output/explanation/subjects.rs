@@ -1,4 +1,4 @@
-//! What the report of a failure is about.
+//! Determines which nodes, entries and operations a failure is about, so that the explanation can follow them.
 
 use crate::base::history::HistoryEvent;
 use crate::base::property::Property;
@@ -7,13 +7,15 @@ use crate::base::workloads::{Kind, KindExt};
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 
+/// The subjects of a run's failure. For a wrong answer, these are the operations involved, with the wrong one first.
 pub fn subjects_of(report: &RunReport, recording: &Recording) -> Subjects {
-    let (Some(property), evidence) = (report.violated(), report.evidence()) else {
-        return report.evidence().subjects.clone();
+    let evidence = report.evidence();
+    let Some(property) = report.violated() else {
+        return evidence.subjects.clone();
     };
-    let is_of_answers =
+    let is_about_answers =
         matches!(property, Property::Linearizability | Property::StaleReads) || Kind::of(property).is_some();
-    if !is_of_answers || evidence.can_be_followed() {
+    if !is_about_answers || evidence.can_be_followed() {
         return evidence.subjects.clone();
     }
     let mut operations = evidence.subjects.operations.clone();
@@ -23,6 +25,7 @@ pub fn subjects_of(report: &RunReport, recording: &Recording) -> Subjects {
         && evidence.late_answer_at.is_none()
         && let Some(HistoryEvent::Completed { operation, .. }) = recording.history.last()
     {
+        // The checker named no operation, so the one that just ended must be at fault.
         operations.push(*operation);
     }
     Subjects { operations, ..Subjects::default() }

@@ -1,4 +1,4 @@
-//! The sentences above the steps of an explanation, and the states of the nodes below them.
+//! Writes the sentences above an explanation's steps, and the final states of the nodes below them.
 
 use super::steps::{Effect, Input, Node, Step, Steps};
 use super::subjects::Subjects;
@@ -17,7 +17,7 @@ use std::time::Duration;
 /// The age of a message or a sync is shown if it takes this long.
 pub(super) const LATE: Span = Span::millis(50);
 
-/// The missed expectation as its file has it, and the instant at which it was checked.
+/// A sentence that quotes the missed expectation from the scenario, and says when it was checked.
 pub(super) fn missed(report: &RunReport, recording: &Recording) -> Option<String> {
     let expectation = recording.missed.as_ref()?;
     let that = serde_json::to_string(&expectation.that).expect("an expectation is plain data");
@@ -29,14 +29,17 @@ pub(super) fn missed(report: &RunReport, recording: &Recording) -> Option<String
     ))
 }
 
-/// For a wrong answer: which node gave it, in which state, whether it was cut off, and which node led then.
+/// Describes a wrong answer: which node gave it, in which state, whether the node was cut off, and which node was
+/// leader.
 pub(super) fn notes(run: &Steps, subjects: &Subjects) -> Vec<String> {
     let answer = subjects.operations.first().and_then(|operation| {
         let (arrived, replied) = run.operations.get(operation)?.served?;
         Some((operation.0, arrived, replied, run.steps[replied].after?))
     });
     let Some((operation, arrived, replied, view)) = answer else { return Vec::new() };
-    let (node, at, past) = (view.node, run.steps[replied].at, &run.steps[..=replied]);
+    let node = view.node;
+    let at = run.steps[replied].at;
+    let past = &run.steps[..=replied];
     let wait = if arrived == replied {
         "at once".to_owned()
     } else {
@@ -78,9 +81,11 @@ pub(super) fn notes(run: &Steps, subjects: &Subjects) -> Vec<String> {
     notes
 }
 
-/// What a reader needs to know about these steps of a system that is no Raft.
+/// Explains the notation that the shown steps use, for a system that is not a Raft.
 pub(super) fn notation(run: &Steps, shown: impl Iterator<Item = usize>) -> Vec<String> {
-    let (mut has_requests, mut has_unknown_writes, mut has_entries) = (false, false, false);
+    let mut has_requests = false;
+    let mut has_unknown_writes = false;
+    let mut has_entries = false;
     for effect in shown.flat_map(|step| &run.steps[step].effects) {
         match effect {
             Effect::WroteText(write) => {
@@ -111,7 +116,7 @@ pub(super) fn notation(run: &Steps, shown: impl Iterator<Item = usize>) -> Vec<S
     notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()).collect()
 }
 
-/// The last damage to the disks of the nodes that a failure is about. Its effect may show much later.
+/// Describes the last damage to the disk of a node that the failure is about, since its effect may show much later.
 pub(super) fn damage(run: &Steps, subjects: &Subjects) -> Option<String> {
     let is_subject = |node: NodeId| subjects.nodes.is_empty() || subjects.nodes.contains(&node);
     let line = run
@@ -122,7 +127,7 @@ pub(super) fn damage(run: &Steps, subjects: &Subjects) -> Option<String> {
     Some(format!("At {}, {}.", clock(line.at), line.text))
 }
 
-/// The nodes whose messages cannot reach `node` at a time, and the period since which that is so.
+/// The nodes whose messages cannot reach `node` at time `at`, and the period in which that began.
 pub(super) fn cut_off<'a>(run: &'a Steps, node: NodeId, at: Time) -> Option<(Vec<NodeId>, &'a CutPeriod)> {
     let mut periods = run.cuts.iter().rev().skip_while(|period| at.0 < period.from);
     let mut since = periods.next().filter(|period| at.0 < period.until || period.until == run.end.0)?;
@@ -136,7 +141,7 @@ pub(super) fn cut_off<'a>(run: &'a Steps, node: NodeId, at: Time) -> Option<(Vec
     (!links.is_empty()).then(|| (links.iter().map(|(from, _)| NodeId::new(*from)).collect(), since))
 }
 
-/// One line per node, and one for the links that are cut.
+/// Describes the end of the run, with one line per node and one for the links that are cut.
 pub(super) fn states(run: &Steps) -> Vec<String> {
     let mut lines = Vec::new();
     let any_applied = run.nodes.iter().any(|(_, node)| node.view.is_some_and(|view| 0 < view.applied.0));
@@ -154,9 +159,13 @@ pub(super) fn states(run: &Steps) -> Vec<String> {
             parts.push(if parts.is_empty() { format!("{id} {text}") } else { text.to_owned() });
         }
         if !parts.is_empty() {
-            parts.extend((node.is_paused && run.has_system_text).then(|| "paused".to_owned()));
+            if node.is_paused && run.has_system_text {
+                parts.push("paused".to_owned());
+            }
             let pending = node.pending_writes.len() as u64;
-            parts.extend((0 < pending).then(|| format!("{} not yet durable", count(pending, "write"))));
+            if 0 < pending {
+                parts.push(format!("{} not yet durable", count(pending, "write")));
+            }
             lines.push(parts.join("; "));
         }
         lines.extend(appendix(run, *id, node));
@@ -167,7 +176,7 @@ pub(super) fn states(run: &Steps) -> Vec<String> {
     lines
 }
 
-/// The further lines of a node's state. Those that another node has too are shown once.
+/// The additional lines of a node's final state. If an earlier node has the same lines, this only refers to them.
 fn appendix(run: &Steps, id: NodeId, node: &Node) -> Vec<String> {
     let Some(lines @ [_, ..]) = node.end_texts.get(1..) else { return Vec::new() };
     match run.nodes.iter().find(|(_, other)| other.end_texts.get(1..) == Some(lines)) {
@@ -176,7 +185,8 @@ fn appendix(run: &Steps, id: NodeId, node: &Node) -> Vec<String> {
     }
 }
 
-/// `n1@3 leader; commit 6; log 1..7@2; match n2 6, n3 0`. Parts that are as usual are left out.
+/// Formats a Raft node's state, such as `n1@3 leader; commit 6; log 1..7@2; match n2 6, n3 0`. Unremarkable parts are
+/// left out.
 fn raft_state(run: &Steps, node: &Node, view: &View) -> String {
     let paused = if node.is_paused { ", paused" } else { "" };
     let is_unfinished = |step: &Step| {
@@ -198,10 +208,10 @@ fn raft_state(run: &Steps, node: &Node, view: &View) -> String {
     parts.extend(run.shows_writes.then(|| format!("log {}", node.log)));
     if node.durable_log.last() != node.log.last() {
         parts.push(format!("on disk up to {}", node.durable_log.last()));
-        let own = run.steps.iter().rev().filter(|step| step.is_at(view.node));
-        let unsynced = own.take_while(|step| !matches!(step.input, Input::Sync | Input::Boot));
-        let oldest =
-            unsynced.filter(|step| step.writes(|_| true)).last().filter(|step| LATE <= run.end - step.at);
+        let node_steps = run.steps.iter().rev().filter(|step| step.is_at(view.node));
+        let since_sync = node_steps.take_while(|step| !matches!(step.input, Input::Sync | Input::Boot));
+        let oldest_write = since_sync.filter(|step| step.writes(|_| true)).last();
+        let oldest = oldest_write.filter(|step| LATE <= run.end - step.at);
         parts.extend(oldest.map(|step| format!("waiting for a sync since {}", clock(step.at))));
     }
     let followers = view.followers.iter().filter(|follower| follower.node != view.node);
@@ -216,13 +226,13 @@ fn raft_state(run: &Steps, node: &Node, view: &View) -> String {
     parts.join("; ")
 }
 
-/// A time as in the first column of the trace.
+/// Formats a time like the first column of the trace.
 pub(super) fn clock(at: Time) -> String {
     let at = Duration::from(at.since_start());
     format!("{}.{:06}s", at.as_secs(), at.subsec_micros())
 }
 
-/// The first three digits of a duration.
+/// Rounds a duration down to three significant digits.
 pub fn rounded(span: Span) -> Span {
     let unit = 10_u64.pow(span.0.checked_ilog10().unwrap_or(0).saturating_sub(2));
     Span(span.0 / unit * unit)

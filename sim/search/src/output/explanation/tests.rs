@@ -1,3 +1,5 @@
+//! Tests that explanations show the steps which matter for each kind of violation.
+
 use super::causal_past::CausalPast;
 use super::steps::{Effect, Fate};
 use super::*;
@@ -26,7 +28,8 @@ fn recorded(path: &str) -> (RunReport, Recording) {
 fn explained(path: &str) -> String {
     let (report, recording) = recorded(path);
     let (word, rest) = crate::engine::report::headline(&report);
-    let (text, events) = (explain(&report, &recording).join("\n"), causal_depth(&report, &recording));
+    let text = explain(&report, &recording).join("\n");
+    let events = causal_depth(&report, &recording);
     format!("{word} {rest}\n{text}\n({events} events, {} lines of trace)", recording.trace.len())
 }
 
@@ -104,7 +107,8 @@ fn every_injected_bug_has_a_short_explanation_in_the_notation() {
     {
         let (report, recording) = recorded(entry.path);
         let explanation = Explanation::new(&report, &recording);
-        let (steps, text) = (&explanation.steps, explanation.text_lines().join("\n"));
+        let steps = &explanation.steps;
+        let text = explanation.text_lines().join("\n");
         assert!(
             (1..=STEP_LINES_MAX).contains(&steps.iter().flat_map(ShownStep::text_lines).count()),
             "{text}"
@@ -192,7 +196,9 @@ fn events_without_a_message_to_a_node_are_not_in_its_causal_past() {
     let first = recording.trace.iter().position(|line| line.is_role_change()).unwrap();
     let line = &recording.trace[first];
     let detail = String::new();
-    let (property, at, step) = (Property::VoteOnce, line.at, line.step);
+    let property = Property::VoteOnce;
+    let at = line.at;
+    let step = line.step;
     let mut found = FoundViolation { property, at, step, node: line.node, detail, evidence: Box::default() };
     found.restore_evidence(None);
     let mut beginning = recording.clone();
@@ -293,6 +299,7 @@ fn the_work_of_explaining_and_drawing_a_run_grows_linearly() {
         });
         work / recording.trace.len() as u64
     };
-    let (short, long) = (work_per_line(250), work_per_line(2000));
+    let short = work_per_line(250);
+    let long = work_per_line(2000);
     assert!((1..=short + 1).contains(&long) && long < 20, "{short} and {long}");
 }

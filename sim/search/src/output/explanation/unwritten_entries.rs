@@ -1,4 +1,4 @@
-//! Entries that a node has used or received, but never wrote.
+//! Finds entries that a node used or received, but never wrote to disk.
 //!
 //! Checkers and reports know a log only from its writes. If a node changes its log only in memory, they seem to contradict
 //! what its author sees in a debugger, unless the report says so.
@@ -10,9 +10,9 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId};
 
 const REMARK: &str = "The logs in this report are reconstructed from each node's writes.";
 
-/// A sentence about the first such entry in the step that violates a property.
+/// A sentence about the first unwritten entry in the step that violates a property.
 pub(super) fn note(run: &Steps, violating: usize) -> Option<String> {
-    // "Never" needs the whole run.
+    // Claiming that an entry was never written requires Raft's logs and the whole run.
     if run.has_system_text || run.recording.omitted.until.is_some() {
         return None;
     }

@@ -1,4 +1,4 @@
-//! What the explanation of a run with an old version says about the versions.
+//! Explains the role of versions in a run that mixes an old and a new version of the system.
 
 use super::steps::{Input, Steps};
 use super::summary::clock;
@@ -12,22 +12,25 @@ use crate::engine::trace::arrows::sending_lines;
 use crate::engine::trace::{NodeStart, Record, Recording};
 use seaworthy_core::types::NodeId;
 
-/// The most changes of version that are shown only because they are such.
+/// How many version changes are shown even though they were not otherwise selected.
 const CHANGES_MAX: usize = 5;
 
-/// Which node ran which version, whether one has failed on data of the other version, and how each version fares alone.
+/// Says which node ran which version, whether a node failed on the other version's data, and how each version fares
+/// alone.
 pub(super) fn notes(report: &RunReport, recording: &Recording) -> Vec<String> {
     if recording.starts.is_empty() {
         return recording.with_one_version.clone();
     }
-    let has_ended = matches!(report.violated(), Some(Property::NoPanic | Property::ProcessProtocol));
+    let has_crashed = matches!(report.violated(), Some(Property::NoPanic | Property::ProcessProtocol));
     let mut notes = vec![versions_at_end(&recording.starts)];
-    notes.extend(has_ended.then(|| last_input(recording)).flatten());
+    if has_crashed {
+        notes.extend(input_from_other_version(recording));
+    }
     notes.extend(recording.with_one_version.iter().cloned());
     notes
 }
 
-/// The positions of the last steps in which a node starts as another version than before.
+/// The positions of the last steps in which a node restarts with a different version.
 pub(super) fn changing_steps(run: &Steps, recording: &Recording) -> Vec<usize> {
     let changes = changes(&recording.starts);
     let is_change = |position: &usize| {
@@ -38,19 +41,23 @@ pub(super) fn changing_steps(run: &Steps, recording: &Recording) -> Vec<usize> {
     (0..run.steps.len()).rev().filter(is_change).take(CHANGES_MAX).collect()
 }
 
+/// The starts at which a node's version differs from its previous start.
 fn changes(starts: &[NodeStart]) -> Vec<NodeStart> {
     let mut last = SortedMap::new();
     let is_change = |start: &&NodeStart| {
-        std::mem::replace(last.get_or_insert_with(start.node, || start.version), start.version)
-            != start.version
+        let previous = last.insert(start.node, start.version);
+        previous.is_some_and(|version| version != start.version)
     };
     starts.iter().filter(is_change).copied().collect()
 }
 
-/// `At the failure, n2, n3 had the old version, and n1 (since 2.000000s) had the new version.`
+/// A sentence such as `At the failure, n2, n3 had the old version, and n1 (since 2.000000s) had the new version.`
 fn versions_at_end(starts: &[NodeStart]) -> String {
-    let (mut last, changes) = (SortedMap::new(), changes(starts));
-    starts.iter().for_each(|start| _ = last.insert(start.node, start.version));
+    let mut last = SortedMap::new();
+    let changes = changes(starts);
+    for start in starts {
+        last.insert(start.node, start.version);
+    }
     let with_time = |node: NodeId| {
         let change = changes.iter().rfind(|start| start.node == node);
         let since = change.map_or(String::new(), |start| format!(" (since {})", clock(start.at)));
@@ -65,8 +72,8 @@ fn versions_at_end(starts: &[NodeStart]) -> String {
     format!("At the failure, {}.", groups.join(", and "))
 }
 
-/// A sentence if the last input of the run is a disk or a message of the other version.
-fn last_input(recording: &Recording) -> Option<String> {
+/// A sentence for the case that the run's last input was a disk or a message from the other version.
+fn input_from_other_version(recording: &Recording) -> Option<String> {
     let trace = &recording.trace;
     let starts = &recording.starts;
     let version_at = |node: NodeId, at: Time| {
@@ -75,7 +82,7 @@ fn last_input(recording: &Recording) -> Option<String> {
     let is_input = |record: Record| record.is_input() || matches!(record, Record::Booted { .. });
     let line = trace.iter().rposition(|line| line.record.is_some_and(is_input))?;
     match trace[line].record? {
-        // The steps of a server have no such records, so its last start may be long ago.
+        // A server's steps have no input records, so the last one found may be a start from long ago.
         _ if recording.is_of_server && trace[line].at < trace.last()?.at => None,
         Record::Booted { node, .. } => {
             let mut own = starts.iter().rev().filter(|start| start.node == node).map(|start| start.version);
@@ -85,8 +92,8 @@ fn last_input(recording: &Recording) -> Option<String> {
         }
         Record::Delivered { message } if !recording.is_of_server => {
             let sent = trace[sending_lines(trace)[line]?].at;
-            let (sender, receiver) =
-                (version_at(message.from, sent)?, version_at(message.to, trace[line].at)?);
+            let sender = version_at(message.from, sent)?;
+            let receiver = version_at(message.to, trace[line].at)?;
             (sender != receiver).then(|| {
                 format!(
                     "{} failed as {receiver}, on a message that {} had sent as {sender}.",

@@ -1,4 +1,4 @@
-//! The data of a page that shows a recorded history.
+//! Builds the viewer's data for a counterexample from a recorded history, as opposed to a simulated run.
 
 use super::cycle::cycle;
 use super::line_kinds::Kind;
@@ -12,9 +12,9 @@ use seaworthy_history::report::{Counterexample, ShownOperation};
 use std::collections::BTreeMap;
 
 /// The time between two events on the page. Only the order of events is shown, since the unit of their times is not known.
-const EVENT: u64 = 1_000_000;
+const EVENT_SPACING: u64 = 1_000_000;
 
-/// A history that breaks a rule, at least as it was read.
+/// A recorded history that violates a rule, assuming that its file was interpreted correctly.
 pub struct BrokenHistory<'a> {
     /// The name of its file.
     pub name: &'a str,
@@ -33,6 +33,7 @@ fn place_name(Place { file, line, .. }: &Place) -> String {
 }
 
 impl BrokenHistory<'_> {
+    /// Quotes the start or the end of an operation from the history's file.
     fn source(&self, operation: usize, is_end: bool) -> Option<Source> {
         let Quotation { place, text, time, .. } = self.quotations.get(operation)?.get(usize::from(is_end))?;
         Some(Source { place: place_name(place), time: time.clone(), text: text.clone() })
@@ -44,18 +45,22 @@ impl PageData {
         let BrokenHistory { name, conclusion, headline, counterexample, .. } = *history;
         let shown = &counterexample.operations;
         let events = events_in_order(shown);
-        let end = events.len() as u64 * EVENT;
+        let end = events.len() as u64 * EVENT_SPACING;
         let mut processes: Vec<String> = Vec::new();
         let mut numbers: BTreeMap<&str, u32> = BTreeMap::new();
         let mut lines = Vec::new();
         let mut operations = Vec::new();
         let mut positions = BTreeMap::new();
         for (number, (_, is_end, index)) in events.iter().enumerate() {
-            let (at, line, operation) = (number as u64 * EVENT, lines.len(), &shown[*index]);
+            let at = number as u64 * EVENT_SPACING;
+            let line = lines.len();
+            let operation = &shown[*index];
             lines.push(Line(at, number as u64, None, Kind::Client, event_text(operation, *is_end)));
             if *is_end {
                 let ended: &mut Operation = &mut operations[positions[index]];
-                (ended.until, ended.end, ended.outcome) = (at, Some(line), Some(HistoryKind::Ok));
+                ended.until = at;
+                ended.end = Some(line);
+                ended.outcome = Some(HistoryKind::Ok);
                 continue;
             }
             let client = *numbers.entry(&operation.process).or_insert_with(|| {
@@ -63,18 +68,7 @@ impl PageData {
                 processes.len() as u32
             });
             positions.insert(*index, operations.len());
-            operations.push(Operation {
-                client,
-                from: at,
-                until: end,
-                line,
-                end: None,
-                outcome: None,
-                key: String::new(),
-                command: operation.text.clone(),
-                answer: None,
-                is_involved: operation.is_involved,
-            });
+            operations.push(started(operation, client, at..end, line));
         }
         let position = |index| positions.get(&index).copied();
         let orders = counterexample.orders.iter().filter_map(|order| order.renamed(position));
@@ -123,18 +117,35 @@ impl PageData {
     }
 }
 
+/// An operation that starts on `line`. It lasts for all of `times` unless its end is found later.
+fn started(operation: &ShownOperation, client: u32, times: std::ops::Range<u64>, line: usize) -> Operation {
+    Operation {
+        client,
+        from: times.start,
+        until: times.end,
+        line,
+        end: None,
+        outcome: None,
+        key: String::new(),
+        command: operation.text.clone(),
+        answer: None,
+        is_involved: operation.is_involved,
+    }
+}
+
 fn event_text(operation: &ShownOperation, is_end: bool) -> String {
     let word = if is_end { "ends:  " } else { "starts:" };
     format!("{} {word} {}", operation.process, operation.text)
 }
 
-/// The end of the wrong operation, or else the last end of one that is involved.
+/// The line on which the wrong operation ends, or else the last line on which an involved operation ends.
 fn line_of_failure(operations: &[Operation], wrong: Option<usize>) -> Option<usize> {
     let involved = operations.iter().filter(|operation| operation.is_involved);
     wrong.and_then(|wrong| operations[wrong].end).or(involved.filter_map(|operation| operation.end).max())
 }
 
-/// For each event: its time, whether it is an end, and the index of its operation.
+/// Sorts the starts and ends of the operations. Each event is its time, whether it is an end, and its operation's
+/// index.
 fn events_in_order(operations: &[ShownOperation]) -> Vec<(u64, bool, usize)> {
     let mut events = Vec::new();
     for (index, operation) in operations.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! A cycle of transactions as data of the page.
+//! Converts a dependency cycle between transactions into data for the viewer.
 
 use seaworthy_history::CycleStep;
 use serde::Serialize;
@@ -14,7 +14,7 @@ pub(super) struct Member {
     reason: String,
 }
 
-/// `position` gives the position on the page for the operation of a step.
+/// Converts the steps of a cycle. `position` maps a step's operation to its position on the page.
 pub(super) fn cycle(steps: &[CycleStep], position: &dyn Fn(usize) -> Option<usize>) -> Vec<Member> {
     let member = |step: &CycleStep| Member {
         label: format!("T{}", step.label),

@@ -1,4 +1,4 @@
-//! The kind of a line of the trace.
+//! Classifies the lines of a trace, so that the viewer can mark and filter them.
 
 use crate::engine::trace::{FileCall, TraceEvent};
 use serde::Serialize;
@@ -28,7 +28,7 @@ pub(super) enum Kind {
     End,
 }
 
-/// The kind of a line at a node that has no record.
+/// Classifies a node's line that has an event but no structured record.
 pub(super) fn kind_of_event(event: &TraceEvent) -> Kind {
     match event {
         TraceEvent::Write(_) | TraceEvent::File(FileCall::Write { .. }) => Kind::Write,

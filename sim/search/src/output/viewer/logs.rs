@@ -1,11 +1,12 @@
-//! The logs of the nodes over time, as changes that the page replays up to its cursor.
+//! Extracts how each node's log, commit index and applied index change over time. The viewer replays these changes up
+//! to its cursor.
 
 use crate::base::sorted_map::SortedMap;
 use crate::engine::trace::{Detail, Record, Recording, Write, WrittenLog};
 use seaworthy_core::types::{EntryId, NodeId};
 use serde::Serialize;
 
-/// A change of a node's log. It holds from `line` on.
+/// A change to a node's log, which takes effect at trace line `line`.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct LogChange {
     node: u64,
@@ -68,7 +69,9 @@ pub(super) fn progress(recording: &Recording) -> Vec<Progress> {
             _ => None,
         };
         let Some(view) = view else { continue };
-        let (node, commit, applied) = (view.node.get(), view.commit.0, view.applied.0);
+        let node = view.node.get();
+        let commit = view.commit.0;
+        let applied = view.applied.0;
         if latest.insert(node, (commit, applied)) != Some((commit, applied)) {
             changes.push(Progress { node, line: placed.lines_before.saturating_sub(1), commit, applied });
         }
@@ -78,7 +81,8 @@ pub(super) fn progress(recording: &Recording) -> Vec<Progress> {
     for (line, traced) in recording.trace.iter().enumerate().filter(|(_, line)| Some(line.step) == last_step)
     {
         let Some(Record::Applied { node, id, .. }) = traced.record else { continue };
-        let (node, applied) = (node.get(), id.index.0);
+        let node = node.get();
+        let applied = id.index.0;
         let (commit, known) = latest.get(&node).copied().unwrap_or_default();
         if known < applied {
             changes.push(Progress { node, line, commit: commit.max(applied), applied });

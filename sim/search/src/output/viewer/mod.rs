@@ -24,8 +24,9 @@ use crate::engine::trace::Recording;
 use crate::scenarios::Scenario;
 use page_data::PageData;
 
-/// About the most bytes that the lines of a page take, and those of one line without its text.
+/// Roughly how many bytes the trace lines of one page may take.
 const LINE_BYTES_MAX: usize = 8 << 20;
+/// Roughly how many bytes one line takes in addition to its text.
 const BYTES_PER_LINE: usize = 60;
 
 const PAGE: &str = include_str!("page.html");
@@ -61,34 +62,36 @@ pub struct Origin {
     pub sweep: Option<String>,
 }
 
-/// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
-/// from a file is only shown as text. Of a long run, the page shows the end.
+/// Renders the page for a run of `scenario`. The timeline needs a trace that was recorded in this process, so one that
+/// was read from a file is shown only as text. For a long run, the page shows only the end.
 pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording, origin: Origin) -> String {
     let mut bytes = 0;
-    let too_many = recording.trace.iter().rposition(|line| {
+    let last_excess_line = recording.trace.iter().rposition(|line| {
         bytes += BYTES_PER_LINE + line.text.len();
         LINE_BYTES_MAX < bytes
     });
-    let end = too_many.filter(|line| recording.omitted.carried_lines < *line).map(|line| {
-        let mut end = recording.clone();
-        end.omit_before(recording.start_of_step(line), None);
-        end
+    let shortened = last_excess_line.filter(|line| recording.omitted.carried_lines < *line).map(|line| {
+        let mut shortened = recording.clone();
+        shortened.omit_before(recording.start_of_step(line), None);
+        shortened
     });
-    let data = PageData::new(scenario, report, end.as_ref().unwrap_or(recording));
-    drop(end);
+    let data = PageData::new(scenario, report, shortened.as_ref().unwrap_or(recording));
+    drop(shortened);
     page_of(data, origin)
 }
 
-/// The data of that page, which `showRun` takes as JSON.
+/// The data behind [`page`], which the script's `showRun` takes as JSON.
 pub fn data(scenario: &Scenario, report: &RunReport, recording: &Recording) -> impl serde::Serialize + use<> {
     PageData::new(scenario, report, recording)
 }
 
+/// Renders the page for a counterexample from a recorded history.
 pub fn history_page(history: &BrokenHistory<'_>) -> String {
     page_of(PageData::of_history(history), Origin::default())
 }
 
-/// The data takes megabytes, so each form of it is freed as soon as the next one exists.
+/// Embeds the data in the HTML template. The data takes megabytes, so each form of it is freed as soon as the next one
+/// exists.
 fn page_of(run: PageData, origin: Origin) -> String {
     #[derive(serde::Serialize)]
     struct WithOrigin {

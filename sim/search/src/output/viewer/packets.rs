@@ -1,11 +1,11 @@
-//! The whole texts of packets, which a line of the trace shortens.
+//! Collects the full texts of network packets for the viewer, since trace lines show only their beginning.
 
 use crate::engine::trace::{Recording, TraceEvent};
 
-/// The most bytes of the whole texts of packets.
+/// The size limit for all packet texts of a page together.
 const PACKET_BYTES_MAX: usize = 4 << 20;
 
-/// The last ones, as far as the page has room.
+/// Returns the most recent packets that fit the limit, each with the position of its trace line.
 pub(super) fn whole_packets(recording: &Recording) -> Vec<(usize, String)> {
     let mut bytes = 0;
     let packets =

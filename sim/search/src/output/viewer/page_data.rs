@@ -1,4 +1,4 @@
-//! The data of the page, which its script draws.
+//! Converts a recorded run into the JSON data that the viewer's script draws.
 
 use super::cycle::{Member, cycle};
 use super::line_kinds::{Kind, kind_of_event};
@@ -40,7 +40,7 @@ pub(super) struct PageData {
     pub(super) verdict: Verdict,
     /// What the command concludes from that.
     pub(super) conclusion: Conclusion,
-    /// Whether the run was stopped at a suspect, which is no certain violation. Left out if not.
+    /// Whether the run was stopped at a suspect, which may not be a real violation. Left out if false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_of_suspect: bool,
     pub(super) headline: String,
@@ -63,7 +63,7 @@ pub(super) struct PageData {
     /// Left out if the system describes no states.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) states: Vec<StateChange>,
-    /// Whether the system is no Raft. Left out if it is one.
+    /// Whether the system is not a Raft. Left out if false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_own_words: bool,
     /// Whether the system is a server with sockets and files. Omitted if false.
@@ -111,7 +111,7 @@ pub(super) struct Line(
     pub(super) String,
 );
 
-/// An event of a recorded history, as its file has it.
+/// An event of a recorded history, quoted from its file.
 #[derive(Debug, Serialize)]
 pub(super) struct Source {
     /// `line 7`, or `a.csv:7` if several files are joined.
@@ -273,7 +273,7 @@ fn line_of_failure(report: &RunReport, recording: &Recording, wrong: Option<&Ope
     answer.or_else(|| recording.trace.iter().rposition(|line| line.step <= last_step && is_event(line)))
 }
 
-/// The decisive fault, or else the last interruption of an exchange, or else the beginning of the last fault of a host or a link.
+/// Finds the decisive fault, or else the last interrupted exchange, or else the start of the last host or link fault.
 fn fault_that_matters(
     recording: &Recording,
     lines: &[Line],
@@ -375,7 +375,7 @@ impl PageDataBuilder {
         self.line(traced, kind);
     }
 
-    /// Adds a line that is in the words of the system.
+    /// Adds a node's line that has only text, and no structured record.
     fn described(&mut self, traced: &TraceLine, node: NodeId) {
         if let Some(client) = traced.event().and_then(TraceEvent::client) {
             self.client_lines.push((self.lines.len(), client));
@@ -443,7 +443,7 @@ impl PageDataBuilder {
         self.line(traced, Kind::Client);
     }
 
-    /// The death of a process ends the run before a line can record it.
+    /// Closes the band of a node that panicked. The run ends before a trace line can record that.
     fn end_with(&mut self, report: &RunReport) {
         let panic = report.violation.as_ref().filter(|found| found.property == Property::NoPanic);
         if let Some(node) = panic.and_then(|found| found.node) {
@@ -479,7 +479,9 @@ impl PageDataBuilder {
 
     fn start_absence(&mut self, node: NodeId, at: Time, paused: bool) {
         self.current_absence.insert(node.get(), self.absences.len());
-        let (from, until, line) = (at.0, self.end.0, self.lines.len());
+        let from = at.0;
+        let until = self.end.0;
+        let line = self.lines.len();
         self.absences.push(Absence { node: node.get(), from, until, is_open: true, paused, line });
     }
 

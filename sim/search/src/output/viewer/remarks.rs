@@ -1,11 +1,12 @@
-//! What a reader must know to match the page with the terminal's report and the scenario's claim.
+//! Writes the viewer's headline, and the remarks that help a reader match the page with the terminal's report and the
+//! scenario's claim.
 
 use crate::engine::report::{RunReport, headline};
 use crate::engine::trace::Recording;
 use crate::output::explanation::omission;
 use crate::scenarios::Scenario;
 
-/// `clients` has the client of each operation.
+/// The remarks below the claim. `clients` yields the client of each operation.
 pub(super) fn remarks(
     scenario: &Scenario,
     recording: &Recording,
@@ -14,7 +15,7 @@ pub(super) fn remarks(
     further_clients(scenario, clients).into_iter().chain(omission(recording)).collect()
 }
 
-/// A claim counts only the clients of the workload, but every client gets a lane.
+/// Explains any extra client lanes. A claim counts only the workload's clients, but every client gets a lane.
 fn further_clients(scenario: &Scenario, clients: impl Iterator<Item = u32>) -> Option<String> {
     let last = scenario.workload.as_ref()?.clients;
     let first = clients.filter(|client| last < *client).min()?;
@@ -23,7 +24,7 @@ fn further_clients(scenario: &Scenario, clients: impl Iterator<Item = u32>) -> O
     ))
 }
 
-/// The verdict only counts the suspects of a run, so a line for each of them follows it.
+/// The verdict followed by one line per suspect, since the verdict itself only counts them.
 pub(super) fn headline_with_suspects(report: &RunReport) -> String {
     let (word, rest) = headline(report);
     let mut lines = vec![format!("{word} {rest}").trim_end().to_owned()];

@@ -1,9 +1,10 @@
-//! The states of the nodes over time in the words of their system, which the page shows at its cursor.
+//! Extracts how the nodes' states change over time, as the system describes them. The viewer shows the state at its
+//! cursor.
 
 use crate::engine::trace::{Detail, Recording};
 use serde::Serialize;
 
-/// A part of the state of a node from `line` on.
+/// A node's state in memory or on disk, from trace line `line` on.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct StateChange {
     node: u64,
@@ -14,6 +15,7 @@ pub(super) struct StateChange {
     text: Option<String>,
 }
 
+/// Lists all state changes, or none if the system never describes its state.
 pub(super) fn state_changes(recording: &Recording) -> Vec<StateChange> {
     let mut changes = Vec::new();
     for placed in &recording.details {
@@ -26,13 +28,10 @@ pub(super) fn state_changes(recording: &Recording) -> Vec<StateChange> {
             }
             Detail::Disk { node, text, .. } => (node, line_before, true, text.clone()),
             Detail::SoFar(node, state) => {
-                let text = state.disk_text.clone();
-                changes.extend(text.is_some().then_some(StateChange {
-                    node: node.get(),
-                    line: line_before,
-                    is_disk: true,
-                    text,
-                }));
+                if state.disk_text.is_some() {
+                    let text = state.disk_text.clone();
+                    changes.push(StateChange { node: node.get(), line: line_before, is_disk: true, text });
+                }
                 let Some(text) = &state.state_text else { continue };
                 (node, line_before, false, Some(text.clone()))
             }

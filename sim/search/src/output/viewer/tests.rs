@@ -1,3 +1,5 @@
+//! Tests for the HTML page of a run, and for the data that it embeds.
+
 use super::*;
 use crate::output::explanation::Explanation;
 use crate::scenarios::parse;

@@ -1,14 +1,14 @@
-//! The explanation of a failure as data of the page.
+//! Converts the explanation of a failure into data for the viewer.
 
 use crate::engine::trace::{Note, Recording, TraceEvent, TraceLine};
 use crate::output::explanation::{Explanation, LEAD, PathItem, ShownStep, with_names};
 use seaworthy_history::FailedOrder;
 use serde::Serialize;
 
-/// The steps that the button *why* leaves: those of the report.
+/// What the viewer's *why* button shows: the same notes and steps as the terminal's report.
 #[derive(Debug, Serialize)]
 pub(super) struct Why {
-    /// What became of the data of a server.
+    /// The opening sentences, which say what happened to a server's data.
     lead: Vec<String>,
     path: Vec<PathItem>,
     notes: Vec<String>,
@@ -29,12 +29,12 @@ struct WhyStep {
     /// `"stall"` or `"other"`, for a note of a server.
     #[serde(skip_serializing_if = "Option::is_none")]
     note: Option<&'static str>,
-    /// What the client of a server prints or states, as the lane of that client has it.
+    /// What a server's client prints or states, worded for that client's lane.
     #[serde(skip_serializing_if = "Option::is_none")]
     client_text: Option<String>,
 }
 
-/// A [`FailedOrder`], by the positions of its operations on the page.
+/// A [`FailedOrder`] that names its operations by their positions on the page.
 #[derive(Debug, Serialize)]
 pub(super) struct Order {
     has_earlier: bool,
@@ -53,9 +53,9 @@ impl Why {
             notes.extract_if(.., |note| note.starts_with(LEAD)).map(|note| note[LEAD.len()..].to_owned()),
         );
         let step = |ShownStep { at, number, node, is_fact, text, message, line, lines, .. }| {
-            let own = lines.first().map(|line| &recording.trace[*line]);
-            let (note, client_text) =
-                (own.and_then(kind_of_note), own.and_then(|line| text_at_client(line, recording)));
+            let first_line = lines.first().map(|line| &recording.trace[*line]);
+            let note = first_line.and_then(kind_of_note);
+            let client_text = first_line.and_then(|line| text_at_client(line, recording));
             let node = node.map(|node| node.get());
             WhyStep { at: at.0, number, node, is_fact, text, message, line, lines, note, client_text }
         };
