@@ -1,6 +1,8 @@
-//! Notes in files which runs are in progress and which have failed, so that another process can tell after a fatal signal.
+//! Keeps a journal on disk of the runs that are in progress and those that have failed, so that another process can
+//! report them if this one dies from a signal.
 //!
-//! Nothing is noted until a folder is named. A note that cannot be written is left out: the runs matter more.
+//! Nothing is written until [`open`] names a folder. Write errors are ignored, because the runs matter more than the
+//! journal.
 
 use super::model::Scenario;
 use serde::de::DeserializeOwned;
@@ -17,29 +19,30 @@ const FAILURES: &str = "failures";
 
 static FOLDER: OnceLock<PathBuf> = OnceLock::new();
 
-/// The files for runs in progress, which are named by their positions, each with the thread that uses it.
+/// One file per run in progress, named by its position in this list, with the thread that currently uses it.
 static SLOTS: Mutex<Vec<(Option<ThreadId>, Arc<File>)>> = Mutex::new(Vec::new());
 
-/// All that is needed to repeat a run.
+/// Everything that is needed to repeat a run.
 #[derive(Serialize, Deserialize)]
 pub enum NotedRun<'a> {
-    /// The argument that selects its scenario, and its seed. This is much shorter to write.
+    /// The command-line argument that selects the scenario, and the seed. This is much shorter to write.
     Named(Cow<'a, str>, u64),
+    /// The whole scenario, and the seed.
     Whole(Box<Cow<'a, Scenario>>, u64),
 }
 
-/// Withdraws the note of a run when it is dropped.
+/// Removes a run from the journal when it is dropped.
 pub struct InProgress {
     slot: usize,
     file: Arc<File>,
 }
 
-/// Begins to take notes in this folder.
+/// Starts the journal in this folder.
 pub fn open(folder: &Path) {
     FOLDER.get_or_init(|| folder.to_owned());
 }
 
-/// Notes the run of this thread, unless a caller has done so.
+/// Records the run that this thread is starting, unless a caller has already done so.
 pub(crate) fn begin<'a>(run: impl FnOnce() -> NotedRun<'a>) -> Option<InProgress> {
     let noted = free_slot(FOLDER.get()?)?;
     noted.set_first_line(serde_json::to_vec(&run()).ok()?);
@@ -57,8 +60,10 @@ pub fn begin_named(argument: &str, seed: u64) -> Option<InProgress> {
     }
 }
 
+/// Claims an unused file for this thread. Returns `None` if the thread already holds one.
 fn free_slot(folder: &Path) -> Option<InProgress> {
-    let (mut slots, thread) = (SLOTS.lock().ok()?, Some(thread::current().id()));
+    let mut slots = SLOTS.lock().ok()?;
+    let thread = Some(thread::current().id());
     if slots.iter().any(|(user, _)| *user == thread) {
         return None;
     }
@@ -87,7 +92,7 @@ impl Drop for InProgress {
     }
 }
 
-/// Notes a failure, if there is one.
+/// Appends the failure that the closure returns, if any.
 pub fn add_failure<T: Serialize>(failure: impl FnOnce() -> Option<T>) {
     if let Some(folder) = FOLDER.get()
         && let Some(Ok(line)) = failure().as_ref().map(serde_json::to_string)
@@ -97,20 +102,20 @@ pub fn add_failure<T: Serialize>(failure: impl FnOnce() -> Option<T>) {
     }
 }
 
-/// The runs that a process has not finished.
+/// Reads the runs that were still in progress when a process ended.
 pub fn unfinished_runs(folder: &Path) -> Vec<NotedRun<'static>> {
     let files = (0_u32..).map_while(|slot| fs::read(folder.join(slot.to_string())).ok());
     files.filter_map(|bytes| parse(bytes.split(|byte| *byte == b'\n').next()?)).collect()
 }
 
-/// The failures that a process has noted, in order.
+/// Reads the failures that a process recorded, in order.
 pub fn failures<T: DeserializeOwned>(folder: &Path) -> Vec<T> {
     let bytes = fs::read(folder.join(FAILURES)).unwrap_or_default();
     bytes.split(|byte| *byte == b'\n').filter_map(parse).collect()
 }
 
-/// What a process has noted; `None` if it was cut short.
+/// Parses one line of the journal. Returns `None` if the line is incomplete.
 pub fn parse<T: DeserializeOwned>(line: &[u8]) -> Option<T> {
-    // With `from_slice`, the reader of scenarios would be compiled a second time.
+    // `from_slice` would compile the scenario deserializer a second time.
     serde_json::from_str(str::from_utf8(line).ok()?).ok()
 }

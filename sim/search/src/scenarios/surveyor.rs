@@ -1,4 +1,5 @@
-//! Lets a generator observe a system before it writes a scenario.
+//! Lets a generator observe a system before it writes a scenario. A survey is a trial run whose events tell the
+//! generator where to aim its faults.
 
 use super::Scenario;
 use super::model::NodeSituation;
@@ -9,6 +10,7 @@ use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
+/// The cached answer to one question, which is computed at most once.
 type Finding = Arc<OnceLock<Box<dyn Any + Send + Sync>>>;
 
 /// Makes the runs of a survey, and remembers what was concluded from them.
@@ -17,8 +19,9 @@ pub struct Surveyor {
     findings: Mutex<BTreeMap<(&'static str, u64), Finding>>,
 }
 
+/// What one survey run observed.
 pub struct SurveyRun {
-    /// In the order of their times.
+    /// The observed events, in order of time.
     pub events: Vec<SurveyEvent>,
     /// The messages that the nodes of a protocol have sent. Empty for a server.
     pub(crate) messages: Vec<(Time, MessageFacts)>,
@@ -36,19 +39,21 @@ impl Surveyor {
         Self { run: Box::new(run), findings: Mutex::default() }
     }
 
+    /// Runs a scenario as a survey.
     pub fn run(&self, scenario: &Scenario) -> SurveyRun {
         (self.run)(scenario)
     }
 
-    /// Calls `find` once for each question and seed. Other threads that ask the same wait for its result.
+    /// Answers a question, which is a name and a seed, by calling `find` only the first time. Other threads that ask
+    /// the same question wait for that result.
     pub fn once<T: Any + Clone + Send + Sync>(
         &self,
         question: (&'static str, u64),
         find: impl FnOnce() -> T,
     ) -> T {
-        let finding = Arc::clone(
-            self.findings.lock().unwrap_or_else(PoisonError::into_inner).entry(question).or_default(),
-        );
+        let mut findings = self.findings.lock().unwrap_or_else(PoisonError::into_inner);
+        let finding = Arc::clone(findings.entry(question).or_default());
+        drop(findings);
         let found = finding.get_or_init(|| Box::new(find()));
         found.downcast_ref::<T>().expect("each question has one type of answer").clone()
     }

@@ -1,4 +1,4 @@
-//! What scenarios need to know about the system for which they are read or generated.
+//! Describes the system under test to the code that reads, validates and generates its scenarios.
 
 use super::CommandText;
 use super::model::{Action, FaultPointRule, HoldsFor, Operations, Scenario, TimelineEvent, Workload};
@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-/// The most names of bugs that a message lists.
+/// An error message lists the names of all bugs if there are at most this many.
 const LISTED_BUGS_MAX: usize = 20;
 
 /// Describes a system under test as plain data, without its types or code. It holds everything that differs between
@@ -32,7 +32,7 @@ pub struct SystemDescription {
     pub name: String,
     #[doc(hidden)]
     pub declaration: Declaration,
-    /// How systems of its kind are searched.
+    /// The generators, shrinker and explainer for this kind of system.
     #[doc(hidden)]
     pub subject: &'static dyn Subject,
     /// The narrowest class of bundled scenarios that it must pass.
@@ -45,7 +45,7 @@ pub struct SystemDescription {
     pub marks: &'static [&'static str],
     #[doc(hidden)]
     pub fault_points: &'static [&'static str],
-    /// Whether any random scenario may switch them on. Otherwise only a move of a generator does.
+    /// Whether any random scenario may enable the fault points. Otherwise they fire only if a generator asks for them.
     #[doc(hidden)]
     pub draws_fault_points: bool,
     #[doc(hidden)]
@@ -55,13 +55,15 @@ pub struct SystemDescription {
     /// The `S` of `Sweep::<S>`; `None` if it has no Rust type.
     #[doc(hidden)]
     pub type_in_tests: Option<String>,
-    /// The installed program that contains it, and so can repeat the runs of its tests and fuzz targets.
+    /// The installed program that contains this system, and can therefore replay the runs of its tests and fuzz
+    /// targets.
     #[doc(hidden)]
     pub program: Option<&'static str>,
     /// Whether `bugs` saves and prints the run that finds each bug, before its table.
     #[doc(hidden)]
     pub saves_found_bugs: bool,
-    /// Protocols and the servers of system files have one, if the description comes from their simulator.
+    /// Makes trial runs for the generators. Protocols and system files have one if the description came from their
+    /// simulator.
     #[doc(hidden)]
     pub surveyor: Option<Arc<Surveyor>>,
     #[doc(hidden)]
@@ -71,12 +73,12 @@ pub struct SystemDescription {
     pub files: Vec<Arc<dyn TestedFiles>>,
 }
 
-/// The image of a role, or of a system file without roles.
+/// The container image of a role, or of a whole system file that has no roles.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct UsedImage {
-    /// Empty for the whole file.
+    /// The role's name, or empty for the whole file.
     pub role: String,
-    /// The key `image`, or else `root`.
+    /// The value of the `image` key, or else of the `root` key.
     pub name: String,
     /// The SHA-256 of its configuration.
     pub id: String,
@@ -93,7 +95,9 @@ impl SystemDescription {
     /// can explain that, and counts as changed from now on.
     #[doc(hidden)]
     pub fn blame_files(&self) -> Vec<String> {
-        self.files.iter().for_each(|files| files.blame_listings());
+        for files in &self.files {
+            files.blame_listings();
+        }
         self.changed_files()
     }
 
@@ -117,7 +121,7 @@ impl SystemDescription {
         self.surveyor.is_some() && self.declaration.server.is_some()
     }
 
-    /// A state machine without properties of its own.
+    /// Describes a state machine that has no custom properties.
     #[doc(hidden)]
     pub fn new(
         name: String,
@@ -154,7 +158,7 @@ impl SystemDescription {
         &self.name
     }
 
-    /// The name, the properties that the user has switched off, and the rules that are off.
+    /// The system's name, followed by the properties and rules that are switched off.
     #[doc(hidden)]
     pub fn name_with_unchecked(&self) -> String {
         let unchecked: crate::base::sorted_map::SortedSet<_> =
@@ -222,14 +226,14 @@ impl SystemDescription {
         self.bugs.iter().find(|bug| bug.has_name(name))
     }
 
-    /// The injected bug with this name, or a message that says what would be right.
+    /// Finds the injected bug with this name, or returns an error that suggests valid names.
     #[doc(hidden)]
     pub fn find_bug(&self, name: &str) -> Result<&InjectedBug, String> {
-        let right = || self.help_for_bug(name, |name| format!("{name:?}"));
-        self.bug(name).ok_or_else(|| format!("there is no injected bug {name:?}; {}", right()))
+        let help = || self.help_for_bug(name, |name| format!("{name:?}"));
+        self.bug(name).ok_or_else(|| format!("there is no injected bug {name:?}; {}", help()))
     }
 
-    /// What would be right instead of the unknown name of a bug. `quoted` writes a name.
+    /// Suggests valid names in place of an unknown bug name. `quoted` formats a name.
     #[doc(hidden)]
     pub fn help_for_bug(&self, name: &str, quoted: fn(&str) -> String) -> String {
         let names: Vec<&str> = self.bugs.iter().map(|bug| bug.name).collect();
@@ -247,7 +251,7 @@ impl SystemDescription {
     /// Whether the claim of a scenario is about this kind of system.
     pub(crate) fn is_addressed_by(&self, scenario: &Scenario) -> bool {
         match scenario.holds_for.unwrap_or(HoldsFor::Seaworthy) {
-            // Their faults begin before a server has started, and it obeys none of their settings.
+            // Bundled scenarios inject faults before a server has started, and a server obeys none of their settings.
             _ if self.declaration.server.is_some() => false,
             HoldsFor::AnySystem => true,
             HoldsFor::AnyRaft => self.class != HoldsFor::AnySystem,
@@ -256,7 +260,7 @@ impl SystemDescription {
     }
 
     /// Removes the marks, messages and installed snapshots that a bundled scenario expects, unless this is the built-in
-    /// system. Another one may meet the claim on another path, or not show its path.
+    /// system. Another system may meet the claim in a different way, or not expose how it does.
     pub(crate) fn fit_bundled_expectations(&self, scenario: &mut Scenario) {
         if self.class != HoldsFor::Seaworthy {
             scenario.expect.retain(|expectation| !expectation.is_occurrence());
@@ -265,24 +269,18 @@ impl SystemDescription {
 
     /// Whether the system must pass a bundled scenario that is valid for it.
     pub(crate) fn must_pass(&self, scenario: &Scenario) -> bool {
+        let unchecked = &self.declaration.unchecked;
+        let unchecked_rules = PropertyRule::all().filter(|rule| unchecked.names(rule));
+        let mut unchecked_properties =
+            unchecked.by_user.iter().chain(unchecked_rules.map(|rule| &rule.property));
         self.is_addressed_by(scenario)
             && self.declaration.conflict_with(scenario).is_none()
             && scenario.needs_features.iter().all(|feature| self.declaration.capabilities.has(*feature))
-            && !self
-                .declaration
-                .unchecked
-                .by_user
-                .iter()
-                .chain(
-                    PropertyRule::all()
-                        .filter(|rule| self.declaration.unchecked.names(rule))
-                        .map(|rule| &rule.property),
-                )
-                .any(|property| scenario.expects_violation_of(*property))
+            && !unchecked_properties.any(|property| scenario.expects_violation_of(*property))
     }
 
-    /// Makes a scenario suit this system that was not drawn for it: that of a user's function, or of a fuzzer's bytes.
-    /// `None` if the result is not valid.
+    /// Adapts a scenario that was not generated for this system, such as one from a user's function or a fuzzer's
+    /// bytes. Returns `None` if the result is not valid.
     #[doc(hidden)]
     pub fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
         restrict(&mut scenario, &self.declaration);
@@ -290,24 +288,29 @@ impl SystemDescription {
         self.validate(&scenario).is_ok().then(|| self.declaration.with_defaults(&scenario).into_owned())
     }
 
-    /// Gives a random scenario the commands of this system, and switches on the fault points of `seed`.
+    /// Gives a random scenario this system's commands, and enables the fault points that `seed` selects.
     pub(crate) fn add_commands_and_fault_points(&self, scenario: &mut Scenario, seed: u64) {
         if !self.declaration.has_clients {
-            (scenario.workload, scenario.network.client_loss) = (None, Ppm::ZERO);
+            scenario.workload = None;
+            scenario.network.client_loss = Ppm::ZERO;
         }
         self.adapt_commands(&mut scenario.timeline, &scenario.operations, seed);
         self.reset_fields_of_the_store(scenario);
-        // The generator of servers chooses lower rates, and may have left all points off.
+        // The generator for servers chooses its own, lower rates, and may have left all fault points off on purpose.
         if self.draws_fault_points && self.declaration.server.is_none() && scenario.fault_points.is_empty() {
             let rules = self.fault_points.iter().filter_map(|name| FaultPointRule::random(name, seed));
             scenario.fault_points.extend(rules);
         }
     }
 
-    /// Gives their defaults to the fields that only the key-value store reads, if this system has commands of its own.
+    /// Resets the fields that only the key-value store reads, if this system has commands of its own.
     pub(crate) fn reset_fields_of_the_store(&self, scenario: &mut Scenario) {
-        if let Some(workload) = scenario.workload.as_mut().filter(|_| !self.commands.are_of_the_store()) {
-            Workload { commands: workload.commands, keys: workload.keys, .. } = Workload::default();
+        if let Some(workload) = &mut scenario.workload
+            && !self.commands.are_of_the_store()
+        {
+            let defaults = Workload::default();
+            workload.commands = defaults.commands;
+            workload.keys = defaults.keys;
         }
     }
 
@@ -323,7 +326,7 @@ impl SystemDescription {
         }
         for (number, mut event) in (0_u64..).zip(std::mem::take(timeline)) {
             if let Action::Invoke { command, .. } = &mut event.action
-                && let Some(own) = self.commands.instead_of(command, seed ^ number << 32)
+                && let Some(own) = self.commands.instead_of(command, seed ^ (number << 32))
             {
                 if self.commands.check(&own).is_err() {
                     continue;

@@ -1,9 +1,9 @@
-//! The scenario that `seaworthy new` writes.
+//! Generates the starter scenario that `seaworthy new` writes, using only what the system supports.
 
 use super::validation::MAX_NAME;
 use std::path::Path;
 
-/// The choices in which the scenarios for different systems differ.
+/// The settings that vary between the starter scenarios of different systems.
 struct Template {
     nodes: u64,
     has_loss: bool,
@@ -20,7 +20,7 @@ struct Template {
 struct Outage {
     action: &'static str,
     repair: &'static str,
-    /// For the claim: what happens to the node, and what follows at the repair.
+    /// The claim's wording for what happens to the node, and for what happens at the repair.
     words: [&'static str; 2],
 }
 
@@ -40,7 +40,9 @@ const FOR_RAFT: Template = Template {
 impl Template {
     fn text(&self, name: &str) -> String {
         let Self { nodes, seconds, .. } = *self;
-        let (name, claim, end) = (name_for(name), self.claim(), 2 * seconds);
+        let name = name_for(name);
+        let claim = self.claim();
+        let end = 2 * seconds;
         let loss = if self.has_loss { r#", "loss": 0.01"# } else { "" };
         let mut fields = vec![
             format!(r#""name": "{name}""#),
@@ -63,7 +65,8 @@ impl Template {
         if self.has_clients {
             let elected = format!(r#"{{ "at": "{end}s", "that": {{ "leader_exists": true }} }}"#);
             let expectations = [elected, r#"{ "that": { "converged": true } }"#.to_owned()];
-            fields.push(list("expect", &expectations[usize::from(!self.expects_new_leader)..]));
+            let skipped = if self.expects_new_leader { 0 } else { 1 };
+            fields.push(list("expect", &expectations[skipped..]));
         }
         format!("{{\n  {}\n}}\n", fields.join(",\n  "))
     }
@@ -103,7 +106,8 @@ pub fn template_for(system: &crate::base::declaration::Declaration, name: &str) 
     use crate::base::{fault::FaultKind, quorums::Quorum, time::Span};
     const CRASH: Outage =
         Outage { action: "crash", repair: r#""restart": "all""#, words: ["crashes", "starts again"] };
-    let (capabilities, design) = (&system.capabilities, &system.design);
+    let capabilities = &system.capabilities;
+    let design = &system.design;
     let nodes = system.voters_near(FOR_RAFT.nodes);
     let outages = [
         ([FaultKind::Isolate, FaultKind::Heal], &ISOLATION),
@@ -157,7 +161,8 @@ mod tests {
             {
                 for (has_clients, converges) in [(true, false), (true, true), (false, false)] {
                     system.declaration = declaration.clone();
-                    (system.declaration.has_clients, system.declaration.converges) = (has_clients, converges);
+                    system.declaration.has_clients = has_clients;
+                    system.declaration.converges = converges;
                     system.declaration = system.declaration.completed().unwrap();
                     let text = template_for(&system.declaration, "my.json");
                     let (scenario, found) =

@@ -1,4 +1,4 @@
-//! The scenarios that come with the program, and their index.
+//! Gives access to the scenarios that are compiled into the program, and generates their index, `scenarios/README.md`.
 
 use super::model::HoldsFor;
 use super::parse;

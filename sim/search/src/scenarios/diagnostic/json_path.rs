@@ -1,4 +1,4 @@
-//! Paths to values in a scenario, such as `timeline[2].do`, and the bytes of such a value in a file.
+//! Represents paths to values in a scenario, such as `timeline[2].do`, and finds those values in the file's text.
 
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::Ranged;
@@ -23,7 +23,7 @@ impl<'a> Path<'a> {
     /// The whole scenario.
     pub(crate) const ROOT: Self = Self { parent: None, step: Step::Root };
 
-    /// The value of a field here.
+    /// The path to a field of the object at this path.
     pub(crate) fn key(&'a self, name: &'a str) -> Self {
         Self { parent: Some(self), step: Step::Key(name) }
     }
@@ -36,7 +36,7 @@ impl<'a> Path<'a> {
         }
     }
 
-    /// The element at a position here, from 0.
+    /// The path to an element of the list at this path, counted from 0.
     pub(crate) fn index(&'a self, position: usize) -> Self {
         Self { parent: Some(self), step: Step::Index(position) }
     }
@@ -60,11 +60,11 @@ impl fmt::Display for Path<'_> {
     }
 }
 
-/// The bytes of the value at `path`, which has the format of a displayed [`Path`]. If the file does not have the value,
-/// the key of its nearest ancestor.
+/// Finds the byte range of the value at `path`, which has the format of a displayed [`Path`]. If the file omits that
+/// value, returns the key of its nearest ancestor instead.
 pub(crate) fn locate(tree: &Value<'_>, path: &str) -> Range<usize> {
     let mut value = tree;
-    let mut named = opening(value);
+    let mut nearest_key = opening(value);
     for step in path.split(['.', '[']).filter(|step| !step.is_empty()) {
         let index = step.strip_suffix(']').and_then(|digits| digits.parse::<usize>().ok());
         let next = match (value, index) {
@@ -78,20 +78,23 @@ pub(crate) fn locate(tree: &Value<'_>, path: &str) -> Range<usize> {
             _ => None,
         };
         match next {
-            Some((next, name)) => (value, named) = (next, name),
-            None => return named,
+            Some((child, key)) => {
+                value = child;
+                nearest_key = key;
+            }
+            None => return nearest_key,
         }
     }
     bytes(value)
 }
 
-/// The bytes of a value.
+/// The byte range of a value in the file.
 pub(crate) fn bytes(value: &Value<'_>) -> Range<usize> {
     let range = value.range();
     range.start..range.end
 }
 
-/// The bracket that opens a value.
+/// The byte range of the bracket that opens a value.
 pub(crate) fn opening(value: &Value<'_>) -> Range<usize> {
     let start = value.range().start;
     start..start + 1

@@ -1,4 +1,5 @@
-//! Errors and warnings about a scenario, and their text: the place, the line with a caret, and a hint.
+//! Collects the errors and warnings about a scenario file, and prints each with its position, the offending line and a
+//! hint.
 
 pub(super) mod json_path;
 
@@ -11,11 +12,11 @@ use serde::Serialize;
 use std::fmt;
 use std::ops::Range;
 
-/// The most errors that are kept. Further ones are only counted: the output of a broken generator may have millions.
+/// How many errors are kept. Further ones are only counted, because the output of a broken generator may have millions.
 pub(super) const LIMIT: usize = 100;
 
 /// Lines with more characters than this are cut around the caret.
-const LONG: usize = 200;
+const LONG_LINE: usize = 200;
 
 /// The number of characters of a long line that are shown before, under and after the caret.
 const MARGIN: usize = 80;
@@ -77,7 +78,7 @@ pub struct Diagnostics {
 }
 
 impl Diagnostics {
-    /// No errors and warnings yet, for the file `name` with the content `text`.
+    /// Starts an empty list for the file `name`, whose content is `text`.
     pub(super) fn new(name: &str, text: &str) -> Self {
         Self { problems: Vec::new(), omitted: 0, warnings: Vec::new(), name: name.into(), text: text.into() }
     }
@@ -124,7 +125,7 @@ impl Diagnostics {
         Self { problems: vec![diagnostic], ..Self::new(name, text) }
     }
 
-    /// The errors of a file that is no scenario, each with the bytes of the text that it is about.
+    /// Collects the errors of a file that is not a scenario. Each comes with the byte range that it is about.
     #[doc(hidden)]
     pub fn of_other_file(
         name: &str,
@@ -191,7 +192,7 @@ impl Diagnostics {
     /// Formats the diagnostics for a terminal, using colour if `styled` is true.
     pub fn render(&self, styled: bool) -> String {
         let renderer = if styled { Renderer::styled() } else { Renderer::plain() };
-        let renderer = renderer.decor_style(DecorStyle::Ascii).term_width(2 * LONG);
+        let renderer = renderer.decor_style(DecorStyle::Ascii).term_width(2 * LONG_LINE);
         let errors = self.problems.iter().map(|error| self.render_one(&renderer, Level::ERROR, error));
         let mut blocks: Vec<String> = errors.collect();
         if self.omitted > 0 {
@@ -209,7 +210,7 @@ impl Diagnostics {
 
     fn render_one(&self, renderer: &Renderer, level: Level<'_>, problem: &Diagnostic) -> String {
         let name = shown(&self.name, 300);
-        // So the only escape sequences in the result are those of the renderer.
+        // Sanitizing the texts ensures that the only escape sequences in the result are the renderer's own.
         let title = level.primary_title(safe_text(&problem.message)).id(problem.code);
         let help = Level::HELP.message(safe_text(&problem.help));
         if problem.line == 0 {
@@ -238,9 +239,11 @@ impl Diagnostics {
         let line = self.text[start..].lines().next().unwrap_or("");
         let from = (span.start - start).min(line.len());
         let until = (span.end - start).clamp(from, line.len());
-        let (before, marked, after) = (&line[..from], &line[from..until], &line[until..]);
+        let before = &line[..from];
+        let marked = &line[from..until];
+        let after = &line[until..];
 
-        let margin = if line.chars().nth(LONG).is_some() { MARGIN } else { LONG };
+        let margin = if line.chars().nth(LONG_LINE).is_some() { MARGIN } else { LONG_LINE };
         let skipped = before.chars().count().saturating_sub(margin);
         let mut text = String::from(if skipped > 0 { "..." } else { "" });
         text.extend(before.chars().skip(skipped).map(printable_character));

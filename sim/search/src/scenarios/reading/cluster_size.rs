@@ -1,4 +1,5 @@
-//! The number of nodes of a scenario that does not state it, for a system whose `cluster_sizes` rule out the default.
+//! Chooses the number of nodes for a scenario that does not state it, when the system's `cluster_sizes` rule out the
+//! default.
 
 use super::node_roles::NUMBERS;
 use crate::base::declaration::Declaration;
@@ -6,7 +7,7 @@ use crate::scenarios::model::Cluster;
 use jsonc_parser::ast::{NumberLit, Object, ObjectProp, ObjectPropName, StringLit, Value};
 use jsonc_parser::common::Range;
 
-/// Writes the nearest size that the system supports into `tree`, whose short forms are expanded.
+/// Writes the nearest size that the system supports into `tree`. Its short forms must already be expanded.
 pub(super) fn fill_in(tree: &mut Value<'_>, declaration: &Declaration) {
     let Value::Object(root) = tree else { return };
     let learners = root.get_object("cluster").and_then(|cluster| cluster.get_array("learners"));
@@ -15,15 +16,17 @@ pub(super) fn fill_in(tree: &mut Value<'_>, declaration: &Declaration) {
     if declaration.design.cluster_sizes.is_empty() || declaration.supports_voters(voters) {
         return;
     }
-    let Some(value) = NUMBERS.get((declaration.voters_near(voters) + learners) as usize - 1) else { return };
+    let nodes = declaration.voters_near(voters) + learners;
+    let Some(value) = NUMBERS.get(nodes as usize - 1) else { return };
     let empty = |range| Value::Object(Object { properties: Vec::new(), range });
-    if let Value::Object(cluster) = field_or(root, "cluster", empty) {
-        field_or(cluster, "nodes", |range| Value::NumberLit(NumberLit { value, range }));
+    if let Value::Object(cluster) = field_or_insert(root, "cluster", empty) {
+        field_or_insert(cluster, "nodes", |range| Value::NumberLit(NumberLit { value, range }));
     }
 }
 
-/// The value of a field. One that is missing is added, with the opening brace of the object as its place.
-fn field_or<'o, 'a>(
+/// Returns a field's value. A missing field is added first, and errors about it will point at the object's opening
+/// brace.
+fn field_or_insert<'o, 'a>(
     object: &'o mut Object<'a>,
     name: &'static str,
     default: impl FnOnce(Range) -> Value<'a>,

@@ -1,9 +1,10 @@
-//! What was meant by a word that scenarios do not have. The most similar name can mean something else, so these go by meaning.
+//! Suggests what the author meant by a word that scenarios don't have, such as a term from another tool. These hints go
+//! by meaning, because the most similar spelling may mean something else.
 
 use crate::base::nearest_name::words;
 use crate::base::time::Span;
 
-/// The fields that mean what other tools call `name`. A place has at most one of them.
+/// The fields that mean what other tools call `name`. No object has more than one of them.
 pub(super) fn fields_for(name: &str) -> &'static [&'static str] {
     match words(name).join("_").as_str() {
         "until" | "end" | "end_at" | "end_time" | "to_time" | "stop" | "stop_at" | "before" => {
@@ -55,25 +56,25 @@ pub(super) fn action_for(name: &str) -> &'static str {
 pub(super) fn target_for(text: &str) -> Option<&'static str> {
     const FILLERS: [&str; 9] = ["a", "an", "the", "one", "some", "any", "random", "current", "of"];
     let all = words(text);
-    let has = |some: &[&str]| all.iter().any(|word| some.contains(&word.as_str()));
+    let has_any = |wanted: &[&str]| all.iter().any(|word| wanted.contains(&word.as_str()));
     let rest = all.iter().map(String::as_str).filter(|word| !FILLERS.contains(word));
     let rest = Vec::from_iter(rest.map(without_typo));
     Some(match rest[..] {
         ["leader" | "master" | "primary"] => "leader",
         ["follower" | "nonleader"] | ["non" | "not", "leader"] => "a follower",
-        ["followers"] if has(&["a", "one", "any"]) => "a follower",
-        ["followers"] if !has(&["some", "random"]) => "followers",
+        ["followers"] if has_any(&["a", "one", "any"]) => "a follower",
+        ["followers"] if !has_any(&["some", "random"]) => "followers",
         ["all" | "every" | "each", "follower" | "followers"] => "followers",
         ["minority"] => "a minority",
         ["majority" | "quorum"] => "a majority",
-        [] | ["node" | "server"] if has(&["a", "any", "random", "one"]) => "any",
+        [] | ["node" | "server"] if has_any(&["a", "any", "random", "one"]) => "any",
         ["all" | "everyone" | "everybody"]
         | ["all" | "every" | "each", "node" | "nodes" | "server" | "servers"] => "all",
         _ => return None,
     })
 }
 
-/// The noun of a target from which `word` differs in one letter at most, or else `word`.
+/// Corrects a one-letter typo in a target's noun, such as `leeder`. Any other word is returned unchanged.
 fn without_typo(word: &str) -> &str {
     let is_near = |noun: &&str| {
         word.len() <= noun.len() + 1

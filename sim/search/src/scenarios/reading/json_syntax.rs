@@ -1,4 +1,5 @@
-//! Parses the text to a JSON tree, or reports the first syntax error.
+//! Parses a scenario's text into a JSON tree, or reports the first syntax error. This is the first stage of reading a
+//! scenario.
 
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
 use crate::scenarios::message_wording::count;
@@ -26,7 +27,7 @@ const SYNTAX: ParseOptions = ParseOptions {
     allow_extended_string_escapes: false,
 };
 
-/// The tree of a text that is JSON, perhaps with comments and trailing commas, and within the limits of size and depth.
+/// Parses JSON, which may have comments and trailing commas, and enforces the limits on size and depth.
 pub(super) fn tree<'t>(name: &str, text: &'t str) -> Result<Value<'t>, Diagnostics> {
     if text.len() as u64 > MAX_BYTES {
         return Err(too_large(name, text.len() as u64));
@@ -47,7 +48,7 @@ pub(super) fn tree<'t>(name: &str, text: &'t str) -> Result<Value<'t>, Diagnosti
     Err(diagnostics)
 }
 
-/// The error for a text of `bytes` bytes.
+/// The error for a file of `bytes` bytes, which exceeds the limit.
 pub(super) fn too_large(name: &str, bytes: u64) -> Diagnostics {
     let message = format!("the file is too large for a scenario: {}", count(bytes, "byte"));
     Diagnostics::unread(

@@ -1,4 +1,4 @@
-//! Reads a scenario from its text, in the stages that [the layer](super) lists, and finds places in that text.
+//! Reads a scenario from text or a file, by running the stages that the [parent module](super) describes.
 
 mod json_syntax;
 mod schema_tree;
@@ -34,7 +34,7 @@ impl SystemDescription {
         let mut tree = json_syntax::tree(name, text)?;
         let mut diagnostics = Diagnostics::new(name, text);
         normalize::normalize(&mut tree, schema_tree::scenario(), &mut diagnostics);
-        // A bundled scenario is written for its size.
+        // A bundled scenario is written for a particular cluster size, so that must not be adapted.
         let is_bundled = bundled().iter().any(|entry| entry.text == text);
         if !is_bundled {
             cluster_size::fill_in(&mut tree, &self.declaration);
@@ -48,7 +48,8 @@ impl SystemDescription {
         let mut scenario: Scenario = match serde_json::from_str(&normalize::to_text(&tree)) {
             Ok(scenario) => scenario,
             Err(error) => {
-                let (path, span) = (String::new(), json_path::opening(&tree));
+                let path = String::new();
+                let span = json_path::opening(&tree);
                 let message = error.to_string();
                 let message = message.split(" at line ").next().unwrap_or(&message).into();
                 let help =
@@ -97,7 +98,7 @@ impl SystemDescription {
         self.read(&name, file)
     }
 
-    /// As [`SystemDescription::load_scenario`], from a file or a pipe that is open. `name` is only used in messages.
+    /// Like [`load`](Self::load), but reads from an open file or pipe. `name` is used only in messages.
     pub(crate) fn read(&self, name: &str, file: impl Read) -> Result<(Scenario, Diagnostics), Diagnostics> {
         // The length of a device or a pipe is not known in advance.
         let mut bytes = Vec::new();
@@ -118,8 +119,6 @@ impl SystemDescription {
         self.parse(name, &text)
     }
 }
-
-impl Diagnostics {}
 
 fn unreadable(name: &str, error: &std::io::Error) -> Diagnostics {
     let message = format!("the file cannot be read: {error}");

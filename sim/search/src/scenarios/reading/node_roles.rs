@@ -1,7 +1,8 @@
-//! The roles of a system in its scenario files: `"storage"` for all nodes of that role, and `"storage 2"` for its second.
+//! Replaces the names of a system's roles in a scenario file with node numbers. `"storage"` means all nodes of that
+//! role, and `"storage 2"` means the second one.
 //!
-//! The size of the cluster decides which nodes these are, so that they are replaced by numbers before anything else reads
-//! the file. An element of a list that names several nodes is repeated for each: a target, an event, a rule.
+//! Which nodes these are depends on the cluster's size, so the names are replaced before anything else reads the file.
+//! A list element, such as a target, an event or a rule, is repeated for each node that it names.
 
 use super::hints::target_for;
 use super::schema_tree::{Kind, SchemaNode};
@@ -14,20 +15,20 @@ use jsonc_parser::ast::{NumberLit, Value};
 use jsonc_parser::common::Ranged;
 use std::ops::Range;
 
-/// The numbers of the nodes of the largest cluster.
+/// The node numbers of the largest cluster, as text that the JSON tree can borrow.
 pub(super) const NUMBERS: [&str; 15] =
     ["1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14", "15"];
 
-/// The fields that hold the number of a node, and no target.
+/// The fields that hold a plain node number, as opposed to a target such as `leader`.
 const NODE_FIELDS: [&str; 5] = ["node", "from", "to", "leads", "does_not_lead"];
 
 /// A list with this many elements is too long for a scenario, and grows no further.
 const ELEMENTS_MAX: usize = 20_000;
 
-/// Replaces the names of roles in `tree`, whose short forms are expanded. Adds an error for each unknown name.
+/// Replaces the role names in `tree`, whose short forms must already be expanded. Adds an error for each unknown name.
 pub(super) fn replace(
     tree: &mut Value<'_>,
-    form: &SchemaNode,
+    schema: &SchemaNode,
     roles: NodeRoles,
     diagnostics: &mut Diagnostics,
 ) {
@@ -38,9 +39,10 @@ pub(super) fn replace(
         tree.as_object().and_then(|root| root.get_object("cluster")?.get_number("nodes")?.value.parse().ok());
     // Validation reports a size outside of these bounds.
     let nodes = written.unwrap_or(Cluster::default().nodes).clamp(roles.min_nodes(), NUMBERS.len() as u64);
-    Replacer { roles, nodes, diagnostics }.value(tree, form, "");
+    Replacer { roles, nodes, diagnostics }.value(tree, schema, "");
 }
 
+/// Walks the JSON tree alongside the schema, and replaces role names.
 struct Replacer<'d> {
     roles: NodeRoles,
     nodes: u64,
@@ -48,10 +50,10 @@ struct Replacer<'d> {
 }
 
 impl Replacer<'_> {
-    fn value(&mut self, value: &mut Value<'_>, form: &SchemaNode, key: &str) {
-        if let Some(name) = role_name(value, form, key) {
+    fn value(&mut self, value: &mut Value<'_>, schema: &SchemaNode, key: &str) {
+        if let Some(name) = role_name(value, schema, key) {
             if let Err(help) = self.numbers(name) {
-                let meant = target_for(name).filter(|meant| built_in(form).any(|role| role == *meant));
+                let meant = target_for(name).filter(|meant| built_in(schema).any(|role| role == *meant));
                 let help = meant.map_or(help, |near| format!("did you mean \"{near}\"?"));
                 let message = format!("{} is neither a node nor a role", quoted(name));
                 self.diagnostics
@@ -60,7 +62,7 @@ impl Replacer<'_> {
             }
             return;
         }
-        match (&form.kind, value) {
+        match (&schema.kind, value) {
             (Kind::List(item), Value::Array(array)) => {
                 for mut element in std::mem::take(&mut array.elements) {
                     self.value(&mut element, item, "");
@@ -69,7 +71,7 @@ impl Replacer<'_> {
             }
             (_, Value::Object(object)) => {
                 for property in &mut object.properties {
-                    if let Some(inner) = form.under(property.name.as_str()) {
+                    if let Some(inner) = schema.under(property.name.as_str()) {
                         self.value(&mut property.value, inner, property.name.as_str());
                     }
                 }
@@ -79,20 +81,20 @@ impl Replacer<'_> {
     }
 
     /// Adds `element` to `list`, once for each choice of nodes for its roles.
-    fn repeat<'a>(&self, mut element: Value<'a>, form: &SchemaNode, list: &mut Vec<Value<'a>>) {
-        let place = first_role(&mut element, form, "");
-        let Some(Ok(numbers)) = place.and_then(|place| Some(self.numbers(&place.as_string_lit()?.value)))
-        else {
+    fn repeat<'a>(&self, mut element: Value<'a>, schema: &SchemaNode, list: &mut Vec<Value<'a>>) {
+        let role = first_role(&mut element, schema, "").and_then(|role| role.as_string_lit());
+        let Some(Ok(numbers)) = role.map(|role| self.numbers(&role.value)) else {
             return list.push(element);
         };
-        for number in numbers.take(if list.len() < ELEMENTS_MAX { NUMBERS.len() } else { 1 }) {
+        let copies_max = if list.len() < ELEMENTS_MAX { NUMBERS.len() } else { 1 };
+        for number in numbers.take(copies_max) {
             let mut copy = element.clone();
-            set_number(first_role(&mut copy, form, "").expect("the original has a role"), number);
-            self.repeat(copy, form, list);
+            set_number(first_role(&mut copy, schema, "").expect("the original has a role"), number);
+            self.repeat(copy, schema, list);
         }
     }
 
-    /// The nodes for which a name stands, or what would be right.
+    /// The node numbers that a name stands for, or a hint on how to correct it.
     fn numbers(&self, text: &str) -> Result<Range<u64>, String> {
         let (name, nth) = text.split_once(' ').map_or((text, None), |(name, nth)| (name, Some(nth)));
         let Some((_, numbers)) = self.roles.with_numbers(self.nodes).find(|(role, _)| role.name() == name)
@@ -115,32 +117,32 @@ impl Replacer<'_> {
     }
 }
 
-/// The names that choose nodes in every system, such as `leader`, if this place allows them.
-fn built_in(form: &SchemaNode) -> impl Iterator<Item = &str> + Clone {
-    let names = if let Kind::Target { roles } = &form.kind { roles.as_slice() } else { &[] };
+/// The targets that every system knows, such as `leader`, if the schema allows them here.
+fn built_in(schema: &SchemaNode) -> impl Iterator<Item = &str> + Clone {
+    let names = if let Kind::Target { roles } = &schema.kind { roles.as_slice() } else { &[] };
     names.iter().map(String::as_str)
 }
 
-/// The text in the place of a node, unless every system knows it.
-fn role_name<'v>(value: &'v Value<'_>, form: &SchemaNode, key: &str) -> Option<&'v str> {
+/// Returns the value's text if it stands where a node belongs and is not a built-in target.
+fn role_name<'v>(value: &'v Value<'_>, schema: &SchemaNode, key: &str) -> Option<&'v str> {
     let text = &*value.as_string_lit()?.value;
-    let is_node = match form.kind {
-        Kind::Target { .. } => !text.starts_with('$') && built_in(form).all(|name| name != text),
+    let is_node = match schema.kind {
+        Kind::Target { .. } => !text.starts_with('$') && built_in(schema).all(|name| name != text),
         Kind::Integer { .. } => NODE_FIELDS.contains(&key),
         _ => false,
     };
     is_node.then_some(text)
 }
 
-/// The first role in `value` that is in no list.
-fn first_role<'v, 'a>(value: &'v mut Value<'a>, form: &SchemaNode, key: &str) -> Option<&'v mut Value<'a>> {
-    if role_name(value, form, key).is_some() {
+/// Finds the first role name in `value`, without looking inside nested lists.
+fn first_role<'v, 'a>(value: &'v mut Value<'a>, schema: &SchemaNode, key: &str) -> Option<&'v mut Value<'a>> {
+    if role_name(value, schema, key).is_some() {
         return Some(value);
     }
     let Value::Object(object) = value else { return None };
     object.properties.iter_mut().find_map(|property| {
         let key = property.name.as_str();
-        first_role(&mut property.value, form.under(key)?, key)
+        first_role(&mut property.value, schema.under(key)?, key)
     })
 }
 

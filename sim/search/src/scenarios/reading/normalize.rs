@@ -9,15 +9,15 @@ use crate::scenarios::message_wording::count;
 use jsonc_parser::ast::{ObjectPropName, StringLit, Value};
 use std::ops::Range;
 
-/// Changes `tree`, whose places stay those in the file. Adds a warning to `diagnostics` for each old name, at the first
-/// place where it is used.
-pub(super) fn normalize(tree: &mut Value<'_>, form: &SchemaNode, diagnostics: &mut Diagnostics) {
+/// Rewrites `tree` in place. Its byte ranges keep pointing into the original file. Adds one warning to `diagnostics`
+/// for each old name, at its first use.
+pub(super) fn normalize(tree: &mut Value<'_>, schema: &SchemaNode, diagnostics: &mut Diagnostics) {
     if let Value::Object(object) = tree {
-        // The stamp describes the file, and is no part of the scenario.
+        // The checksum describes the file, and is not part of the scenario.
         object.properties.retain(|property| property.name.as_str() != CHECKSUM_KEY);
     }
     let mut replacer = Replacer { uses: Vec::new() };
-    replacer.value(tree, form);
+    replacer.value(tree, schema);
     for Renamed { holder, old, new } in &RENAMED {
         let mut places = replacer.uses.iter().filter(|(name, _)| (name.holder, name.old) == (*holder, *old));
         let Some((_, first)) = places.next() else { continue };
@@ -31,7 +31,7 @@ pub(super) fn normalize(tree: &mut Value<'_>, form: &SchemaNode, diagnostics: &m
     }
 }
 
-/// The tree as JSON text, for serde.
+/// Serializes the tree as plain JSON, for serde to read.
 pub(super) fn to_text(tree: &Value<'_>) -> String {
     let string = |text: &str| serde_json::Value::from(text).to_string();
     match tree {
@@ -50,29 +50,30 @@ pub(super) fn to_text(tree: &Value<'_>) -> String {
     }
 }
 
+/// Walks the JSON tree alongside the schema, expanding short forms and replacing old names.
 struct Replacer {
-    /// The names that were replaced, and where they stand in the text, with their quotes.
+    /// Each name that was replaced, with its byte range in the text, including the quotes.
     uses: Vec<(&'static Renamed, Range<usize>)>,
 }
 
 impl Replacer {
-    fn value(&mut self, value: &mut Value<'_>, form: &SchemaNode) {
-        if short_forms::is_ambiguous(value, form) {
+    fn value(&mut self, value: &mut Value<'_>, schema: &SchemaNode) {
+        if short_forms::is_ambiguous(value, schema) {
             return;
         }
-        short_forms::expand(value, form);
-        match (&form.kind, value) {
+        short_forms::expand(value, schema);
+        match (&schema.kind, value) {
             (Kind::Object(_) | Kind::Choice(_), Value::Object(object)) => {
                 for property in &mut object.properties {
                     if let ObjectPropName::String(name) = &mut property.name {
-                        self.name(name, &form.schema_name);
+                        self.name(name, &schema.schema_name);
                     }
-                    if let Some(inner) = form.under(property.name.as_str()) {
+                    if let Some(inner) = schema.under(property.name.as_str()) {
                         self.value(&mut property.value, inner);
                     }
                 }
             }
-            (Kind::Choice(_), Value::StringLit(name)) => self.name(name, &form.schema_name),
+            (Kind::Choice(_), Value::StringLit(name)) => self.name(name, &schema.schema_name),
             (Kind::List(item), Value::Array(array)) => {
                 array.elements.iter_mut().for_each(|element| self.value(element, item));
             }
@@ -80,6 +81,7 @@ impl Replacer {
         }
     }
 
+    /// Replaces `name` if it is an old name within the schema type `holder`.
     fn name(&mut self, name: &mut StringLit<'_>, holder: &str) {
         let found = RENAMED.iter().find(|renamed| renamed.old == name.value && renamed.holder == holder);
         if let Some(renamed) = found {

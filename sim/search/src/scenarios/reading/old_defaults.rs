@@ -13,7 +13,7 @@ use serde_json::Value as Json;
 const WRITTEN_IN_FULL: [&str; 4] =
     ["max_inflight_bytes", "max_apply_entries", "max_chunk_bytes", "session_lifetime"];
 
-/// Whether Seaworthy wrote `text`, from which `scenario` was read.
+/// Whether Seaworthy itself wrote `text`, the source of `scenario`.
 pub(super) fn was_saved(text: &str, scenario: &Scenario) -> bool {
     if scenario.is_shrunk_or_kept() {
         return true;
@@ -22,12 +22,12 @@ pub(super) fn was_saved(text: &str, scenario: &Scenario) -> bool {
     let Some(file) = json(text) else { return false };
     // `keep` leaves the claim of a panic or a missed expectation as it was, and users may reword a claim. Such a file lists its
     // seeds, and has every value in the form in which Seaworthy writes it.
-    WRITTEN_IN_FULL.iter().all(|key| file["cluster"].get(key).is_some())
-        || !scenario.seeds.is_empty() && json(&scenario.to_short_json()) == Some(file)
+    let has_every_setting = WRITTEN_IN_FULL.iter().all(|key| file["cluster"].get(key).is_some());
+    has_every_setting || (!scenario.seeds.is_empty() && json(&scenario.to_short_json()) == Some(file))
 }
 
-/// Sets the time to recover, if `scenario` was read from the `text` of a shrunk or kept failure that leaves it out. Other saved
-/// files have always stated it.
+/// Restores the old time to recover, if `text` is a shrunk or kept failure that leaves it out. Other saved files have
+/// always stated it.
 pub(super) fn keep_time_to_recover(text: &str, scenario: &mut Scenario) {
     let is_stated =
         || serde_json::from_str::<Json>(text).is_ok_and(|file| file["liveness"].get("within").is_some());

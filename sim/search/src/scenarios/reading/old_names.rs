@@ -1,10 +1,10 @@
-//! Names that have changed. Scenario files may still use the old ones.
+//! Lists the fields and variants that have been renamed. Scenario files may still use the old names.
 
 use serde_json::Value as Json;
 
 /// A name that has changed.
 pub(super) struct Renamed {
-    /// The type, as the schema calls it, that has the field or the variant. The same word may be current in another.
+    /// The schema type that has the field or variant. The old name may still be current in another type.
     pub(super) holder: &'static str,
     pub(super) old: &'static str,
     pub(super) new: &'static str,
@@ -14,7 +14,7 @@ const fn renamed(holder: &'static str, old: &'static str, new: &'static str) -> 
     Renamed { holder, old, new }
 }
 
-/// Every old name. No line may go: users have files with these names.
+/// Every old name. Never remove an entry, because users have files that contain these names.
 pub(super) const RENAMED: [Renamed; 11] = [
     renamed("Scenario", "planted", "injected"),
     renamed("Workload", "loyal_readers", "sticky_readers"),

@@ -1,8 +1,8 @@
 //! Validates the rest of a scenario whose structure has errors, so that all mistakes of a file are reported at once.
 //!
-//! A misspelt name is read as the one that was probably meant. A wrong value is left out, or replaced by an example. The
-//! problems that may only follow from that are not reported: a `duration` that is no duration says nothing about the
-//! times in the timeline.
+//! A misspelt name is read as the one that was probably meant. A wrong value is left out, or replaced by an example.
+//! Problems that might only result from such a repair are not reported. For example, if `duration` is invalid, nothing
+//! can be said about the times in the timeline.
 
 use super::normalize::{normalize, to_text};
 use super::schema_tree::{self, Field, Kind, SchemaNode, Variant};
@@ -13,7 +13,7 @@ use crate::scenarios::diagnostic::{Diagnostics, Problem, json_path};
 use crate::scenarios::{Scenario, SystemDescription, validation};
 use jsonc_parser::ast::{Object, ObjectProp, ObjectPropName, Value};
 
-/// Adds to `diagnostics` the mistakes of `tree` that do not follow from those of its structure.
+/// Adds the validation problems of `tree` to `diagnostics`, except those that may result from its structural errors.
 pub(super) fn validate_rest(tree: &mut Value<'_>, system: &SystemDescription, diagnostics: &mut Diagnostics) {
     if diagnostics.is_full() {
         return;
@@ -24,15 +24,15 @@ pub(super) fn validate_rest(tree: &mut Value<'_>, system: &SystemDescription, di
     let Ok(scenario) = serde_json::from_str::<Scenario>(&text) else { return };
     for problem in validation::problems(&scenario, system).0 {
         let is_unknown = |place: &str| unknown.iter().any(|unknown| overlap(place, unknown));
-        if !is_unknown(&problem.path) && !places_read_for(&problem).into_iter().any(is_unknown) {
+        if !is_unknown(&problem.path) && !dependencies_of(&problem).into_iter().any(is_unknown) {
             let span = json_path::locate(tree, &problem.path);
             diagnostics.add(problem, span);
         }
     }
 }
 
-/// The places besides its own from which a problem may follow.
-fn places_read_for(problem: &Problem) -> Vec<&str> {
+/// The paths, besides the problem's own, whose values its check depends on. `seaworthy explain` describes the codes.
+fn dependencies_of(problem: &Problem) -> Vec<&str> {
     let path = problem.path.as_str();
     let section = path.split(['.', '[']).next().unwrap_or(path);
     let element = path.split_inclusive(']').next().filter(|first| first.ends_with(']')).unwrap_or(section);
@@ -52,7 +52,7 @@ fn places_read_for(problem: &Problem) -> Vec<&str> {
     }
 }
 
-/// Whether one of two places lies in the other.
+/// Whether one of two paths contains the other.
 fn overlap(one: &str, other: &str) -> bool {
     let contains = |outer: &str, inner: &str| {
         inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
@@ -60,14 +60,15 @@ fn overlap(one: &str, other: &str) -> bool {
     contains(one, other) || contains(other, one)
 }
 
+/// Rebuilds a scenario's JSON so that it matches the schema.
 struct Repair<'d> {
     diagnostics: &'d mut Diagnostics,
-    /// The places whose values are not known.
+    /// The paths whose values had to be dropped or made up.
     unknown: Vec<String>,
 }
 
 impl Repair<'_> {
-    /// JSON text that has the structure `form`; `None` if nothing of `value` can be used.
+    /// Returns `value` as JSON text that matches the schema `form`, or `None` if none of it is usable.
     fn value(&mut self, value: &mut Value<'_>, form: &SchemaNode, path: &Path<'_>) -> Option<String> {
         let text = match (&form.kind, &mut *value) {
             // Further errors would only be counted.
@@ -86,7 +87,9 @@ impl Repair<'_> {
                 errors.problems.is_empty().then(|| to_text(value))
             }
         };
-        self.unknown.extend(text.is_none().then(|| path.to_string()));
+        if text.is_none() {
+            self.unknown.push(path.to_string());
+        }
         text
     }
 
@@ -103,7 +106,8 @@ impl Repair<'_> {
                 fields.iter().zip(&given).filter(|(_, given)| !**given).map(|(field, _)| field.name.as_str());
             if position_of(name).is_none() {
                 self.unknown.push(path.key(name).to_string());
-                // It may belong in another section. Elements of lists are judged by themselves.
+                // The field may belong in another section, whose value is then unknown too. List elements are not
+                // affected.
                 let sections = schema_tree::scenario().sections_with(name, "");
                 for (section, _) in sections.iter().filter(|(section, _)| !section.contains("[]")) {
                     self.unknown.push(format!("{section}.{name}").trim_start_matches('.').to_owned());
@@ -142,7 +146,8 @@ impl Repair<'_> {
         Some(format!("{{\"{name}\":{text}}}"))
     }
 
-    /// The value of a property, as that of `name`. If its name is misspelt, nothing has looked into it yet.
+    /// Repairs a property's value as if its key were `name`. If the key is misspelt, the value has not been checked
+    /// yet.
     fn property(
         &mut self,
         property: &mut ObjectProp<'_>,
@@ -156,7 +161,7 @@ impl Repair<'_> {
         {
             written.value = name.to_owned().into();
             normalize(&mut property.value, form, &mut Diagnostics::new("", ""));
-            // A value of another shape rather shows that another name was meant.
+            // If the value has a different shape, the author probably meant another name, so it is not checked.
             if let (Kind::Object(_), Value::Object(_)) | (Kind::List(_), Value::Array(_)) =
                 (&form.kind, &property.value)
             {

@@ -1,4 +1,5 @@
-//! What an unknown name may stand for when no known name is spelled like it, judged by the schema alone.
+//! Guesses what an unknown name stands for when no known name is spelled like it, by comparing its value with the
+//! schema.
 
 use super::hints::fields_for;
 use super::schema_tree::{self, Field, Kind, SchemaNode};
@@ -8,8 +9,9 @@ use crate::scenarios::message_wording::{all_of, alternatives, quoted};
 use jsonc_parser::ast::{ObjectProp, Value};
 use std::cmp::Reverse;
 
-/// A longer list of names is cut down to the nearest ones.
+/// If more names than this are valid, a hint lists only the nearest ones.
 const LISTED_MAX: usize = 20;
+/// How many of the nearest names such a hint lists.
 const NEAREST_MAX: usize = 3;
 
 /// How many elements of a list are compared. More would only take longer.
@@ -18,10 +20,11 @@ const ELEMENTS_MAX: usize = 20;
 /// How many characters of an unknown name are compared.
 const NAME_MAX: usize = 40;
 
-/// The score of a key or a name that is in its right place.
+/// The score for each key or name that the schema recognizes.
 const MATCH: usize = 2;
 
-/// The field that takes a list or an object like `value`, even if that has mistakes of its own. `None` if there is no clear winner.
+/// Finds the field whose schema best fits the list or object `value`, even if the value has mistakes of its own.
+/// Returns `None` if there is no clear winner.
 pub(super) fn field_for<'f>(value: &Value<'_>, fields: &[&'f Field]) -> Option<&'f Field> {
     let (is_list, size) = match value {
         Value::Array(array) => (true, array.elements.len().min(ELEMENTS_MAX)),
@@ -33,11 +36,10 @@ pub(super) fn field_for<'f>(value: &Value<'_>, fields: &[&'f Field]) -> Option<&
     best(candidates.map(|field| (score(value, &field.form), field)), size)
 }
 
-/// Names another list of the scenario in which `value` would fit, judged by its fields. It was found at `path`.
+/// Names another list of the scenario that `value`, which was found at `path`, would fit into.
 pub(super) fn list_for(value: &Value<'_>, path: &str) -> Option<String> {
-    let (Kind::Object(sections), Value::Object(object)) = (&schema_tree::scenario().kind, value) else {
-        return None;
-    };
+    let Kind::Object(sections) = &schema_tree::scenario().kind else { return None };
+    let Value::Object(object) = value else { return None };
     let others = sections.iter().filter(|section| !path.starts_with(&section.name));
     let scores = others.filter_map(|section| match &section.form.kind {
         Kind::List(item) => Some((score(value, item), section)),
@@ -62,7 +64,7 @@ pub(super) fn choice_elsewhere(name: &str, own: &[&str]) -> Option<String> {
     })
 }
 
-/// For too many `names` to list, a sentence with the nearest ones to `name`.
+/// A sentence that lists the `names` nearest to `name`. Returns `None` if there are few enough to list them all.
 pub(super) fn nearest_of_many(name: &str, names: &[&str]) -> Option<String> {
     if names.len() <= LISTED_MAX {
         return None;
@@ -76,14 +78,15 @@ pub(super) fn nearest_of_many(name: &str, names: &[&str]) -> Option<String> {
     Some(format!("the nearest names are {nearest}; `explain scenario-reference` lists all {}", names.len()))
 }
 
-/// The only field with the highest score, if that is at least `least`.
+/// The field with the highest score, provided that it has no tie and scores at least `least`.
 fn best<'f>(scores: impl Iterator<Item = (usize, &'f Field)>, least: usize) -> Option<&'f Field> {
     let scores = Vec::from_iter(scores.filter(|(score, _)| least.max(1) <= *score));
     let (highest, field) = scores.iter().copied().max_by_key(|(score, _)| *score)?;
     (scores.iter().filter(|(score, _)| *score == highest).count() == 1).then_some(field)
 }
 
-/// Counts the keys and names in `value` that `form` knows. Recurses: the caller has limited the depth of the tree.
+/// Scores how many keys and names in `value` the schema `form` knows. The recursion is safe because the tree's depth is
+/// limited.
 fn score(value: &Value<'_>, form: &SchemaNode) -> usize {
     match (&form.kind, value) {
         (Kind::List(item), Value::Array(array)) => {
@@ -92,8 +95,10 @@ fn score(value: &Value<'_>, form: &SchemaNode) -> usize {
         (Kind::Object(fields), Value::Object(object)) => {
             object.properties.iter().map(|property| score_in_object(property, fields)).sum()
         }
-        // An action without the event around it.
-        (Kind::Object(fields), Value::StringLit(_)) => of_choices(fields, &|choice| score(value, choice)),
+        // The text may be an action without the event around it.
+        (Kind::Object(fields), Value::StringLit(_)) => {
+            best_choice_score(fields, &|choice| score(value, choice))
+        }
         (Kind::Choice(variants), Value::StringLit(text)) => {
             MATCH * usize::from(variants.iter().any(|variant| variant.name == text.value))
         }
@@ -110,7 +115,7 @@ fn score_in_object(property: &ObjectProp<'_>, fields: &[Field]) -> usize {
     match named(name).or_else(|| fields_for(name).iter().find_map(|name| named(name))) {
         Some(field) => MATCH + score(&property.value, &field.form),
         // The key may be an action itself, or a wrong key for one.
-        None => of_choices(fields, &|choice| {
+        None => best_choice_score(fields, &|choice| {
             score_in_choice(property, choice).max(score(&property.value, choice))
         }),
     }
@@ -121,7 +126,7 @@ fn score_in_choice(property: &ObjectProp<'_>, choice: &SchemaNode) -> usize {
 }
 
 /// The best score among the fields that are choices.
-fn of_choices(fields: &[Field], score: &dyn Fn(&SchemaNode) -> usize) -> usize {
+fn best_choice_score(fields: &[Field], score: &dyn Fn(&SchemaNode) -> usize) -> usize {
     let choices = fields.iter().filter(|field| matches!(field.form.kind, Kind::Choice(_)));
     choices.map(|field| score(&field.form)).max().unwrap_or(0)
 }

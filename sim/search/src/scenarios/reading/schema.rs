@@ -1,4 +1,4 @@
-//! The JSON Schema of scenario files, for editors and for diagnostics.
+//! Generates the JSON Schema that editors use for scenario files, including the short forms and old names.
 
 use super::{old_names, short_forms};
 use crate::scenarios::model::json_schema;

@@ -1,5 +1,5 @@
-//! The JSON Schema of scenarios as a tree, from which diagnostics and examples are made. The schema is generated from
-//! the types, so that the format is described in one place.
+//! Converts the JSON Schema of scenarios into a tree that diagnostics and examples are built from. The schema is
+//! generated from the Rust types, so the format is described in only one place.
 
 use crate::scenarios::message_wording::quoted;
 use crate::scenarios::model::json_schema;
@@ -74,13 +74,15 @@ pub(super) fn scenario() -> &'static SchemaNode {
     FORM.get_or_init(|| {
         let schema = json_schema::value();
         let mut form = Reader { schema: &schema }.form(&schema);
-        (form.noun, form.schema_name) = ("a scenario".into(), "Scenario".into());
+        form.noun = "a scenario".into();
+        form.schema_name = "Scenario".into();
         form
     })
 }
 
 impl SchemaNode {
-    /// The values that are allowed in the field or variant `name`, if there is such a field or a variant with content.
+    /// The schema of the field or variant `name`. Returns `None` if there is no such field, or the variant has no
+    /// content.
     pub(super) fn under(&self, name: &str) -> Option<&Self> {
         match &self.kind {
             Kind::Object(fields) => fields.iter().find(|field| field.name == name).map(|field| &field.form),
@@ -92,8 +94,8 @@ impl SchemaNode {
         }
     }
 
-    /// The sections, at `path` or below, that have a field or variant `name`: `cluster`, `timeline[].do`. Each
-    /// comes with the values that it allows there. The contents of variants are no sections.
+    /// Finds the sections at or below `path` that have a field or variant `name`, such as `cluster` or `timeline[].do`,
+    /// each with the schema of `name` there. The contents of variants are not searched.
     pub(super) fn sections_with(&self, name: &str, path: &str) -> Vec<(String, &Self)> {
         let here = self.under(name).map(|form| (path.trim_start_matches('.').to_owned(), form));
         let below = match &self.kind {
@@ -107,7 +109,7 @@ impl SchemaNode {
         here.into_iter().chain(below).collect()
     }
 
-    /// The places, at `path` or below, where `name` is one of the choices: `rules[].verdict`.
+    /// Finds the paths at or below `path` where `name` is one of the choices, such as `rules[].verdict`.
     pub(super) fn choices_with(&self, name: &str, path: &str) -> Vec<String> {
         match &self.kind {
             Kind::Object(fields) => fields
@@ -160,13 +162,13 @@ impl Variant {
     }
 }
 
-/// The example of the variant that is shortest.
+/// The shortest example among the variants.
 fn shortest(variants: &[Variant]) -> String {
     let examples = variants.iter().map(Variant::example);
     examples.min_by_key(String::len).expect("a choice has variants")
 }
 
-/// Reads the part of JSON Schema that our types use. Panics on anything else, which a test would find.
+/// Reads the subset of JSON Schema that our types generate. It panics on anything else, which a test would catch.
 struct Reader<'s> {
     schema: &'s Value,
 }

@@ -10,15 +10,16 @@
 //! | `"partition": [1, [2, 3]]` | `"partition": { "groups": [[1], [2, 3]] }` |
 //! | `{ "pause": 1, "for": "2s" }` | `{ "pause_for": { "node": 1, "for": "2s" } }` |
 //!
-//! What can mean two things has no short form: `"seeds": 100` could be one seed or a hundred, and `"groups": [1, 2]` one
-//! group or two.
+//! Ambiguous values have no short form: `"seeds": 100` could be one seed or a hundred, and `"groups": [1, 2]` could be
+//! one group or two.
 
 use super::schema_tree::{Kind, SchemaNode};
 use jsonc_parser::ast::{Array, BooleanLit, Object, ObjectProp, ObjectPropName, StringLit, Value};
 use jsonc_parser::common::Ranged;
 use serde_json::{Value as Json, json};
 
-/// Expands `value` itself, not the values in it. New values get the place of the short form, so that errors point to it.
+/// Expands `value` itself, but not its children. New values inherit the short form's byte range, so that errors point
+/// to it.
 pub(super) fn expand(value: &mut Value<'_>, form: &SchemaNode) {
     expand_pause(value, form);
     let range = value.range();
@@ -55,40 +56,40 @@ fn expand_pause(value: &mut Value<'_>, form: &SchemaNode) {
     let position =
         |properties: &[ObjectProp<'_>], name| properties.iter().position(|it| it.name.as_str() == name);
     match (form.schema_name.as_str(), position(properties, "for")) {
-        ("TimelineEvent", Some(length)) => {
-            let length_property = properties[length].clone();
+        ("TimelineEvent", Some(for_position)) => {
+            let for_property = properties[for_position].clone();
             if let Some(action) = position(properties, "do")
                 && let Value::Object(action) = &mut properties[action].value
                 && action.get("pause").is_some()
             {
-                action.properties.push(length_property);
-                properties.remove(length);
+                action.properties.push(for_property);
+                properties.remove(for_position);
             }
         }
-        ("Action", length) => {
+        ("Action", for_position) => {
             let Some(pause) = position(properties, "pause") else { return };
-            let length = length.map(|length| properties[length].clone());
+            let for_property = for_position.map(|position| properties[position].clone());
             let range = properties[pause].range();
             let ObjectProp { name, value } = &mut properties[pause];
             let named = |text: &'static str| {
                 ObjectPropName::String(StringLit { range: name.range(), value: text.into() })
             };
-            if let Some(length) = length {
+            if let Some(for_property) = for_property {
                 let node = ObjectProp { name: named("node"), value: value.clone() };
-                *value = Value::Object(Object { range, properties: vec![node, length] });
+                *value = Value::Object(Object { range, properties: vec![node, for_property] });
             }
             if value.as_object().is_some_and(|content| content.get("for").is_some()) {
                 *name = named("pause_for");
             }
-            if let Some(length) = position(properties, "for") {
-                properties.remove(length);
+            if let Some(for_position) = position(properties, "for") {
+                properties.remove(for_position);
             }
         }
         _ => {}
     }
 }
 
-/// Whether `value` is a statement in the place of an expectation.
+/// Whether `value` is a bare statement, written where a whole expectation belongs.
 fn is_statement(value: &Value<'_>, form: &SchemaNode) -> bool {
     form.under("that").is_some_and(|that| match value {
         Value::Object(object) => {
@@ -98,6 +99,7 @@ fn is_statement(value: &Value<'_>, form: &SchemaNode) -> bool {
     })
 }
 
+/// Whether `value` is a single element, written where a list of `item`s belongs.
 fn is_element(value: &Value<'_>, item: &SchemaNode) -> bool {
     matches!(
         (&item.kind, value),
@@ -107,7 +109,8 @@ fn is_element(value: &Value<'_>, item: &SchemaNode) -> bool {
     )
 }
 
-/// Whether `value` should be a list of lists, and has only numbers. They stay as they are, and are reported as errors.
+/// Whether `value` is a list of numbers where a list of lists belongs. It stays unexpanded, and is reported as an
+/// error.
 pub(super) fn is_ambiguous(value: &Value<'_>, form: &SchemaNode) -> bool {
     matches!(&form.kind, Kind::List(item) if matches!(item.kind, Kind::List(_)))
         && value
@@ -131,6 +134,7 @@ pub(super) fn add_to_schema(schema: &mut Json) {
     schema["$defs"]["Action"]["oneOf"].as_array_mut().expect("it has variants").push(pause);
 }
 
+/// Adds the short forms for variants and lists to `node` and everything below it.
 fn add_below(node: &mut Json) {
     match node {
         Json::Array(elements) => return elements.iter_mut().for_each(add_below),
@@ -141,10 +145,10 @@ fn add_below(node: &mut Json) {
         let names: Vec<Json> = variants.iter().filter_map(name_alone).collect();
         variants.extend(names);
     }
+    // A list may be written as one element, a partition as its groups, and an expectation as its statement.
     let item = node.get("items").filter(|item| item.get("$ref").is_some() || item["type"] == "string");
-    if let Some(short) =
-        item.or_else(|| node.pointer("/properties/groups").or(node.pointer("/properties/that"))).cloned()
-    {
+    let only_field = || node.pointer("/properties/groups").or(node.pointer("/properties/that"));
+    if let Some(short) = item.or_else(only_field).cloned() {
         let mut both = json!({});
         for key in ["description", "default", "deprecated", "deprecationMessage"] {
             if let Some(annotation) = node.as_object_mut().and_then(|fields| fields.remove(key)) {
@@ -156,7 +160,7 @@ fn add_below(node: &mut Json) {
     }
 }
 
-/// The schema of a variant that is written as its name, if it can be.
+/// The schema for writing a variant as just its name, if it has that short form.
 fn name_alone(variant: &Json) -> Option<Json> {
     let (name, content) = variant["properties"].as_object()?.iter().next()?;
     let is_empty = content["type"] == "object" && content["properties"].is_null();

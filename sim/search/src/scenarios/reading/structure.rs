@@ -1,4 +1,4 @@
-//! Checks a JSON tree against the schema: fields, names and types of values.
+//! Checks a scenario's JSON tree against the schema, and suggests a fix for each unknown name or wrong type.
 
 use super::hints::{action_for, fields_for, range_in, target_for};
 use super::normalize::normalize;
@@ -15,8 +15,8 @@ use jsonc_parser::common::Ranged;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// Adds an error to `diagnostics` for each place where `tree`, which stands at `path`, does not match the schema `form`.
-/// Recurses: the caller has limited the depth of the tree.
+/// Adds an error to `diagnostics` wherever `tree`, which is located at `path`, does not match the schema `form`. The
+/// recursion is safe because the tree's depth is limited.
 pub(super) fn check(tree: &Value<'_>, form: &SchemaNode, path: &Path<'_>, diagnostics: &mut Diagnostics) {
     Checker { diagnostics, is_trial: false }.value(tree, form, None, path);
 }
@@ -49,7 +49,7 @@ impl Checker<'_> {
                 let mut seen = BTreeSet::new();
                 for property in &object.properties {
                     if !seen.insert(property.name.as_str()) {
-                        self.twice(property, path);
+                        self.duplicate_field(property, path);
                     }
                     self.value(&property.value, item, None, &path.key(property.name.as_str()));
                 }
@@ -92,7 +92,7 @@ impl Checker<'_> {
         for property in &object.properties {
             let name = property.name.as_str();
             if !seen.insert(name) {
-                self.twice(property, path);
+                self.duplicate_field(property, path);
             } else if let Some(field) = fields.iter().find(|field| field.name == name) {
                 self.value(&property.value, &field.form, Some(field), &path.key(name));
             } else {
@@ -103,13 +103,13 @@ impl Checker<'_> {
             let name = field.name.as_str();
             if !seen.contains(name) && !misspelled.contains(name) {
                 let message = format!("the field {} is missing", quoted(name));
-                let help = format!("add `{}`: {}", field.example(), sentence(&field.description));
+                let help = format!("add `{}`: {}", field.example(), first_sentence(&field.description));
                 self.report("E0107", path, opening_of(object), message, help);
             }
         }
     }
 
-    fn twice(&mut self, property: &ObjectProp<'_>, path: &Path<'_>) {
+    fn duplicate_field(&mut self, property: &ObjectProp<'_>, path: &Path<'_>) {
         let name = property.name.as_str();
         let message = format!("the field {} is given twice", quoted(name));
         let help = "remove one of them".into();
@@ -142,7 +142,7 @@ impl Checker<'_> {
         meant
     }
 
-    /// A choice written as an object with one key.
+    /// Checks a choice that is written as an object with one key.
     fn tagged(&mut self, object: &Object<'_>, form: &SchemaNode, variants: &[Variant], path: &Path<'_>) {
         let Some(property) = object.properties.first() else {
             let message = format!("expected {}, found an empty object", form.noun);
@@ -160,7 +160,7 @@ impl Checker<'_> {
                     path,
                 );
             }
-            // A text in the place of a distribution is short for `constant`.
+            // A plain string would be short for `constant`, but this one is a range.
             Some(_)
                 if form.schema_name == "Distribution"
                     && let Value::StringLit(text) = &property.value
@@ -200,7 +200,7 @@ impl Checker<'_> {
         }
     }
 
-    /// A choice written as a name.
+    /// Checks a choice that is written as a bare name.
     fn named(
         &mut self,
         name: &str,
@@ -232,16 +232,17 @@ impl Checker<'_> {
             .iter()
             .find(|variant| variant.content.as_ref().and_then(|content| content.under(name)).is_some());
         let known = if form.schema_name == "Action" { action_for(name) } else { "" };
-        let own_kind = || format!("write a custom kind as `{{ \"other\": \"{}\" }}`", shown(name, 200));
+        let custom_kind_hint =
+            || format!("write a custom kind as `{{ \"other\": \"{}\" }}`", shown(name, 200));
         let help = match (nearest(name, names()), holder) {
             _ if !known.is_empty() => format!("write `{known}`"),
             (Some(near), _) if form.schema_name == "MessageKind" => {
-                format!("did you mean Raft's {}? If not, {}", quoted(near), own_kind())
+                format!("did you mean Raft's {}? If not, {}", quoted(near), custom_kind_hint())
             }
             (Some(near), _) => format!("did you mean {}?", quoted(near)),
             (None, _) if form.schema_name == "MessageKind" => {
                 let of_raft = alternatives(names().filter(|name| *name != "other"));
-                format!("{}; for a Raft message, use {of_raft}", own_kind())
+                format!("{}; for a Raft message, use {of_raft}", custom_kind_hint())
             }
             (None, Some(variant)) => format!("it is a field: for example, `{}`", variant.example()),
             (None, None) => help_without_a_variant(name, content, form, &Vec::from_iter(names()), path),
@@ -334,7 +335,7 @@ impl Checker<'_> {
                 format!("write a number and a unit in double quotes: \"{0}ms\" or \"{0}s\"", number.value)
             }
             // The most common mistake: a single value instead of a list.
-            (Kind::List(item), Value::StringLit(_) | Value::NumberLit(_)) if scalar(item) => {
+            (Kind::List(item), Value::StringLit(_) | Value::NumberLit(_)) if is_scalar(item) => {
                 "put it in brackets: `[...]`".into()
             }
             (Kind::Object(fields), _) if !fields.is_empty() && fields.iter().all(|field| !field.required) => {
@@ -352,7 +353,7 @@ impl Checker<'_> {
     }
 }
 
-/// The field among the `free` ones of this place that an unknown one stands for, and the help that names it.
+/// Guesses which of the `free` (not yet given) fields an unknown field stands for, and returns it with a hint.
 fn meant_field<'f>(
     property: &ObjectProp<'_>,
     free: &[&'f Field],
@@ -361,7 +362,7 @@ fn meant_field<'f>(
     let name = property.name.as_str();
     let named = |name: &str| free.iter().copied().find(|field| field.name == name);
     let described = |field: &'f Field| {
-        (field, format!("did you mean {}? {}", quoted(&field.name), sentence(&field.description)))
+        (field, format!("did you mean {}? {}", quoted(&field.name), first_sentence(&field.description)))
     };
     if let Some(field) = fields_for(name).iter().find_map(|name| named(name)) {
         return Some(described(field));
@@ -386,7 +387,7 @@ fn meant_field<'f>(
     field_for(&property.value, free).filter(|_| right_section(property, path).is_none()).map(described)
 }
 
-/// Says where the unknown variant would be right, if anywhere, and then lists the `names` of this place.
+/// Says where the unknown variant would be valid, if anywhere, and then lists the `names` that are valid here.
 fn help_without_a_variant(
     name: &str,
     content: Option<&Value<'_>>,
@@ -402,7 +403,7 @@ fn help_without_a_variant(
     elsewhere.map_or_else(|| here.clone(), |elsewhere| format!("{elsewhere}; {here}"))
 }
 
-/// Lists the fields of this place, and then names any section that would take the unknown one.
+/// Lists the fields that are valid here, and then names any section that would accept the unknown one.
 fn help_without_a_field(property: &ObjectProp<'_>, fields: &[Field], path: &Path<'_>) -> String {
     let names = Vec::from_iter(fields.iter().map(|field| field.name.as_str()));
     let here = nearest_of_many(property.name.as_str(), &names)
@@ -419,7 +420,8 @@ fn help_without_a_field(property: &ObjectProp<'_>, fields: &[Field], path: &Path
 
 /// Says where a field of the object at `path` belongs; `None` if no section would take it with its value.
 fn right_section(property: &ObjectProp<'_>, path: &Path<'_>) -> Option<String> {
-    let (name, path) = (property.name.as_str(), path.to_string());
+    let name = property.name.as_str();
+    let path = path.to_string();
     if name == "for" {
         return Some(
             "only `pause` and a nemesis take `for`: to end any other fault, add a later event".into(),
@@ -432,7 +434,7 @@ fn right_section(property: &ObjectProp<'_>, path: &Path<'_>) -> Option<String> {
     belongs_in(name, &sections)
 }
 
-/// `None` if there is no section, or too many to be of help.
+/// Says which `sections` the name belongs in. Returns `None` if there are none, or too many to be helpful.
 fn belongs_in(name: &str, sections: &[(String, &SchemaNode)]) -> Option<String> {
     let place = match sections.first()?.0.as_str() {
         "" => "at the top level of the scenario".into(),
@@ -446,27 +448,28 @@ fn followed_by(help: String, more: Option<String>) -> String {
     more.map_or_else(|| help.clone(), |more| format!("{help}; {more}"))
 }
 
-/// Whether `value` would be accepted in a place of this form.
+/// Whether the schema `form` would accept `value`.
 fn fits(value: &Value<'_>, form: &SchemaNode) -> bool {
-    let (mut value, mut errors) = (value.clone(), Diagnostics::new("", ""));
+    let mut value = value.clone();
+    let mut errors = Diagnostics::new("", "");
     normalize(&mut value, form, &mut errors);
     Checker { diagnostics: &mut errors, is_trial: true }.value(&value, form, None, &Path::ROOT);
     errors.problems.is_empty()
 }
 
 /// Whether values of `form` are written without brackets and braces.
-fn scalar(form: &SchemaNode) -> bool {
+fn is_scalar(form: &SchemaNode) -> bool {
     !matches!(form.kind, Kind::Object(_) | Kind::Map(_) | Kind::List(_))
 }
 
 /// The description of a field, to follow another sentence. Empty if it has a single word.
 fn purpose(field: &Field) -> String {
-    let description = sentence(&field.description);
+    let description = first_sentence(&field.description);
     if description.contains(' ') { format!(". {description}") } else { String::new() }
 }
 
 /// The first sentence of a description.
-fn sentence(description: &str) -> &str {
+fn first_sentence(description: &str) -> &str {
     description.split_inclusive(". ").next().unwrap_or(description).trim().trim_end_matches('.')
 }
 

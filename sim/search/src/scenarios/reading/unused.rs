@@ -1,4 +1,4 @@
-//! The parts of a scenario that had no effect in a run, as warnings at their places in the file.
+//! Warns about the parts of a scenario that had no effect in a run, and points to them in the file.
 
 use super::normalize::normalize;
 use super::{json_syntax, node_roles, schema_tree};
@@ -8,14 +8,17 @@ use crate::scenarios::message_wording::{alternatives, quoted};
 use crate::scenarios::model::{Predicate, Scenario};
 use crate::scenarios::{Diagnostics, Problem, Unused, UnusedPart};
 
-/// The warnings about `scenario`, which was read from the text of `file`; `None` if there are none.
+/// Builds the warnings about `scenario`, which was read from the text of `file`. Returns `None` if there are none.
 pub fn warnings_about(unused: &Unused, scenario: &Scenario, file: &Diagnostics) -> Option<Diagnostics> {
-    unused.parts.first()?;
+    if unused.parts.is_empty() {
+        return None;
+    }
     let (name, text) = file.file();
     let mut tree = json_syntax::tree(name, text).ok()?;
     normalize(&mut tree, schema_tree::scenario(), &mut Diagnostics::new(name, text));
     node_roles::replace(&mut tree, schema_tree::scenario(), unused.roles, &mut Diagnostics::new(name, text));
-    let (mut warnings, mut places) = (Diagnostics::new(name, text), Vec::new());
+    let mut warnings = Diagnostics::new(name, text);
+    let mut places = Vec::new();
     for part in unused.parts.iter().take(LIMIT) {
         let problem = problem(unused, *part, scenario);
         let span = json_path::locate(&tree, &problem.path);
@@ -137,7 +140,8 @@ fn place_problem(scenario: &Scenario, position: usize, message: &str, help: &str
 }
 
 fn rule_problem(unused: &Unused, position: usize, kind: Option<MessageKind>) -> Problem {
-    let (code, message) = ("W0002", "this rule matched no message".into());
+    let code = "W0002";
+    let message = "this rule matched no message".into();
     let Some(MessageKind::Other(name)) = kind.filter(|kind| !unused.was_sent(*kind)) else {
         let help = "no message sent before `duration` ended met all of its conditions".into();
         return Problem { code, message, path: format!("rules[{position}]"), help };
@@ -157,11 +161,10 @@ fn short_kind_problem(unused: &Unused, kind: MessageKind, path: String) -> Probl
     let longer = unused.kinds_sent.iter().filter(|sent| kind.abbreviates(**sent));
     let names = Vec::from_iter(longer.map(ToString::to_string));
     let names = alternatives(names.iter().map(String::as_str));
-    let help = match unused.kinds_sent.contains(&kind) {
-        true => {
-            "to exclude those messages from a rule, add an earlier rule for them with the verdict `deliver`"
-        }
-        false => "write the full name; the prefix still works",
+    let help = if unused.kinds_sent.contains(&kind) {
+        "to exclude those messages from a rule, add an earlier rule for them with the verdict `deliver`"
+    } else {
+        "write the full name; the prefix still works"
     };
     let message = format!("{} also matches {names}", quoted(&kind.to_string()));
     Problem { code: "W0001", message, path, help: help.into() }

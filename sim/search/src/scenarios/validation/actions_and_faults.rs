@@ -1,4 +1,4 @@
-//! Checks actions and faults, at fixed times and at random.
+//! Validates the timeline's actions, and the nemeses that inject faults at random.
 
 use super::{MAX_CLIENT, MAX_NEMESES, MAX_TIMELINE_EVENTS, Validator, longest};
 use crate::base::fault::FaultProperties;
@@ -105,7 +105,7 @@ impl Validator<'_> {
         }
     }
 
-    /// Refuses faults of files if disks have none.
+    /// Rejects a file fault if the scenario's disks have no files.
     fn files(&mut self, path: &Path<'_>) {
         if !self.scenario.disk.files {
             let help = "remove `\"files\": false` from `disk`";
@@ -147,13 +147,14 @@ impl Validator<'_> {
         }
     }
 
+    /// Checks the client of a scripted operation. The lowest numbers are reserved for the workload's clients.
     fn client(&mut self, path: &Path<'_>, client: u32) {
-        let driven = self.scenario.workload.as_ref().map_or(0, |workload| workload.clients);
-        let free = driven.saturating_add(1);
+        let workload_clients = self.scenario.workload.as_ref().map_or(0, |workload| workload.clients);
+        let free = workload_clients.saturating_add(1);
         if client == 0 || client > MAX_CLIENT {
             let message = format!("there is no client {client}");
             self.report("E0202", path, message, format!("use a number from {free} to {MAX_CLIENT}"));
-        } else if client <= driven {
+        } else if client <= workload_clients {
             let message = format!("client {client} belongs to the workload");
             let help = format!("use a number from {free} to {MAX_CLIENT}");
             self.report("E0202", path, message, help);
@@ -227,6 +228,7 @@ impl Validator<'_> {
         }
     }
 
+    /// Whether `targets` lists every node of the cluster by its number.
     fn all_numbered(&self, targets: &[Target]) -> bool {
         (1..=self.scenario.cluster.servers()).all(|number| targets.contains(&Target::Node(number)))
     }

@@ -1,4 +1,4 @@
-//! Checks the nodes, their settings and their initial disks.
+//! Validates a scenario's `cluster` section: the nodes, their Raft settings and their initial disks.
 
 use super::Validator;
 use crate::base::quorums::MAX_NODES;
@@ -7,7 +7,7 @@ use crate::scenarios::model::{Cluster, InitialDisk};
 use crate::scenarios::scalar::Ppm;
 use std::collections::BTreeSet;
 
-/// The most entries in an initial log.
+/// The maximum number of entries in an initial log.
 const MAX_LOG: usize = 10_000;
 
 impl Validator<'_> {
@@ -71,7 +71,7 @@ impl Validator<'_> {
         }
     }
 
-    /// Refuses the number of a spare, whose disk is empty at the start, and of a node that does not exist.
+    /// Rejects a node that does not exist, and a spare, whose disk is empty at the start.
     fn initial_member(&mut self, path: &Path<'_>, number: u64) {
         let Cluster { nodes, spares, .. } = self.scenario.cluster;
         if nodes < number && number - nodes <= spares {
@@ -96,7 +96,8 @@ impl Validator<'_> {
         } = cluster;
         self.positive(&root.key("election_timeout_min"), *min);
         self.bounded(&root.key("election_timeout_max"), *max);
-        // If two settings contradict each other, the error is at the one that the scenario sets.
+        // If two settings contradict each other, the error points at the one that the scenario changed from its
+        // default.
         let default = Cluster::default();
         if min >= max {
             let field = if *max != default.election_timeout_max {

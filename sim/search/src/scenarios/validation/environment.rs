@@ -1,4 +1,4 @@
-//! Checks the environment of the nodes: network, disks, clocks, and the rules for messages.
+//! Validates the nodes' environment in a scenario: the network, disks, CPUs, clocks and the rules for messages.
 
 use super::{MAX_RULES, Validator};
 use crate::interface::replica::MessageKind;
@@ -13,10 +13,10 @@ const DRIFT: (i64, i64) = (-500_000, 1_000_000);
 /// The largest sector in bytes. Every batch of records takes at least one sector.
 const MAX_SECTOR: u64 = 64 << 10;
 
-/// The slowest host.
+/// The largest factor by which a host may be slowed down.
 const MAX_SLOWDOWN: u64 = 100_000;
 
-/// The most bytes that one byte of a snapshot counts as.
+/// The largest `state_scale`, which is how many bytes each byte of a snapshot counts as.
 const MAX_STATE_SCALE: u64 = 100_000_000;
 
 impl Validator<'_> {
@@ -120,7 +120,8 @@ impl Validator<'_> {
         }
     }
 
-    /// A rule looks at each message anew, so it has no use for a random choice of nodes.
+    /// Checks a rule's `from` or `to`. A rule is matched against each message afresh, so it cannot use a random choice
+    /// of nodes.
     fn end_of_rule(&mut self, path: &Path<'_>, target: Target) {
         if !target.is_always(target) {
             let message = format!("a rule cannot select {}, which is a random choice", target.in_message());

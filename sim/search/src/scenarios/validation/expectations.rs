@@ -1,4 +1,4 @@
-//! Checks the expectations: each must be possible to check, and to meet.
+//! Validates a scenario's expectations. Each must be checkable on this system, and possible to meet.
 
 use super::{MAX_CLIENT, MAX_TIMELINE_EVENTS, Validator};
 use crate::base::capabilities::Feature;
@@ -130,7 +130,7 @@ impl Validator<'_> {
         }
     }
 
-    /// Refuses to expect more answers than operations are issued.
+    /// Rejects an expectation of more answers than the scenario issues operations.
     fn answers(&mut self, path: &Path<'_>, at: Option<Span>, operations: u64) {
         let asked = self.invocations(at).count() as u64;
         if self.scenario.workload.is_none() && operations > asked {
@@ -147,13 +147,13 @@ impl Validator<'_> {
         }
     }
 
-    /// Refuses to expect an answer for a client that has issued no operation.
+    /// Rejects an expected answer for a client that has issued no operation.
     fn answered(&mut self, path: &Path<'_>, at: Option<Span>, client: u32) {
-        let driven = self.scenario.workload.as_ref().map_or(0, |workload| workload.clients);
+        let workload_clients = self.scenario.workload.as_ref().map_or(0, |workload| workload.clients);
         if client == 0 || client > MAX_CLIENT {
             let message = format!("there is no client {client}");
             self.report("E0202", path, message, format!("use a number from 1 to {MAX_CLIENT}"));
-        } else if client > driven && !self.invocations(at).any(|invoker| invoker == client) {
+        } else if client > workload_clients && !self.invocations(at).any(|invoker| invoker == client) {
             let message = format!("client {client} has issued no operation by then");
             self.report(
                 "E0211",
@@ -164,7 +164,7 @@ impl Validator<'_> {
         }
     }
 
-    /// The client of each operation that the timeline issues until `at`.
+    /// Yields the client of each operation that the timeline issues up to time `at`.
     fn invocations(&self, at: Option<Span>) -> impl Iterator<Item = u32> {
         let until = at.unwrap_or(self.scenario.duration);
         self.scenario.timeline.iter().filter(move |event| event.at <= until).filter_map(|event| {
@@ -175,7 +175,7 @@ impl Validator<'_> {
         })
     }
 
-    /// A misspelled name would match nothing, and the run would pass.
+    /// Checks a name in `fail_on_suspects`. A misspelled one would match nothing, and the run would pass.
     fn suspect(&mut self, path: &Path<'_>, name: &str) {
         if !is_name_of_suspects(name) {
             let rules = Vec::from_iter(OF_SUSPECTS.iter().map(|rule| rule.name)).join(", ");
@@ -193,7 +193,7 @@ impl Validator<'_> {
         }
     }
 
-    fn violated(&mut self, path: &Path<'_>, at: Option<Span>, property: Property, again: bool) {
+    fn violated(&mut self, path: &Path<'_>, at: Option<Span>, property: Property, is_second_violation: bool) {
         let that = path.key("that");
         let that = that.key("violated");
         if at.is_some() {
@@ -203,7 +203,7 @@ impl Validator<'_> {
         if let Some(name) = property.custom_name() {
             self.custom_property(&that, name);
         }
-        if again {
+        if is_second_violation {
             let help = "expect only one violation per scenario: a run ends at its first violation";
             self.report("E0211", &that, "a run cannot have two violations", help);
         }

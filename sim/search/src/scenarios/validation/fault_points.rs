@@ -1,4 +1,5 @@
-//! Checks the rules for fault points.
+//! Validates a scenario's `fault_points` rules: each must name a fault point that the system declares, and be able to
+//! fire.
 
 use super::{MAX_RULES, Validator};
 use crate::base::nearest_name::nearest;

@@ -1,5 +1,5 @@
-//! Checks a scenario that has the right structure: its numbers name existing nodes and clients, its times lie within
-//! the run, its bounds are in order, and its expectations can be met.
+//! Validates a scenario whose structure is already correct: its numbers must name existing nodes and clients, its times
+//! must lie within the run, its bounds must be in order, and its expectations must be possible to meet.
 
 mod cluster;
 mod expectations;
@@ -27,25 +27,25 @@ pub use crate::base::quorums::MAX_NODES;
 use crate::base::time::Span;
 use std::collections::BTreeSet;
 
-/// The longest name of a scenario, in characters: it becomes part of file names.
+/// The maximum length of a scenario's name, in characters. The name becomes part of file names.
 pub(super) const MAX_NAME: usize = 80;
 
-/// The longest claim, in characters.
+/// The maximum length of a claim, in characters.
 const MAX_CLAIM: usize = 2_000;
 
-/// The most rules: each message is compared with each rule.
+/// The maximum number of rules. Every message is compared with every rule.
 const MAX_RULES: usize = 1_000;
 
-/// The most events of the timeline, and the most expectations.
+/// The maximum number of timeline events, and also of expectations.
 pub const MAX_TIMELINE_EVENTS: usize = 10_000;
 
-/// The most nemeses: each has a stream of randomness of its own.
+/// The maximum number of nemeses, each of which needs its own random stream.
 const MAX_NEMESES: usize = 48;
 
-/// The largest number of a client: each has a stream of randomness of its own.
+/// The highest client number. Each client needs its own random stream.
 pub const MAX_CLIENT: u32 = 200;
 
-/// The most seeds that a scenario may list.
+/// The maximum number of seeds that a scenario may list.
 const MAX_SEEDS: usize = 100;
 
 impl SystemDescription {
@@ -59,7 +59,7 @@ impl SystemDescription {
     }
 }
 
-/// The first 100 mistakes, and the number of further ones.
+/// Returns the first 100 problems of a scenario, and how many more there are.
 pub(super) fn problems(scenario: &Scenario, system: &SystemDescription) -> (Vec<Problem>, usize) {
     let mut validator = Validator { scenario, system, problems: Vec::new(), omitted: 0 };
     validator.top_level_fields();
@@ -84,6 +84,7 @@ pub(super) fn problems(scenario: &Scenario, system: &SystemDescription) -> (Vec<
     (validator.problems, validator.omitted)
 }
 
+/// Collects a scenario's problems. Most methods check the section or the kind of value that they are named after.
 struct Validator<'s> {
     scenario: &'s Scenario,
     system: &'s SystemDescription,
@@ -103,16 +104,18 @@ impl Validator<'_> {
             self.omitted += 1;
             return;
         }
-        let (message, path, help) = (message.into(), path.to_string(), help.into());
+        let message = message.into();
+        let path = path.to_string();
+        let help = help.into();
         self.problems.push(Problem { code, message, path, help });
     }
 
     /// Checks the fields `name`, `claim`, `duration` and `liveness`.
     fn top_level_fields(&mut self) {
         let Scenario { name, claim, duration, liveness, .. } = self.scenario;
-        let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-        let outer = name.starts_with('-') || name.ends_with('-');
-        if name.is_empty() || name.len() > MAX_NAME || outer || !name.chars().all(plain) {
+        let is_name_char = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+        let has_outer_dash = name.starts_with('-') || name.ends_with('-');
+        if name.is_empty() || name.len() > MAX_NAME || has_outer_dash || !name.chars().all(is_name_char) {
             let help = format!(
                 "use up to {MAX_NAME} lowercase letters, digits and inner dashes, such as `split-vote`"
             );
@@ -137,9 +140,10 @@ impl Validator<'_> {
         }
     }
 
-    /// Refuses what the system under test does not support.
+    /// Rejects whatever the system under test does not support.
     fn capabilities(&mut self) {
-        let (name, capabilities) = (&self.system.name, &self.system.declaration.capabilities);
+        let name = &self.system.name;
+        let capabilities = &self.system.declaration.capabilities;
         let cluster = &self.scenario.cluster;
         // A cluster without any voter is wrong for every system, and is reported as such.
         let voters = cluster.nodes.saturating_sub(cluster.learners.len() as u64);
@@ -159,20 +163,22 @@ impl Validator<'_> {
         }
     }
 
-    /// What the system does not support, and what would be right.
+    /// Names something that the system does not support, and suggests a fix.
     fn refusal(&self, needs: Need) -> (String, &'static str) {
         let server = self.system.declaration.server.as_ref();
         let is_server = server.is_some();
         let design = &self.system.declaration.design;
-        let help = match is_server {
-            true => "remove this, or change what the server declares",
-            false => "remove this, or change the `CAPABILITIES` of the replica",
+        let help = if is_server {
+            "remove this, or change what the server declares"
+        } else {
+            "remove this, or change the `CAPABILITIES` of the replica"
         };
         match needs {
             Need::Fault(FaultKind::Upgrade | FaultKind::Downgrade) | Need::OldVersion if !design.upgrades => {
-                let help = match self.system.declaration.is_linked {
-                    true => "declare `Design::upgrades` in the `design` of the replica",
-                    false => "specify the old program with `--upgrade-from OLD`",
+                let help = if self.system.declaration.is_linked {
+                    "declare `Design::upgrades` in the `design` of the replica"
+                } else {
+                    "specify the old program with `--upgrade-from OLD`"
                 };
                 ("upgrades: it has only one version".into(), help)
             }
@@ -322,8 +328,8 @@ impl Validator<'_> {
     fn range(&mut self, path: &Path<'_>, number: u64, min: u64, max: u64) {
         if number < min || number > max {
             let message = format!("{} cannot be {number}", path.name());
-            let limits = max < u64::from(u32::MAX) - 1;
-            let help = if limits {
+            let has_real_maximum = max < u64::from(u32::MAX) - 1;
+            let help = if has_real_maximum {
                 format!("use a value from {min} to {max}")
             } else {
                 format!("use at least {min}")
@@ -374,7 +380,7 @@ impl Validator<'_> {
     }
 }
 
-/// The largest duration in a distribution, also if its bounds are in the wrong order.
+/// The largest duration in a distribution, even if its bounds are in the wrong order.
 fn longest(distribution: &Distribution) -> Span {
     match distribution {
         Distribution::Constant(span) => *span,

@@ -1,3 +1,5 @@
+//! Tests that the faults of servers are accepted only for systems that support them.
+
 use crate::base::capabilities::Capabilities;
 use crate::base::declaration::Declaration;
 use crate::base::design::Design;
@@ -72,7 +74,8 @@ fn the_faults_of_a_host_need_a_server_whose_sdk_has_them() {
     let with_host_fault =
         |name: &str| format!(r#"{{"name": "x", "claim": "It holds.", "host_faults": ["{name}"]}}"#);
     let back = with_action(r#"{"wall_clock_back": {"node": 1, "by": "1s"}}"#);
-    let (first, second) = (server(ServerDesign::new()), server(ServerDesign::new().revision(2)));
+    let first = server(ServerDesign::new());
+    let second = server(ServerDesign::new().revision(2));
     assert!(first.parse("x.json", &with_host_fault("zero_tail")).is_ok());
     for text in [&with_host_fault("time_wait"), &back] {
         assert!(second.parse("x.json", text).is_ok());

@@ -5,20 +5,22 @@ use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::quoted;
 
 impl Validator<'_> {
-    /// A value need not be one of those from which random scenarios draw.
+    /// Checks the scenario's `settings`. Any value is allowed, not only those from which random scenarios draw.
     pub(super) fn settings(&mut self) {
-        let (root, scenario, system) = (Path::ROOT.key("settings"), self.scenario, self.system);
+        let root = Path::ROOT.key("settings");
+        let scenario = self.scenario;
+        let system = self.system;
         let declared = Vec::from_iter(system.declaration.server.iter().flat_map(|it| it.settings.keys()));
         for (name, value) in &scenario.settings {
             if !system.is_file() {
                 let message = "the system does not support `settings`, which is only for system files";
                 return self.report("E0220", &root, message, "remove it");
             } else if !declared.contains(&name) {
-                let help = match Vec::from_iter(declared.iter().map(|name| quoted(name))).join(", ") {
-                    names if names.is_empty() => {
-                        "remove it, or add it to the `settings` of the system file".to_owned()
-                    }
-                    names => format!("the system file declares: {names}"),
+                let names = Vec::from_iter(declared.iter().map(|name| quoted(name))).join(", ");
+                let help = if names.is_empty() {
+                    "remove it, or add it to the `settings` of the system file".to_owned()
+                } else {
+                    format!("the system file declares: {names}")
                 };
                 self.report(
                     "E0220",

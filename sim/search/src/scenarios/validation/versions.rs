@@ -1,4 +1,4 @@
-//! Checks the fields that say as which version each node begins, and when.
+//! Validates `old_nodes` and `late_nodes`, which say which nodes start on the old version, and which start late.
 
 use super::Validator;
 use crate::scenarios::diagnostic::json_path::Path;
@@ -8,7 +8,9 @@ use std::collections::BTreeSet;
 
 impl Validator<'_> {
     pub(super) fn old_nodes(&mut self) {
-        let (root, scenario, mut seen) = (Path::ROOT.key("old_nodes"), self.scenario, BTreeSet::new());
+        let root = Path::ROOT.key("old_nodes");
+        let scenario = self.scenario;
+        let mut seen = BTreeSet::new();
         for (position, target) in scenario.old_nodes.iter().enumerate() {
             let path = root.index(position);
             match *target {
@@ -29,14 +31,16 @@ impl Validator<'_> {
             && self.system.declaration.design.upgrades
             && !scenario.has_old_version()
         {
-            let (timeline, help) =
-                (Path::ROOT.key("timeline"), "add `\"old_nodes\": \"all\"` to the scenario");
+            let timeline = Path::ROOT.key("timeline");
+            let help = "add `\"old_nodes\": \"all\"` to the scenario";
             self.report("E0216", &timeline.index(position).key("do"), "no node runs the old version", help);
         }
     }
 
     pub(super) fn late_nodes(&mut self) {
-        let (root, scenario, mut seen) = (Path::ROOT.key("late_nodes"), self.scenario, BTreeSet::new());
+        let root = Path::ROOT.key("late_nodes");
+        let scenario = self.scenario;
+        let mut seen = BTreeSet::new();
         for (position, number) in scenario.late_nodes.iter().enumerate() {
             self.node(&root.index(position), *number);
             self.once(&root.index(position), &mut seen, *number);

@@ -1,4 +1,4 @@
-//! Checks `wait_until`, and the names that it gives to nodes.
+//! Validates the `wait_until` action, and the uses of the names that it gives to nodes.
 
 use super::Validator;
 use crate::base::serialized_name::serialized_name;
@@ -13,10 +13,9 @@ impl Validator<'_> {
     pub(super) fn wait(&mut self, path: &Path<'_>, wait: &Wait) {
         for (key, targets) in [("among", &wait.among), ("except", &wait.except)] {
             let path = path.key(key);
-            targets
-                .iter()
-                .enumerate()
-                .for_each(|(position, target)| self.target(&path.index(position), *target));
+            for (position, target) in targets.iter().enumerate() {
+                self.target(&path.index(position), *target);
+            }
         }
         self.positive(&path.key("within"), wait.within);
         if let Some(name) = wait.name.as_ref().filter(|_| wait.named().is_none()) {
@@ -45,7 +44,8 @@ impl Validator<'_> {
         }
     }
 
-    /// An action with a misspelled name would silently do nothing.
+    /// Checks that an earlier `wait_until` defines every name that an action uses. A misspelled name would silently do
+    /// nothing.
     pub(super) fn names_of_nodes(&mut self) {
         let root = Path::ROOT.key("timeline");
         let mut events = Vec::from_iter(self.scenario.timeline.iter().enumerate());

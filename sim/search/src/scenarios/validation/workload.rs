@@ -1,4 +1,4 @@
-//! Checks the workload, and the operations of a server's workloads.
+//! Validates a scenario's client workload, and the operations that it sends to a server.
 
 use super::{Validator, longest};
 use crate::base::property::Property;
@@ -10,36 +10,36 @@ use crate::scenarios::message_wording::shown;
 use crate::scenarios::model::{Action, Distribution, ReadModeName, Workload};
 use seaworthy_history::workloads::OPERATIONS;
 
-/// The most attempts of an operation, if none of them can succeed.
+/// How many attempts an operation may make when none of them can succeed.
 const HOPELESS_ATTEMPTS_MAX: u64 = 10_000;
+const CLIENTS_MAX: u64 = 64;
+const STORE_KEYS_MAX: u64 = 1000;
+/// The maximum number of keys in a server's operations.
+const SERVER_KEYS_MAX: u64 = 26;
 
-/// Whether clients give up each attempt at once, and make so many that the run would end at its limit of steps. A short timeout
-/// is fine on a network that is as fast, and so is a network that is too slow for an ordinary timeout.
+/// Whether clients would abandon each attempt at once, and retry so often that the run would hit its step limit. A
+/// short timeout is fine if the network is just as fast, and so is a network that is too slow for an ordinary timeout.
 fn is_flood(workload: &Workload, client_latency: &Distribution) -> bool {
     let attempt = workload.attempt_timeout;
-    attempt < Span::millis(1)
-        && attempt < longest(client_latency)
-        && workload
-            .operation_timeout
-            .0
-            .checked_div(attempt.0)
-            .is_some_and(|count| HOPELESS_ATTEMPTS_MAX < count)
+    let is_hopeless = attempt < Span::millis(1) && attempt < longest(client_latency);
+    let attempts = workload.operation_timeout.0.checked_div(attempt.0);
+    is_hopeless && attempts.is_some_and(|count| HOPELESS_ATTEMPTS_MAX < count)
 }
 
-/// A valid command of this type.
+/// An example of a valid operation of the type `name`, for error messages.
 fn example(name: &str) -> Option<String> {
-    let fields =
-        OPERATIONS.iter().find(|operation| operation.name == name)?.fields.iter().filter_map(|field| {
-            let value = match (*field, name) {
-                ("owner" | "token", _) | ("lease_ms", "renew") => return None,
-                ("key", _) => r#""a""#,
-                ("accesses", _) => r#"[{"type": "append", "key": "a", "value": 7}]"#,
-                ("wait_ms" | "lease_ms", _) => "1000",
-                ("to", _) => "8",
-                _ => "7",
-            };
-            Some(format!(r#", "{field}": {value}"#))
-        });
+    let operation = OPERATIONS.iter().find(|operation| operation.name == name)?;
+    let fields = operation.fields.iter().filter_map(|field| {
+        let value = match (*field, name) {
+            ("owner" | "token", _) | ("lease_ms", "renew") => return None,
+            ("key", _) => r#""a""#,
+            ("accesses", _) => r#"[{"type": "append", "key": "a", "value": 7}]"#,
+            ("wait_ms" | "lease_ms", _) => "1000",
+            ("to", _) => "8",
+            _ => "7",
+        };
+        Some(format!(r#", "{field}": {value}"#))
+    });
     Some(format!(r#"{{"type": "{name}"{}}}"#, String::from_iter(fields)))
 }
 
@@ -68,8 +68,8 @@ impl Validator<'_> {
         }
         let Some(workload) = &self.scenario.workload else { return };
         let root = Path::ROOT.key("workload");
-        self.range(&root.key("clients"), u64::from(workload.clients), 1, 64);
-        self.range(&root.key("keys"), u64::from(workload.keys), 1, 1000);
+        self.range(&root.key("clients"), u64::from(workload.clients), 1, CLIENTS_MAX);
+        self.range(&root.key("keys"), u64::from(workload.keys), 1, STORE_KEYS_MAX);
         if workload.commands.values().all(|weight| *weight == 0) {
             let help = "give at least one command a weight above 0, such as `{\"SET\": 1, \"GET\": 2}`, or leave `commands` out";
             self.report("E0210", &root.key("commands"), "all commands have weight 0", help);
@@ -100,8 +100,9 @@ impl Validator<'_> {
     }
 
     pub(super) fn operations(&mut self) {
-        let (root, operations) = (Path::ROOT.key("operations"), &self.scenario.operations);
-        self.range(&root.key("keys"), operations.keys.into(), 1, 26);
+        let root = Path::ROOT.key("operations");
+        let operations = &self.scenario.operations;
+        self.range(&root.key("keys"), operations.keys.into(), 1, SERVER_KEYS_MAX);
         self.value_size(&root.key("value_size"), operations.value_size);
     }
 
@@ -146,8 +147,8 @@ impl Validator<'_> {
         self.positive(&root.key("operation_timeout"), *operation);
         if attempt > operation {
             let default = Workload::default();
-            let set = *operation != default.operation_timeout;
-            let field = if set { "operation_timeout" } else { "attempt_timeout" };
+            let sets_operation_timeout = *operation != default.operation_timeout;
+            let field = if sets_operation_timeout { "operation_timeout" } else { "attempt_timeout" };
             let message =
                 format!("`attempt_timeout` ({attempt}) is longer than `operation_timeout` ({operation})");
             let help = "an operation consists of one or more attempts";
