@@ -1,7 +1,8 @@
-//! The defaults and functions that stand for `Raft` with the key-value store. The
-//! layers below take the system as an argument.
+//! Shortcuts that run, load and validate scenarios for Seaworthy's own `Raft` with its key-value store. The rest of
+//! this crate takes the system under test as an argument.
 //!
-//! They are `#[inline]`, so that a crate which tests another system compiles no world for this one.
+//! The functions are `#[inline]`, so that a crate which tests another system does not compile a simulated world for
+//! this one.
 
 use crate::base::declaration::Declaration;
 use crate::engine::report::RunReport;

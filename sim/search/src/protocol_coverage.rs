@@ -1,5 +1,5 @@
-//! Protocol coverage: which messages arrived at nodes in which role, which changes of role happened, and how far terms
-//! and replicas were apart. It shows what a sweep has tested, and what it never reached.
+//! Measures protocol coverage: which messages arrived at nodes in which role, which role changes happened, and how far
+//! apart terms and replicas drifted. This shows what a sweep has tested, and what it never reached.
 
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::RunReport;
@@ -13,7 +13,7 @@ use seaworthy_core::types::{LogIndex, NodeId, Term};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Counts over runs. They do not depend on the order of the runs.
+/// Coverage counts, summed over runs. They do not depend on the order of the runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Coverage {
     /// The number of runs.
@@ -43,6 +43,7 @@ pub const SIZE_CLASSES: [&str; 5] = ["0", "1", "2 to 7", "8 to 31", "more"];
 /// The state of a node while its records are read.
 #[derive(Clone, Copy, Default)]
 struct NodeState {
+    /// The index of the node's role in [`ROLES`].
     role: usize,
     term: Term,
     commit: LogIndex,
@@ -62,10 +63,11 @@ impl Coverage {
         Self::of_records(report, &mut recording.trace.iter().filter_map(|line| line.record.as_ref()))
     }
 
+    /// The coverage of one run, computed from its trace records.
     pub fn of_records(report: &RunReport, records: &mut dyn Iterator<Item = &Record>) -> Self {
         let mut coverage = Self { runs: 1, faults: report.faults.clone(), ..Self::default() };
         let mut nodes: SortedMap<NodeId, NodeState> = SortedMap::new();
-        let mut led = Term::ZERO;
+        let mut last_leader_term = Term::ZERO;
         for record in records {
             match *record {
                 Record::Delivered { ref message } => {
@@ -76,7 +78,8 @@ impl Coverage {
                 }
                 Record::Committed { node, term, commit } => {
                     let seen = nodes.get_or_default(node);
-                    (seen.term, seen.commit) = (term, commit);
+                    seen.term = term;
+                    seen.commit = commit;
                 }
                 Record::Became { node, term, role } => {
                     let seen = nodes.get_or_default(node);
@@ -85,13 +88,14 @@ impl Coverage {
                         let words = format!("{} to {}", ROLES[seen.role].name(), ROLES[now].name());
                         *coverage.transitions.entry(words).or_default() += 1;
                     }
-                    (seen.role, seen.term) = (now, term);
+                    seen.role = now;
+                    seen.term = term;
                     if role == Role::Leader {
-                        coverage.terms[size(term.0.saturating_sub(led.0 + 1))] += 1;
-                        led = led.max(term);
+                        coverage.terms[size_class(term.0.saturating_sub(last_leader_term.0 + 1))] += 1;
+                        last_leader_term = last_leader_term.max(term);
                         let commits = || nodes.values().map(|seen| seen.commit.0);
                         let lag = commits().max().unwrap_or(0) - commits().min().unwrap_or(0);
-                        coverage.lag[size(lag)] += 1;
+                        coverage.lag[size_class(lag)] += 1;
                     }
                 }
                 _ => {}
@@ -103,9 +107,14 @@ impl Coverage {
     fn deliver(&mut self, message: &MessageFacts, receiver: NodeState) {
         let by_role = self.deliveries.entry(message.kind.to_string()).or_default();
         let counts = by_role.entry(ROLES[receiver.role].name().to_owned()).or_default();
-        counts[(message.term.cmp(&receiver.term) as i8 + 1) as usize] += 1;
+        let term_order = match message.term.cmp(&receiver.term) {
+            std::cmp::Ordering::Less => 0,
+            std::cmp::Ordering::Equal => 1,
+            std::cmp::Ordering::Greater => 2,
+        };
+        counts[term_order] += 1;
         if message.kind == MessageKind::AppendEntries {
-            self.batches[size(message.entries.into())] += 1;
+            self.batches[size_class(message.entries.into())] += 1;
         }
     }
 
@@ -134,7 +143,7 @@ impl Coverage {
 }
 
 /// The index of a number's class in `SIZE_CLASSES`.
-fn size(count: u64) -> usize {
+fn size_class(count: u64) -> usize {
     match count {
         0 => 0,
         1 => 1,
@@ -160,7 +169,8 @@ mod tests {
             assert_eq!(coverage.terms.iter().sum::<u64>(), report.elections, "seed {seed}");
             coverage
         };
-        let (mut there, mut back) = (one(0), one(1));
+        let mut there = one(0);
+        let mut back = one(1);
         there.add(one(1));
         back.add(one(0));
         assert_eq!(there, back);

@@ -20,7 +20,7 @@ pub enum Readers {
 }
 
 impl Readers {
-    /// Who may read everything that this process has read so far.
+    /// The readers who are allowed to see every input that this process has read so far.
     pub fn of_inputs() -> Self {
         if HAS_PRIVATE_INPUT.load(Ordering::Relaxed) { Self::Owner } else { Self::Anyone }
     }
@@ -52,7 +52,8 @@ pub fn note_private_input() {
     HAS_PRIVATE_INPUT.store(true, Ordering::Relaxed);
 }
 
-/// What keeps other users from reading a regular file: the outermost private folder that contains it, or else the file itself.
+/// Finds what keeps other users from reading a regular file: the outermost private folder that contains it, or else the
+/// file itself. Returns `None` if anyone can read the file.
 ///
 /// The user's home, the `project` folder and their parents don't count. They are often private, which says nothing about a
 /// particular file in them.
@@ -65,18 +66,23 @@ pub fn private_part(file: &Path, project: &Path) -> Option<PathBuf> {
         let places = [Some(project.to_owned()), std::env::home_dir()].into_iter().flatten();
         places.filter_map(|place| place.canonicalize().ok()).any(|place| place.starts_with(folder))
     };
-    let folders = file.ancestors().skip(1).filter(|folder| lacks(folder, OTHERS_ENTER) && !is_exempt(folder));
-    folders.last().or(lacks(&file, OTHERS_READ).then_some(&file)).map(Path::to_owned)
+    let private_folders = file
+        .ancestors()
+        .skip(1)
+        .filter(|folder| lacks_permission(folder, OTHERS_ENTER) && !is_exempt(folder));
+    let outermost_folder = private_folders.last();
+    let private_file = lacks_permission(&file, OTHERS_READ).then_some(file.as_path());
+    outermost_folder.or(private_file).map(Path::to_owned)
 }
 
 #[cfg(unix)]
-fn lacks(path: &Path, permission: u32) -> bool {
+fn lacks_permission(path: &Path, permission: u32) -> bool {
     use std::os::unix::fs::MetadataExt;
     fs::metadata(path).is_ok_and(|metadata| metadata.mode() & permission == 0)
 }
 
 /// On Windows, a new file inherits the access rules of its folder.
 #[cfg(not(unix))]
-fn lacks(_: &Path, _: u32) -> bool {
+fn lacks_permission(_: &Path, _: u32) -> bool {
     false
 }

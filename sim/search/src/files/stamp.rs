@@ -21,7 +21,7 @@ pub enum OutputKind {
 }
 
 impl OutputKind {
-    /// The content of a file with this text.
+    /// Returns `text` with its checksum inserted, ready to be written to a file.
     pub fn stamped(self, text: &str) -> String {
         let (before, after) = text.split_at(self.position(text.len()));
         [before, &self.stamp(xxh3_64(text.as_bytes())), after].concat()
@@ -46,6 +46,7 @@ impl OutputKind {
         Ok(path)
     }
 
+    /// Whether `content` carries a stamp that matches the rest of it.
     fn is_intact(self, mut content: Vec<u8>) -> bool {
         let length = self.stamp(0).len();
         let Some(text_length) = content.len().checked_sub(length) else { return false };
@@ -54,7 +55,7 @@ impl OutputKind {
         stamp == self.stamp(xxh3_64(&content)).as_bytes()
     }
 
-    /// All stamps of one kind have the same length.
+    /// Formats a checksum in the syntax of this kind of file. All stamps of one kind have the same length.
     fn stamp(self, checksum: u64) -> String {
         match self {
             Self::Page => format!("<!-- seaworthy checksum {checksum:016x} -->\n"),

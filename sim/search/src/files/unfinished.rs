@@ -18,7 +18,7 @@ const LOCK: &str = ".lock";
 static CLEANED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 struct LockedFolder {
-    /// It is closed first, because not every file system can remove a folder with an open file.
+    /// This field is dropped first, because some file systems cannot remove a folder that contains an open file.
     _lock: File,
     folder: TempDir,
 }
@@ -29,7 +29,7 @@ impl AsRef<Path> for LockedFolder {
     }
 }
 
-/// How the name of a process's [`temporary_folder`] begins.
+/// The prefix of the names of a process's [`temporary_folder`]s.
 pub fn unfinished_prefix(process: u32) -> String {
     format!("{PREFIX}{process}-")
 }
@@ -59,7 +59,7 @@ pub fn temporary_folder(parent: &Path) -> io::Result<impl AsRef<Path> + use<>> {
 
 fn lock(folder: &Path) -> io::Result<File> {
     let file = open_lock(folder)?;
-    // On a file system without locks, nobody else gets this one either, so the folder is safe.
+    // If the file system has no locks, no other process can take this lock either, so none will remove the folder.
     let _ = file.lock();
     Ok(file)
 }
@@ -68,7 +68,7 @@ fn open_lock(folder: &Path) -> io::Result<File> {
     File::options().write(true).create(true).truncate(false).open(folder.join(LOCK))
 }
 
-/// No command reads a folder that stays, so errors don't matter.
+/// Removes the temporary folders whose owners are gone. Errors are ignored, because a leftover folder does no harm.
 fn remove_abandoned(parent: &Path) {
     for entry in parent.read_dir().into_iter().flatten().flatten() {
         let Some(owner) = entry.file_name().to_str().and_then(owner_of) else { continue };
@@ -91,12 +91,12 @@ fn remove_abandoned(parent: &Path) {
     }
 }
 
-/// The process in the name of a [`temporary_folder`]; `None` for any other name.
+/// Parses the process id from the name of a [`temporary_folder`]. Returns `None` for any other name.
 fn owner_of(name: &str) -> Option<u32> {
     name.strip_prefix(PREFIX)?.split_once('-')?.0.parse().ok()
 }
 
-/// Only Linux can rule that out here.
+/// Whether the process might still exist. This can be ruled out only on Linux, through `/proc`.
 fn may_be_running(process: u32) -> bool {
     let processes = Path::new("/proc");
     let lists_processes = cfg!(target_os = "linux") && processes.join("self").exists();

@@ -59,7 +59,7 @@ pub fn create_folder(path: &Path, fill: impl FnOnce(&Path) -> io::Result<()>) ->
     })
 }
 
-/// `NAME.EXTENSION`, and then `NAME-2.EXTENSION` and so on.
+/// Yields candidate names without end: `NAME.EXTENSION`, then `NAME-2.EXTENSION`, and so on.
 pub fn numbered(path: &Path) -> impl Iterator<Item = PathBuf> {
     let with_number = |number: u64| {
         let mut name = path.file_stem().unwrap_or_default().to_owned();

@@ -1,4 +1,6 @@
-//! A study of the checkers: what they find, and how soon, when they see everything, no disks, or only what clients see.
+//! Measures how much the checkers depend on what they can see. It searches for each injected bug three times: with
+//! checkers that see everything, everything but the disks, and only what clients see.
+//!
 //! As a control, the same seeds are run without an injected bug, and must find nothing.
 
 use super::results::{MedianAndWorst, SuccessfulSearches, bases, longest};
@@ -15,15 +17,16 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// The results for a bug over the same seeds with each of [`VISIBILITIES`], and the CPU time to the end of each search.
+/// The results of searching the same seeds for one bug with each of [`VISIBILITIES`], and the CPU time at which each
+/// search ended.
 pub(crate) type ResultsByVisibility = [(SearchResult, Duration); VISIBILITIES.len()];
 
 /// Runs `search` with each visibility.
 ///
-/// What a narrower visibility finds in a run, a wider one has found by then. So each search starts at the run in which
-/// the one before it found something, and the runs before that are not repeated. There is one exception: checkers that
-/// see only clients do not see whether the replicas have converged, and start the recovery check earlier. A violation
-/// that only this earlier check shows is missed.
+/// Whatever a narrower visibility finds in a run, a wider one finds too. So each search starts at the run in which the
+/// previous, wider search found something, and skips the runs before it. There is one exception: checkers that see only
+/// clients cannot tell whether the replicas have converged, so they start the recovery check earlier. A violation that
+/// only this earlier check would show is missed.
 ///
 /// `cpu` returns the CPU time since the start. For a narrower visibility it is an upper bound, since the runs that
 /// found nothing were made with more checkers.
@@ -33,15 +36,15 @@ pub fn search_by_visibility(
     interrupt: &AtomicBool,
     cpu: &dyn Fn() -> Duration,
 ) -> ResultsByVisibility {
-    let mut clean = 0;
+    let mut clean_runs = 0;
     VISIBILITIES.map(|visibility| {
-        let result = search.run_with_visibility(visibility, clean, seeds.clone(), interrupt);
-        clean = result.clean();
+        let result = search.run_with_visibility(visibility, clean_runs, seeds.clone(), interrupt);
+        clean_runs = result.clean_runs();
         (result, cpu())
     })
 }
 
-/// A study as one JSON object. Only the CPU seconds depend on more than the bugs and the seeds.
+/// The results of a study, as one JSON object. Everything but the CPU seconds is determined by the bugs and the seeds.
 #[derive(Clone, Debug, Serialize)]
 pub struct Study {
     /// [`SCHEMA_VERSION`].
@@ -58,7 +61,7 @@ pub struct Study {
     pub bugs: Vec<BugStudy>,
 }
 
-/// Random scenarios without an injected bug.
+/// Totals for the random scenarios that were run without an injected bug.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ControlRuns {
     /// Number of runs.
@@ -155,7 +158,7 @@ impl ControlRuns {
         control
     }
 
-    /// The sum of both.
+    /// Adds up two sets of control runs.
     #[must_use]
     pub fn and(self, other: Self) -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! The search for one injected bug: seed after seed is run, until a checker finds the bug.
+//! Searches for one injected bug, by running seed after seed until a checker finds it.
 
 pub mod results;
 pub mod shrunk_sizes;
@@ -19,18 +19,27 @@ use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// The most steps of a run. No run of the swarm without a bug takes as many; with one, nodes may send messages forever.
+/// The step limit of a run. Without a bug, no run of the swarm gets this far, but with one, nodes may send messages
+/// forever.
 pub const MAX_STEPS: u64 = 300_000;
 
 /// The number of random scenarios that a search runs for each seed.
 pub const RANDOM_RUNS_PER_SEED: u64 = Mix::RANDOM_RUNS_PER_SEED;
 
-/// How many runs may begin while an earlier one has not ended. The distance grows with the length of the search. A run that
-/// makes no progress is very long, and would otherwise share its thread with thousands of later ones.
+/// How many runs may start while an earlier one is still going. The allowance grows as the search gets longer. Without
+/// it, a very long run that makes no progress would share its thread with thousands of later ones.
 const INTERLEAVED_AHEAD_MIN: u64 = 80;
 
-/// Gets the number of runs so far, and says whether a search has time for one more.
-type GoesOn<'a> = &'a mut (dyn FnMut(u64) -> bool + Send);
+/// A callback that receives the number of runs so far, and returns whether the search has time for one more.
+type ShouldContinue<'a> = &'a mut (dyn FnMut(u64) -> bool + Send);
+
+/// The state that the interleaved runs of one search share.
+struct SearchProgress<'a> {
+    result: SearchResult,
+    should_continue: ShouldContinue<'a>,
+    /// The numbers of the runs that have started and not yet ended.
+    running: BTreeSet<u64>,
+}
 
 /// Which bug to search for, in which system and in which scenarios.
 #[derive(Clone)]
@@ -121,7 +130,8 @@ impl BugSearch {
         self.bug
     }
 
-    /// Where the bug is searched for: `"swarm"` for the mix of all generators, or the name of a bundled scenario.
+    /// Names the scenarios that are searched: `"swarm"` for the mix of all generators, or the name of a bundled
+    /// scenario.
     pub fn source_name(&self) -> &str {
         match self.first_source() {
             Source::Fixed { argument, .. } => argument,
@@ -144,7 +154,7 @@ impl BugSearch {
         Scenario { injected: vec![self.bug.name.into()], ..source.scenario(seed).into_owned() }
     }
 
-    /// Number of runs for these seeds.
+    /// The total number of runs that these seeds produce.
     fn runs(&self, seeds: &Range<u64>) -> u64 {
         (seeds.end - seeds.start).saturating_mul(self.mix.runs_per_seed())
     }
@@ -155,9 +165,14 @@ impl BugSearch {
         self.run_with_visibility(Visibility::All, 0, seeds, interrupt)
     }
 
-    /// As [`Self::run`], but the bug is missed when `goes_on` says no.
-    pub fn run_while(&self, seeds: Range<u64>, interrupt: &AtomicBool, goes_on: GoesOn<'_>) -> SearchResult {
-        self.search(&self.simulator, 0, seeds, interrupt, goes_on)
+    /// Like [`Self::run`], but gives up, and counts the bug as missed, once `should_continue` returns false.
+    pub fn run_while(
+        &self,
+        seeds: Range<u64>,
+        interrupt: &AtomicBool,
+        should_continue: ShouldContinue<'_>,
+    ) -> SearchResult {
+        self.search(&self.simulator, 0, seeds, interrupt, should_continue)
     }
 
     /// The number of seeds until a run violates `property`; `None` if none of `seeds` does. Runs that end in another
@@ -172,37 +187,40 @@ impl BugSearch {
         (0..self.runs(&seeds)).find(violates).map(|number| number / self.mix.runs_per_seed() + 1)
     }
 
-    /// As [`Self::run`], with checkers of any visibility. The first `clean` runs are known to find nothing: they are
-    /// counted, but not run.
+    /// Like [`Self::run`], but with checkers of the given visibility. The first `clean_runs` runs are known to find
+    /// nothing, so they are counted but skipped.
     pub fn run_with_visibility(
         &self,
         visibility: Visibility,
-        clean: u64,
+        clean_runs: u64,
         seeds: Range<u64>,
         interrupt: &AtomicBool,
     ) -> SearchResult {
-        self.search(&self.simulator.with_visibility(visibility), clean, seeds, interrupt, &mut |_| true)
+        self.search(&self.simulator.with_visibility(visibility), clean_runs, seeds, interrupt, &mut |_| true)
     }
 
     fn search(
         &self,
         simulator: &Simulator,
-        clean: u64,
+        clean_runs: u64,
         seeds: Range<u64>,
         interrupt: &AtomicBool,
-        goes_on: GoesOn<'_>,
+        should_continue: ShouldContinue<'_>,
     ) -> SearchResult {
-        // Runs may be interleaved and end in any order. The first that finds the bug counts, as if there were no others.
-        let missed = SearchResult { runs: clean, end: SearchEnd::Missed, found_in: String::new() };
-        let state = Mutex::new((missed, goes_on, BTreeSet::new()));
+        // Runs may be interleaved and end in any order. The lowest-numbered run that finds the bug decides the result.
+        let missed = SearchResult { runs: clean_runs, end: SearchEnd::Missed, found_in: String::new() };
+        let state = Mutex::new(SearchProgress { result: missed, should_continue, running: BTreeSet::new() });
         let lock = || state.lock().expect("nothing panics while it holds the lock");
         let next = |need| {
-            let (result, goes_on, running) = &mut *lock();
+            let SearchProgress { result, should_continue, running } = &mut *lock();
             let is_far_behind = |oldest: &u64| oldest + oldest / 8 + INTERLEAVED_AHEAD_MIN <= result.runs;
             if need == Need::Additional && running.first().is_some_and(is_far_behind) {
                 return None;
             }
-            if result.end != SearchEnd::Missed || self.runs(&seeds) <= result.runs || !goes_on(result.runs) {
+            if result.end != SearchEnd::Missed
+                || self.runs(&seeds) <= result.runs
+                || !should_continue(result.runs)
+            {
                 return None;
             }
             if interrupt.load(Ordering::Relaxed) {
@@ -216,17 +234,17 @@ impl BugSearch {
         run_tasks(&next, &|number| {
             let (source, seed) = self.mix.locate(seeds.start, number);
             if let Some(end) = self.check_seed(simulator, source, seed) {
-                let (result, ..) = &mut *lock();
+                let result = &mut lock().result;
                 if number < result.runs {
                     *result = SearchResult { runs: number + 1, end, found_in: source.argument().to_owned() };
                 }
             }
-            lock().2.remove(&number);
+            lock().running.remove(&number);
         });
-        lock().0.clone()
+        lock().result.clone()
     }
 
-    /// Runs one seed. `None` if it finds nothing.
+    /// Runs one seed, and returns `None` if it finds nothing.
     fn check_seed(&self, simulator: &Simulator, source: &Source, seed: u64) -> Option<SearchEnd> {
         let run = |scenario: &Scenario| run_within_limit(simulator, scenario, seed);
         let end = catch_panic(|| {
@@ -245,7 +263,7 @@ impl BugSearch {
 
 impl SearchResult {
     /// Number of runs that found nothing.
-    fn clean(&self) -> u64 {
+    fn clean_runs(&self) -> u64 {
         match self.end {
             SearchEnd::Violation { .. } | SearchEnd::Differed { .. } | SearchEnd::Panicked { .. } => {
                 self.runs - 1

@@ -1,4 +1,4 @@
-//! How soon each injected bug is found over several searches, and whether by the checker that must find it.
+//! Summarizes several searches for each injected bug: how soon it was found, and whether the expected checker found it.
 
 use super::shrunk_sizes::{ShrinkResult, ShrinkSummary};
 use super::{BugSearch, SearchEnd, SearchResult};
@@ -11,7 +11,8 @@ use serde::Serialize;
 use std::ops::Range;
 use std::time::Duration;
 
-/// The results for all bugs, as one JSON object. Only the CPU seconds depend on more than the bugs and the seeds.
+/// The results for all bugs, as one JSON object. Everything but the CPU seconds is determined by the bugs and the
+/// seeds.
 #[derive(Clone, Debug, Serialize)]
 pub struct BugsReport {
     /// [`SCHEMA_VERSION`].
@@ -31,7 +32,7 @@ pub struct BugsReport {
     pub bugs: Vec<BugResult>,
 }
 
-/// How soon the swarm finds bugs. The figure of a bug is the median over its searches.
+/// How soon the swarm finds bugs. Each bug is represented by the median over its searches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct SwarmSummary {
     /// Number of bugs that were searched for in the swarm.
@@ -89,7 +90,7 @@ pub struct BugResult {
     pub shrunk: Option<ShrinkResult>,
 }
 
-/// A figure over several searches. A search that found nothing counts as worse than any other.
+/// The median and worst value of a measurement over several searches. A search that found nothing ranks worst.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct MedianAndWorst<T> {
     /// The median over the searches, or the worse of the two middle values. `None` if at least half of them missed the bug.
@@ -108,7 +109,7 @@ pub enum BugVerdict {
     Interrupted,
     /// No search found the bug.
     Missed,
-    /// A checker found the bug first that should not be the first.
+    /// The first checker to find the bug was not one of those declared for it.
     Misattributed,
     /// The simulator panicked.
     Panicked,
@@ -117,7 +118,7 @@ pub enum BugVerdict {
 /// The searches for a bug that found it, by whichever checker, each with its CPU time.
 pub(super) struct SuccessfulSearches<'a> {
     successful: Vec<&'a (SearchResult, Duration)>,
-    /// Number of all searches.
+    /// The total number of searches, including those that missed the bug.
     searches: usize,
 }
 
@@ -201,6 +202,7 @@ impl BugResult {
     }
 }
 
+/// Combines the searches for one bug into a verdict. A panic or a wrong checker outweighs any success.
 fn verdict(bug: &InjectedBug, results: &[(SearchResult, Duration)]) -> BugVerdict {
     let any = |holds: &dyn Fn(&SearchResult) -> bool| results.iter().any(|(result, _)| holds(result));
     if any(&|result| matches!(result.end, SearchEnd::Panicked { .. })) {
@@ -217,7 +219,7 @@ fn verdict(bug: &InjectedBug, results: &[(SearchResult, Duration)]) -> BugVerdic
 }
 
 impl<T: Copy + Ord> MedianAndWorst<T> {
-    /// The figure of `searches` searches, of which the successful ones have these values.
+    /// Summarizes `searches` searches, given the values of the successful ones.
     pub fn new(mut successful: Vec<T>, searches: usize) -> Self {
         successful.sort_shared();
         let worst = successful.last().copied().filter(|_| successful.len() == searches);
@@ -236,7 +238,7 @@ impl MedianAndWorst<f64> {
     }
 }
 
-/// Number of seeds of the longest range.
+/// The number of seeds in the longest range.
 pub(super) fn longest(ranges: &[Range<u64>]) -> u64 {
     ranges.iter().map(|range| range.end - range.start).max().unwrap_or(0)
 }

@@ -1,9 +1,9 @@
-//! How small the runs that find injected bugs become by shrinking.
+//! Measures how small the runs that found injected bugs become when they are shrunk.
 
 use crate::shrink::{ShrunkScenario, Size};
 use serde::Serialize;
 
-/// Number of faults and operations that a person can still understand at once.
+/// The largest number of faults and operations that a person can take in at a glance.
 pub const FEW: u64 = 10;
 
 /// The size of a run after shrinking.
@@ -40,7 +40,7 @@ pub struct ShrinkSummary {
     pub few: usize,
     /// Number of bugs that a model checker showed in another system, in a known number of events.
     pub of_known_depth: usize,
-    /// Number of those whose run has at most twice as many events.
+    /// Number of bugs of known depth whose shrunk run has at most twice that many events.
     pub within_twice: usize,
     /// Number of runs for which the time limit was reached.
     pub cut_short: usize,

@@ -1,4 +1,4 @@
-//! The Raft of `seaworthy-core` as a system under test.
+//! Adapts the system description for Seaworthy's own Raft, from `seaworthy-core`.
 
 use crate::engine::specification::Specification;
 use crate::interface::replica::InjectedBug;
@@ -6,7 +6,7 @@ use crate::scenarios::SystemDescription;
 use crate::scenarios::model::HoldsFor;
 use seaworthy_core::Application;
 
-/// Completes the description of this Raft with an application.
+/// Completes the description of our Raft, according to the application that it replicates.
 pub(crate) fn describe<A: Application>(
     description: SystemDescription,
     specification: &Specification<A>,
@@ -14,7 +14,8 @@ pub(crate) fn describe<A: Application>(
     // A seed of `swarm` must give this Raft the scenario that `swarm::generate` returns, which has no fault points.
     let description = SystemDescription { draws_fault_points: false, ..description };
     if !specification.has_store_commands() {
-        // The scenarios and properties in the catalogue are those of the store.
+        // The bug catalogue names scenarios and properties of the key-value store, which don't apply to other
+        // applications.
         let for_any_application = |bug: &InjectedBug| {
             let caught_by = if bug.caught_by.is_empty() { &[] } else { InjectedBug::ANY_PROPERTY };
             InjectedBug { caught_by, directed: None, ..*bug }
@@ -28,7 +29,7 @@ pub(crate) fn describe<A: Application>(
         class: HoldsFor::Seaworthy,
         type_in_tests: Some("Raft".to_owned()),
         program: specification.properties().is_empty().then_some("seaworthy"),
-        // More than a hundred runs would bury the user's own failures.
+        // Saving a run for each of more than a hundred bugs would bury the user's own failures.
         saves_found_bugs: false,
         ..description
     }

@@ -16,27 +16,28 @@ use tracing_core::span::{Attributes, Id, Record};
 use tracing_core::subscriber::{Interest, NoSubscriber};
 use tracing_core::{Event, Field, LevelFilter, Metadata, Subscriber, callsite};
 
-const LEFT_OUT: &str =
+/// The trace shows this note when the libraries' lines had to be omitted.
+const LOGS_OMITTED_NOTE: &str =
     "(the lines of `log` and `tracing` are left out, because the run differs when they are written)";
 
-type Ended = (RunReport, Recording);
+type RecordedRun = (RunReport, Recording);
 
 /// Runs the scenario once.
-pub(super) type Run<'a> = &'a (dyn Fn(&mut Randomness, Settings<'_>) -> Ended + Sync);
+pub(super) type Run<'a> = &'a (dyn Fn(&mut Randomness, Settings<'_>) -> RecordedRun + Sync);
 
-/// Makes a run on the thread that the system needs.
-pub(super) type OnThread = fn(&mut (dyn FnMut() -> Ended + Send)) -> Ended;
+/// Executes a run on the thread that the system needs, which is either the current thread or a new one.
+pub(super) type OnThread = fn(&mut (dyn FnMut() -> RecordedRun + Send)) -> RecordedRun;
 
 /// Makes a recorded run whose trace includes the libraries' lines.
 ///
-/// A logging macro evaluates its arguments only if it is switched on. If one of them panics or changes the node, the run is
-/// recorded without the lines, because it must be the run that has failed.
+/// A logging macro evaluates its arguments only when it is switched on. If evaluating them panics or changes the node,
+/// the run is recorded again without the lines, because the trace must show the same run that failed.
 pub(super) fn run_with_logs(
     run: Run<'_>,
     on_thread: OnThread,
     random: &Randomness,
     settings: Settings<'_>,
-) -> Ended {
+) -> RecordedRun {
     let mut has_lines = false;
     let (report, recording) = on_thread(&mut || {
         let collector = Collector::begin(None);
@@ -55,7 +56,7 @@ pub(super) fn run_with_logs(
         return (report, recording);
     }
     on_thread(&mut || {
-        let _collector = Collector::begin(Some(LEFT_OUT.to_owned()));
+        let _collector = Collector::begin(Some(LOGS_OMITTED_NOTE.to_owned()));
         run(&mut random.clone(), settings)
     })
 }
@@ -72,9 +73,9 @@ fn with_loggers<T>(work: impl FnOnce() -> T) -> T {
         return work();
     }
     // As long as it knows only one subscriber, `tracing` lets any thread without it disable a line for all threads.
-    static SECOND: LazyLock<Dispatch> =
+    static SECOND_SUBSCRIBER: LazyLock<Dispatch> =
         LazyLock::new(|| Dispatch::new(EventWriter { level: LevelFilter::OFF }));
-    LazyLock::force(&SECOND);
+    LazyLock::force(&SECOND_SUBSCRIBER);
     let result = dispatcher::with_default(&Dispatch::new(EventWriter { level: LevelFilter::TRACE }), work);
     // Otherwise the macros would stay switched on.
     callsite::rebuild_interest_cache();
@@ -107,6 +108,7 @@ impl Drop for RaisedLevel {
 
 const NEVER_POISONED: &str = "nothing panics while it holds the lock";
 
+/// Adds the lines of the `log` crate to the trace.
 struct Logger;
 
 impl log::Log for Logger {

@@ -1,4 +1,5 @@
-//! Hides the types of a system that is written in Rust, so that the rest of the search is compiled only once.
+//! Wraps a Rust system that is linked into this program in a type-erased `Simulator`, so that the rest of the search is
+//! not generic and is compiled only once.
 
 mod builtin;
 mod library_logs;
@@ -118,7 +119,7 @@ pub fn description<S: Simulated>(
         |other, ()| Arc::new(other.clone()),
     );
     let properties = specification.properties().iter().map(|custom| (custom.property, custom.when));
-    let described = Described {
+    let names = DeclaredNames {
         system: S::Replica::SYSTEM,
         application: (!specification.has_store_commands()).then_some(type_name::<S::Application>()),
         type_in_tests: type_name::<S>(),
@@ -126,15 +127,13 @@ pub fn description<S: Simulated>(
         fault_points: S::Replica::FAULT_POINTS,
     };
     let bugs = S::ReplicaWithBugs::declared_bugs();
-    S::describe(
-        described.description(subject, declaration, bugs, commands, properties.collect()),
-        specification,
-    )
+    S::describe(names.description(subject, declaration, bugs, commands, properties.collect()), specification)
 }
 
-/// Makes a run on a new thread, which takes over the breakpoint of this one.
+/// Executes a run on a new thread, and hands this thread's breakpoint over to it for the duration.
 fn on_new_thread<T: Send>(run: &mut (dyn FnMut() -> T + Send)) -> T {
-    let (mut breakpoint, mut result) = (Handover::take(), None);
+    let mut breakpoint = Handover::take();
+    let mut result = None;
     std::thread::scope(|scope| {
         spawn_for_runs(scope, || {
             breakpoint.put();
@@ -146,8 +145,8 @@ fn on_new_thread<T: Send>(run: &mut (dyn FnMut() -> T + Send)) -> T {
     result.expect("the thread has ended").unwrap_or_else(|panic| panic!("{panic}"))
 }
 
-/// The names that the types of a system give it.
-struct Described {
+/// The names that a system's Rust types declare, collected so that non-generic code can build the description.
+struct DeclaredNames {
     system: &'static str,
     /// The name of the application's type, or `None` if it uses the store's commands.
     application: Option<&'static str>,
@@ -156,7 +155,7 @@ struct Described {
     fault_points: &'static [&'static str],
 }
 
-impl Described {
+impl DeclaredNames {
     fn description(
         self,
         subject: &'static dyn Subject,

@@ -19,9 +19,10 @@ use std::any::Any;
 use std::borrow::Cow;
 use std::sync::Arc;
 
-/// Makes the run of a request, with as many repetitions as its verdict needs.
+/// A callback that makes a requested run, repeating it as often as its verdict needs.
 type Judged<'a> = &'a dyn Fn(&Scenario, &Randomness, Settings<'_>) -> (RunReport, Recording);
 
+/// Runs the engine once, with the types of the system erased.
 type Run = dyn Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync;
 
 /// Runs scenarios against one system. It hides the system's types, so that sweeps, shrinking and the command line only
@@ -34,14 +35,16 @@ pub struct Simulator {
     determinism_check: Option<Arc<dyn DeterminismCheck>>,
 }
 
-/// For a system that can be checked more strictly than by repeating a run.
+/// A stricter test of determinism than simply repeating a run, for the systems that support one.
 pub trait DeterminismCheck: Any + Send + Sync {
+    /// Repeats a run under the stricter conditions.
     fn run_again(
         &self,
         scenario: &Scenario,
         random: &mut Randomness,
         settings: Settings<'_>,
     ) -> (RunReport, Recording);
+    /// Describes the first output that differs when the run's inputs are sent again.
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String>;
     /// Returns advice if the way in which the system is observed right now can make two runs differ.
     fn disturbance(&self) -> Option<&'static str>;
@@ -94,7 +97,8 @@ impl Simulator {
     /// Returns a harms-only simulator for a single run, along with the list in which it notes the rules that the run
     /// breaks.
     pub(crate) fn noting_broken_rules(&self) -> (Self, Arc<BrokenRules>) {
-        let (mut simulator, notes) = (self.clone().harms_only(), Arc::<BrokenRules>::default());
+        let mut simulator = self.clone().harms_only();
+        let notes = Arc::<BrokenRules>::default();
         simulator.system.declaration.unchecked.broken_rules = Some(Arc::clone(&notes));
         (simulator, notes)
     }
@@ -136,7 +140,7 @@ impl Simulator {
         self.execute(RunRequest::new(scenario, seed).with_random(random).with_options(options))
     }
 
-    /// Makes a run. Every judged run goes through here, so that all of them make the same assumptions and control runs.
+    /// Makes a run. Every judged run goes through here, so that all of them use the same assumptions and control runs.
     pub fn execute(&self, request: RunRequest<'_>) -> (RunReport, Recording) {
         if request.is_repeat {
             let request = RunRequest { is_repeat: false, ..request };

@@ -7,6 +7,7 @@ use crate::engine::trace::RecordingLimit;
 use crate::engine::world::{Options, ProcessUse, Settings};
 use crate::scenarios::Scenario;
 
+/// The parameters of one run. Start with [`new`](Self::new), and chain the methods below, which explain the fields.
 #[must_use]
 pub struct RunRequest<'a> {
     pub scenario: &'a Scenario,
@@ -79,17 +80,19 @@ impl<'a> RunRequest<'a> {
         Self { collects_logs: false, ..self }
     }
 
-    /// Records the run for a search, which needs all of it if possible. A system in another process uses one that has already
-    /// started, which is faster.
+    /// Records the run for a search, which needs as much of it as possible. A system in another process reuses a
+    /// process that has already started, which is faster.
     pub fn recorded_in_any_process(self) -> Self {
         self.recorded_within(RecordingLimit::END_ONLY.enlarged()).without_logs().using(ProcessUse::Any)
     }
 
+    /// Chooses which process makes the run, for a system in another process.
     pub(crate) fn using(self, process_use: ProcessUse) -> Self {
         Self { process_use, ..self }
     }
 
-    /// Lets a failed run be recorded later with [`ProcessUse::KeptOutputs`].
+    /// Marks the run as part of a sweep. Its outputs are kept, so that a failure can be recorded later with
+    /// [`ProcessUse::KeptOutputs`].
     pub fn for_sweep(self, keeps_records: bool) -> Self {
         let process_use = ProcessUse::KeepOutputs { seed: self.seed };
         Self { process_use, keeps_records, ..self.with_cause() }

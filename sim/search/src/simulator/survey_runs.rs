@@ -1,4 +1,4 @@
-//! Makes the runs in which the generators observe a system. They are not judged.
+//! Makes survey runs, in which a generator observes a system before it writes a scenario. These runs are not checked.
 
 use super::Simulator;
 use crate::base::interleaving::alone;
@@ -19,19 +19,21 @@ use std::sync::Arc;
 const PROTOCOL_STEPS_MAX: u64 = 300_000;
 
 impl Simulator {
+    /// Gives the system's description a [`Surveyor`] that runs on this simulator.
     pub fn with_survey(mut self) -> Self {
         let plain = self.clone();
         self.system.surveyor = Some(Arc::new(Surveyor::new(move |scenario| plain.survey(scenario))));
         self
     }
 
+    /// Runs a scenario with seed 0, and collects the events that generators can aim at.
     fn survey(&self, scenario: &Scenario) -> SurveyRun {
         let is_protocol = self.system.declaration.server.is_none();
         let usual = Options::default();
         let max_steps = if is_protocol { PROTOCOL_STEPS_MAX } else { usual.max_steps };
         let settings = Settings {
             keeps_records: true,
-            // So its time counts as that of the search.
+            // With this setting, the run's CPU time counts as part of the search, and not as a rerun.
             process_use: ProcessUse::KeepOutputs { seed: 0 },
             ..self.settings(Options { check: false, max_steps, ..usual })
         };
@@ -55,11 +57,11 @@ impl Simulator {
             };
             events.push(SurveyEvent { at: *at, node, kind });
         }
-        events.extend(std::mem::take(&mut recording.exchanges).into_iter().map(|it| SurveyEvent {
-            at: it.at,
-            node: it.caller,
-            kind: SurveyEventKind::Exchange(Box::new(it)),
-        }));
+        for exchange in std::mem::take(&mut recording.exchanges) {
+            let at = exchange.at;
+            let node = exchange.caller;
+            events.push(SurveyEvent { at, node, kind: SurveyEventKind::Exchange(Box::new(exchange)) });
+        }
         events.sort_shared_by_key(|event| event.at);
         let mut reached_pairs = Vec::new();
         for (situation, moves) in &report.reached.waits.moves {

@@ -1,4 +1,4 @@
-//! What the search needs to know about a kind of system.
+//! Defines the trait through which the search treats state machines and servers differently.
 
 mod state_machines;
 
@@ -28,7 +28,7 @@ pub trait Subject: Sync {
     /// Returns how many runs of each seed in the mix a generator gets, or `None` if it has no scenarios for this system.
     fn share(&self, generator: &Generator, system: &SystemDescription) -> Option<u64>;
 
-    /// Makes the moves of a generator on an empty script, which has the seed and the description of the system.
+    /// Lets a generator write its scenario into an empty script, which carries the seed and the system's description.
     fn write(&self, generator: &Generator, script: &mut Script<'_>);
 
     /// Returns the steps that make a failing run smaller.
@@ -37,8 +37,8 @@ pub trait Subject: Sync {
     /// Returns the further runs that show what a failure depends on, if the subject has any of its own.
     fn controls(&self) -> Option<Controls>;
 
-    /// Selects the steps that led to a failure. `begun` has the statement and the notes that any system gets, and `subjects` are the
-    /// nodes and operations that the failure is about.
+    /// Selects the steps that led to a failure. `begun` already holds the statement and the notes that every system
+    /// gets, and `subjects` are the nodes and operations that the failure is about.
     fn explain(
         &self,
         begun: Explanation,
@@ -52,7 +52,8 @@ pub trait Subject: Sync {
     fn inputs(&self, recording: &Recording) -> Option<serde_json::Result<String>>;
 }
 
-/// Returns the subject of the system that made a recording. One that no simulator has made counts as a state machine's.
+/// Returns the subject of the system that made a recording. A recording that no simulator made counts as a state
+/// machine's.
 pub(crate) fn subject_of(recording: &Recording) -> &'static dyn Subject {
     let noted = recording.subject.as_ref().and_then(|subject| subject.downcast_ref::<&'static dyn Subject>());
     noted.copied().unwrap_or(&StateMachines)

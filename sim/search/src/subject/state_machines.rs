@@ -1,4 +1,4 @@
-//! How a state machine is searched, whether it is written in Rust or runs in another process.
+//! The search strategy for state machines, whether they are written in Rust or run in another process.
 
 use super::Subject;
 use crate::engine::report::RunReport;
@@ -21,12 +21,14 @@ impl Subject for StateMachines {
     }
 
     fn share(&self, generator: &Generator, system: &SystemDescription) -> Option<u64> {
+        // A generator without `write` is only for servers.
         let shares = generator.write.and(Some(generator.shares))?;
         Some(if system.shows_raft_state() { shares.raft } else { shares.other })
     }
 
     fn write(&self, generator: &Generator, script: &mut Script<'_>) {
-        generator.write.expect("a generator for servers does not suit a state machine")(script);
+        let write = generator.write.expect("a generator for servers does not suit a state machine");
+        write(script);
     }
 
     fn shrinker(&self) -> Shrinker {

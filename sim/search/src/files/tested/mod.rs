@@ -1,7 +1,7 @@
-//! Knows which real files a system consists of, and what was in them.
+//! Tracks which real files the system under test consists of, and what they contained.
 //!
-//! A program's [`TestedFiles`] grow while it runs, and notice when one of them changes. Their [`TestedProgram`] is what progress and
-//! shards store, so that results about different builds are never added up.
+//! [`TestedFiles`] collects the files that runs use, and notices when one of them changes. Saved progress and shard
+//! results store a snapshot of them, a [`TestedProgram`], so that results from different builds are never added up.
 
 mod state;
 mod stored;
@@ -20,9 +20,9 @@ pub trait TestedFiles: Send + Sync {
     fn changed(&self) -> Vec<String>;
     /// Counts each name that has entered or left a listed folder as a changed file.
     fn blame_listings(&self);
-    /// What the runs so far have tested.
+    /// A snapshot of what the runs so far have tested.
     fn tested(&self) -> TestedProgram;
-    /// Like [`tested`](Self::tested), but with all files that `earlier` has.
+    /// Like [`tested`](Self::tested), but covers every file that `earlier` lists, so that the two can be compared.
     fn counterpart_of(&self, earlier: &TestedProgram) -> TestedProgram;
     /// The name under which a path is stored. It is relative inside the program's folder, so that the folder can be moved.
     fn name_of(&self, path: &Path) -> String;

@@ -1,4 +1,4 @@
-//! What is at a real path, in a form that is the same on every machine and in every checkout.
+//! Describes what is at a real path, in a form that is the same on every machine and in every checkout.
 
 use serde::{Deserialize, Serialize};
 use std::fs::File;
@@ -6,14 +6,15 @@ use std::io::{self, Read};
 use std::path::Path;
 use xxhash_rust::xxh3::Xxh3;
 
+/// What a run found at a path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FileState {
     Missing,
     Link(String),
-    /// With a hash of its names if a run has listed it.
+    /// A folder, with a hash of its entries' names if a run listed it.
     Folder(Option<String>),
-    /// With a hash of its content if a run has opened it.
+    /// A file, with a hash of its content if a run opened it.
     File(Option<String>),
 }
 

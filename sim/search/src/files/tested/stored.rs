@@ -1,4 +1,5 @@
-//! The identity of a tested program, as progress and shards store it.
+//! Identifies the build of a tested program. Saved progress and shard results store this, to detect that the program
+//! has changed.
 
 use super::state::{FileState, hash};
 use serde::{Deserialize, Serialize};
@@ -7,6 +8,7 @@ use std::env;
 use std::path::Path;
 use std::sync::OnceLock;
 
+/// A fingerprint of the program under test and of the files that it used.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct TestedProgram {
     /// What selects the program: its system file, its pack, its executable, or the words and modules of its command. They are
@@ -17,10 +19,11 @@ pub struct TestedProgram {
     pub files: BTreeMap<String, FileState>,
 }
 
+/// One file or command-line word that selects the program.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Part {
     pub name: String,
-    /// `None` for a word that names no input.
+    /// The hash of the file's content, or `None` for a word that names no file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hash: Option<String>,
 }
@@ -31,26 +34,27 @@ pub(crate) struct Differences {
     pub(crate) changed: Vec<String>,
     pub(crate) missing: Vec<String>,
     pub(crate) new: Vec<String>,
-    /// The first word of a command that differs, as the two spell it. It is empty for a command that ends before it.
+    /// The first word at which the commands differ, in its earlier and later form. A word is empty if its command is
+    /// too short.
     pub(crate) word: Option<[String; 2]>,
 }
 
 impl TestedProgram {
-    /// A system that is linked into the running executable.
+    /// Describes a system that is linked into the running executable.
     pub(crate) fn linked() -> Self {
         let name =
             env::current_exe().map_or_else(|_| "this program".into(), |path| path.display().to_string());
         Self { parts: vec![Part { name, hash: Self::hash_of_executable() }], files: BTreeMap::new() }
     }
 
-    /// On Linux, this reads the running program even if a build has replaced its file.
+    /// Hashes the running executable. On Linux, this works even if a later build has replaced its file.
     pub fn hash_of_executable() -> Option<String> {
         static HASH: OnceLock<Option<String>> = OnceLock::new();
         HASH.get_or_init(|| hash(Path::new("/proc/self/exe")).or_else(|_| hash(&env::current_exe()?)).ok())
             .clone()
     }
 
-    /// Takes over what other runs of the same program have read.
+    /// Merges in the files that other runs of the same program have read.
     pub(crate) fn add(&mut self, other: &Self) {
         for (name, state) in &other.files {
             if !self.files.get(name).is_some_and(FileState::has_hash) {
@@ -59,14 +63,17 @@ impl TestedProgram {
         }
     }
 
-    /// A path that only one of the two has looked at is no difference.
+    /// Compares this program with a later one. A path that only one of them has looked at does not count as a
+    /// difference.
     pub(crate) fn differences_of(&self, later: &Self) -> Differences {
         let mut differences = Differences::default();
         for position in 0..self.parts.len().max(later.parts.len()) {
             let parts = [self, later].map(|program| program.parts.get(position));
             match parts {
                 [Some(Part { hash: Some(before), .. }), Some(Part { name, hash: Some(hash) })] => {
-                    differences.changed.extend((before != hash).then(|| name.clone()));
+                    if before != hash {
+                        differences.changed.push(name.clone());
+                    }
                 }
                 [Some(before), Some(part)] if before.last_name() == part.last_name() => {}
                 // A script that has changed may import other modules.
@@ -92,7 +99,7 @@ impl TestedProgram {
 }
 
 impl Part {
-    /// A path may lead into another checkout.
+    /// The last component of the name. Only this is compared, because the full path may lead into another checkout.
     fn last_name(&self) -> &str {
         self.name.trim_end_matches('/').rsplit(['/', '\\']).next().unwrap_or_default()
     }
