@@ -1,4 +1,5 @@
-//! What a node of any process can tell besides its effects: marks, facts, notes, its state, and the fault points that it has asked.
+//! Handles the annotations that a node in any process can report besides its effects: marks, facts, notes, its state,
+//! and the fault points that it queried.
 
 use super::hello::Hello;
 use super::own_properties::Unmet;
@@ -30,7 +31,7 @@ pub(super) struct FactJson {
     value: Value,
 }
 
-/// Passes on the facts of an output, after its writes.
+/// Passes an output's facts to the simulator. Call this after its writes have been added.
 pub(super) fn state_facts<R: Replica>(facts: Vec<FactJson>, effects: &mut Effects<R>) {
     for FactJson { key, mut value } in facts {
         value.sort_all_objects();
@@ -38,7 +39,8 @@ pub(super) fn state_facts<R: Replica>(facts: Vec<FactJson>, effects: &mut Effect
     }
 }
 
-/// Passes on a report of an output, after its questions. Returns the stall that has begun, if it says so.
+/// Handles a stall report, and returns the stall if one has begun. Call this after the output's fault points have been
+/// counted.
 pub(super) fn take_stall<R: Replica>(report: StallReport, effects: &mut Effects<R>) -> Option<PlacedStall> {
     let points = &mut effects.fault_points;
     match report {
@@ -56,10 +58,10 @@ pub(super) fn take_stall<R: Replica>(report: StallReport, effects: &mut Effects<
     }
 }
 
-/// The annotations of one node.
+/// Tracks one node's annotations from step to step.
 #[derive(Default)]
 pub(super) struct Annotator {
-    /// The last `state_text` since its start.
+    /// The last `state_text` since the node started.
     pub(super) state_text: Option<String>,
     /// The properties that were false in any output of its last step.
     pub(super) unmet: Vec<Unmet>,
@@ -74,7 +76,8 @@ pub(super) struct Annotator {
 }
 
 impl Annotator {
-    /// Decides the fault points of the next input. A process cannot ask in the middle of a step.
+    /// Decides in advance which fault points fire in the next input, because a process cannot ask in the middle of a
+    /// step.
     pub(super) fn prepare<R: Replica>(&mut self, hello: &Hello, effects: &Effects<R>) {
         self.has_output = false;
         self.asked.clear();
@@ -93,6 +96,7 @@ impl Annotator {
     /// Adds the fault points that fire to the JSON object at the end of `input`.
     pub(super) fn add_fires(&self, input: &mut Vec<u8>) {
         if !self.fires.is_empty() {
+            // Reopen the object by removing its closing brace.
             input.pop();
             if let Some(place) = &self.place {
                 input.extend(format!(r#","place":{}"#, serde_json::json!(place)).bytes());
@@ -101,7 +105,7 @@ impl Annotator {
         }
     }
 
-    /// Passes on those of an output. The error says what is wrong with them.
+    /// Passes an output's annotations to the simulator. The error says what is wrong with them.
     pub(super) fn take<R: Replica>(
         &mut self,
         Annotations { marks, notes, asked, unmet, state_text }: Annotations<'_>,
@@ -112,7 +116,7 @@ impl Annotator {
             if !hello.fault_points.contains(name) {
                 return Err("each name in `asked` must be among the `fault_points` of `hello`".into());
             }
-            // The input has given one answer for all questions.
+            // The input gave one answer for the whole step, so each fault point counts once.
             if !self.asked.contains(name) {
                 self.asked.push(name.clone());
                 effects.fault_point_by_text(name);
@@ -124,12 +128,17 @@ impl Annotator {
         if !unmet.iter().all(|unmet| hello.properties.iter().any(|own| own.name == unmet.name)) {
             return Err("each name in `unmet` must be among the `properties` of `hello`".into());
         }
-        if !std::mem::replace(&mut self.has_output, true) {
+        if !self.has_output {
+            self.has_output = true;
             self.unmet.clear();
         }
         self.unmet.extend_from_slice(unmet);
-        marks.iter().for_each(|name| effects.mark_by_text(name));
-        notes.iter().for_each(|note| effects.log_with(|| note.clone()));
+        for name in marks {
+            effects.mark_by_text(name);
+        }
+        for note in notes {
+            effects.log_with(|| note.clone());
+        }
         if state_text.is_some() {
             self.state_text.clone_from(state_text);
         }

@@ -1,6 +1,8 @@
-//! One process for all runs that a thread interleaves. It gets the next input of each in one write.
+//! Shares one process among all the runs that a thread interleaves, and sends it the next input of each run in a single
+//! write.
 //!
-//! Whatever goes wrong here cannot be blamed on one run. So each run that it hits is repeated alone, unless it gets a known error.
+//! If anything goes wrong here, no single run can be blamed. Each affected run is therefore repeated alone, unless it
+//! gets a known error.
 
 use super::child::Child;
 use super::input::{FLUSH, InputLine, RESET, append_to_batch};
@@ -14,7 +16,7 @@ use std::rc::{Rc, Weak};
 use std::sync::Arc;
 
 thread_local! {
-    /// The process of each program that the next run of this thread joins.
+    /// For each program, the process that this thread's next run will join.
     static CURRENT: RefCell<Vec<Weak<RefCell<SharedProcess>>>> = const { RefCell::new(Vec::new()) };
 }
 
@@ -26,20 +28,23 @@ pub(super) struct BatchedRun {
 
 struct SharedProcess {
     pool: Arc<Pool>,
-    /// `None` after a failure.
+    /// The process, or `None` once it has failed.
     child: Option<Child>,
+    /// How many runs have joined so far.
     runs: u64,
     /// The lines of the next batch, and their number.
     inputs: Vec<u8>,
     input_count: usize,
+    /// How many batches have been sent.
     batches: u64,
-    /// The lines that answered the last batch, and the place of each.
+    /// The lines that answered the last batch, and the byte range of each.
     outputs: String,
     places: Vec<Range<usize>>,
 }
 
 impl BatchedRun {
-    /// Only for an interleaved task. `None` if no process starts.
+    /// Joins this thread's shared process, starting one if needed. Only an interleaved task may call this. Returns
+    /// `None` if the process does not start.
     pub(super) fn join(pool: &Arc<Pool>) -> Option<Self> {
         let is_usable = |process: &Rc<RefCell<SharedProcess>>| {
             process.borrow().child.is_some() && Arc::ptr_eq(&process.borrow().pool, pool)
@@ -60,7 +65,7 @@ impl BatchedRun {
         Some(Self { process, number })
     }
 
-    /// Passes the output for an input to `read`.
+    /// Sends an input with the next batch, and passes its output to `read`. Returns `None` if the process has failed.
     pub(super) fn exchange<T>(
         &self,
         input: &(impl InputLine + ?Sized),
@@ -68,7 +73,7 @@ impl BatchedRun {
     ) -> Option<T> {
         let (batch, position) = self.process.borrow_mut().add(self.number, input)?;
         let_others_run();
-        // All other runs have had a turn since: they have read their outputs, and added their next inputs.
+        // By now, every other run has had a turn to read its last output and add its next input.
         let mut process = self.process.borrow_mut();
         if process.batches == batch {
             process.send();
@@ -98,7 +103,7 @@ impl SharedProcess {
         }
     }
 
-    /// Returns the number of the input's batch, and its position there.
+    /// Adds an input to the next batch. Returns the batch's number, and the input's position in it.
     fn add(&mut self, run: u64, input: &(impl InputLine + ?Sized)) -> Option<(u64, usize)> {
         self.child.as_ref()?;
         append_to_batch(&mut self.inputs, run, input);
@@ -114,7 +119,10 @@ impl SharedProcess {
             .as_mut()
             .and_then(|child| exchange_batch(child, &mut self.inputs, self.input_count).ok());
         self.input_count = 0;
-        let Some(outputs) = outputs else { return self.child = None };
+        let Some(outputs) = outputs else {
+            self.child = None;
+            return;
+        };
         let mut start = 0;
         for end in memchr::memchr_iter(b'\n', outputs.as_bytes()).chain([outputs.len()]) {
             self.places.push(start..end);
@@ -143,7 +151,7 @@ pub fn exchange_batch(child: &mut Child, inputs: &mut Vec<u8>, count: usize) -> 
     let outputs = child.exchange_lines(inputs, count + 1);
     inputs.clear();
     let mut outputs = outputs.map_err(|violation| child.with_stderr(violation))?;
-    // Only runs without a trace are batched.
+    // Stderr is discarded, because only runs without a trace are batched.
     child.pipes.take_stderr();
     let (others, last) = outputs.rsplit_once('\n').unwrap_or(("", &outputs));
     if !serde_json::from_str::<Flushed>(last).is_ok_and(|output| output.flushed) {

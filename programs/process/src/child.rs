@@ -1,4 +1,4 @@
-//! One process that has answered `hello`. Turns a missing output into a violation.
+//! Manages one child process that has answered `hello`, and turns a missing output into a violation.
 
 use super::group::Group;
 use super::hello::{Hello, ReadHello};
@@ -22,7 +22,7 @@ use std::time::Duration;
 /// that a sweep knows about the signal by the time it sees the failure.
 const SIGTERM_LAG: Duration = Duration::from_millis(250);
 
-/// The most bytes in a line of stdout, except for the host of a server.
+/// The size limit for a line of stdout. A server's host gets a higher one.
 const LINE_BYTES_MAX: u64 = 16 << 20;
 
 /// The first outputs may take this many times as long as others, because a runtime starts, or compiles or loads code.
@@ -31,33 +31,35 @@ const START_TIMEOUT_FACTOR: u32 = 4;
 /// How many outputs get the longer timeout: the ones for `hello`, `reset`, and the first `start` or batch.
 const SLOW_OUTPUTS: u8 = 3;
 
-/// The most lines of text before the output for `hello`.
+/// How many lines of other text a process may print before it answers `hello`.
 const BANNER_LINES_MAX: usize = 1_000;
 
-/// A batch may take as long as a single output for each so many inputs.
+/// A batch gets one timeout period for every this many inputs.
 const INPUTS_PER_TIMEOUT: usize = 16;
 
-/// The most lines of stderr in an error message.
+/// How many lines of stderr an error message quotes.
 const STDERR_LINES_MAX: usize = 20;
 
-/// The variable that tells the process of a server's host the seed of its start.
+/// The environment variable that passes the seed of this start to a server's host.
 const START_SEED: &str = "SEAWORTHY_START_SEED";
 
+/// A running process, with its pipes and limits.
 pub struct Child {
     pub pipes: Pipes,
     timeout: Duration,
     slow_outputs_left: u8,
-    /// The field that every output of a node has, and by which it differs from that for `reset`.
+    /// A field that every node's output has. It distinguishes such an output from the answer to `reset`.
     field_of_nodes: &'static str,
-    /// `None` unless it is the host of a server.
+    /// The resource limits, if the process is a server's host.
     limits: Option<ServerLimits>,
     /// See [`ServerJson::launches`](super::design::ServerJson::launches).
     pub(super) launches: bool,
-    /// The limit of ours for which an output is missing, as the end of a sentence about the process.
+    /// If the process failed to answer because it exceeded one of our limits, the end of a sentence that says so.
     pub overrun: Option<String>,
 }
 
 impl Child {
+    /// Starts a process with a shell command, and exchanges `hello` with it.
     pub fn start(
         command: &str,
         timeout: Duration,
@@ -69,7 +71,8 @@ impl Child {
         Ok((child, hello))
     }
 
-    /// The process for one start of a server's host. It gets no `hello`, which the group `launcher` has answered.
+    /// Starts the process for one start of a server's host. It gets no `hello`, because the process group `launcher`
+    /// has already answered that.
     pub(super) fn start_for_host(
         command: &str,
         launches: bool,
@@ -84,7 +87,7 @@ impl Child {
         Ok(Self { limits: Some(limits), launches, ..child })
     }
 
-    /// A copy of this host, which has had no `start`. It gets the limits that are in force now.
+    /// Copies this host, which must not have received `start` yet. The copy gets the limits that are in force now.
     pub(super) fn launch(&mut self) -> Option<Self> {
         let limits = ServerLimits::in_force();
         self.limits = Some(limits);
@@ -92,7 +95,8 @@ impl Child {
         self.copy().map(|(copy, _)| copy)
     }
 
-    /// A second process in the state of this host, with the bytes that it may take. `None` if the host refuses or fails.
+    /// Makes a second process in the same state as this host, and returns it with the memory that it may take. Returns
+    /// `None` if the host refuses or fails.
     pub(super) fn copy(&mut self) -> Option<(Self, u64)> {
         let new = NewPipes::create().ok()?;
         let [stdin, stdout, stderr] = new.paths();
@@ -144,7 +148,8 @@ impl Child {
         Ok(hello)
     }
 
-    /// The first line that may be an output. Runtimes and libraries print text before a program can redirect it.
+    /// Skips to the first line that may be an output. Runtimes and libraries may print text before a program can
+    /// redirect it.
     fn skip_banner(&mut self, mut line: String) -> Option<String> {
         let limit =
             TimeLimit { time: self.timeout().saturating_mul(START_TIMEOUT_FACTOR), allows_all_cores: true };
@@ -178,7 +183,7 @@ impl Child {
         })
     }
 
-    /// The output for an input.
+    /// Sends one input, and returns its output.
     pub fn exchange(&mut self, input: &str) -> Result<String, Violation> {
         // The host is about to start again.
         if self.launches && input == RESET {
@@ -215,50 +220,59 @@ impl Child {
         line
     }
 
-    /// The outputs for `count` inputs, of which each ends with a line break.
+    /// Sends `count` inputs, each ending in a line break, and returns their outputs.
     pub(super) fn exchange_lines(&mut self, inputs: &[u8], count: usize) -> Result<String, Violation> {
         let is_starting = 0 < self.slow_outputs_left;
         let factor = if is_starting { START_TIMEOUT_FACTOR } else { 1 };
         let timeout = self.timeout().saturating_mul(factor * count.div_ceil(INPUTS_PER_TIMEOUT) as u32);
         self.slow_outputs_left = self.slow_outputs_left.saturating_sub(1);
         let limit = TimeLimit { time: timeout, allows_all_cores: is_starting };
-        self.pipes.exchange(inputs, count, &mut Stopwatch::new(limit)).map_err(|cause| {
-            self.overrun = self.describe_overrun(&cause, timeout);
-            let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
-            let has_ended = matches!(cause, NoLine::Closed(Some(_)));
-            if matches!(cause, NoLine::Closed(Some(status)) if is_from_sigterm(status)) {
-                #[allow(clippy::disallowed_methods, reason = "no run sees this time")]
-                std::thread::sleep(SIGTERM_LAG);
-            }
-            let stderr = has_ended.then(|| String::from_utf8_lossy(self.pipes.stderr()).into_owned());
-            let printed = stderr.as_deref().and_then(last_panic);
-            let (panic, place, signature) = printed.map(|(text, place, signature)| (Some(text), place, signature)).unwrap_or_default();
-            let exit_code = if let NoLine::Closed(Some(status)) = &cause { status.code().map(i64::from) } else { None };
-            let what = match cause {
-                NoLine::Closed(Some(status)) => match &panic {
-                    Some(panic) => format!("ended ({status}): {panic}"),
-                    None => format!("ended ({status})"),
-                },
-                NoLine::Closed(None) => "closed its stdout".into(),
-                NoLine::TimedOut(_) => format!(
-                    "did not print a complete line within {timeout:?}: it hangs, or does not flush stdout. If it is only slow, raise --system-timeout"
-                ),
-                NoLine::TooLong => format!("printed a line of more than {} MiB", self.pipes.allowance.line >> 20),
-                NoLine::OutOfMemory => "exceeded its limit of memory".into(),
-                NoLine::Io(error) => format!("cannot be read: {error}"),
-            };
-            let inputs = String::from_iter(String::from_utf8_lossy(inputs).lines().map(|line| quote_line("input", line)));
-            let detail = format!("the process {what}{inputs}").about(&[&panic.as_deref().map(Quoted), &Quoted(&inputs)]);
-            let mut violation = Violation::new(property, detail).at_place(place).with_signature(signature);
-            violation.evidence.quotes_input = !inputs.is_empty();
-            violation.evidence.exit_code = exit_code;
-            match &stderr {
-                Some(stderr) => violation.with_dual_templates(templates_of_end(stderr)),
-                None => violation,
-            }
-        })
+        let outputs = self.pipes.exchange(inputs, count, &mut Stopwatch::new(limit));
+        outputs.map_err(|cause| self.missing_output(&cause, timeout, inputs))
     }
 
+    /// Builds the violation for `inputs` that got no output.
+    fn missing_output(&mut self, cause: &NoLine, timeout: Duration, inputs: &[u8]) -> Violation {
+        self.overrun = self.describe_overrun(cause, timeout);
+        let (property, status) = match cause {
+            NoLine::Closed(status) => (Property::NoPanic, *status),
+            _ => (Property::ProcessProtocol, None),
+        };
+        if status.is_some_and(is_from_sigterm) {
+            #[allow(clippy::disallowed_methods, reason = "no run sees this time")]
+            std::thread::sleep(SIGTERM_LAG);
+        }
+        let stderr = status.is_some().then(|| String::from_utf8_lossy(self.pipes.stderr()).into_owned());
+        let printed = stderr.as_deref().and_then(last_panic);
+        let (panic, place, signature) =
+            printed.map(|(text, place, signature)| (Some(text), place, signature)).unwrap_or_default();
+        let what = match cause {
+            NoLine::Closed(Some(status)) => match &panic {
+                Some(panic) => format!("ended ({status}): {panic}"),
+                None => format!("ended ({status})"),
+            },
+            NoLine::Closed(None) => "closed its stdout".into(),
+            NoLine::TimedOut(_) => format!(
+                "did not print a complete line within {timeout:?}: it hangs, or does not flush stdout. If it is only slow, raise --system-timeout"
+            ),
+            NoLine::TooLong => format!("printed a line of more than {} MiB", self.pipes.allowance.line >> 20),
+            NoLine::OutOfMemory => "exceeded its limit of memory".into(),
+            NoLine::Io(error) => format!("cannot be read: {error}"),
+        };
+        let inputs =
+            String::from_iter(String::from_utf8_lossy(inputs).lines().map(|line| quote_line("input", line)));
+        let detail =
+            format!("the process {what}{inputs}").about(&[&panic.as_deref().map(Quoted), &Quoted(&inputs)]);
+        let mut violation = Violation::new(property, detail).at_place(place).with_signature(signature);
+        violation.evidence.quotes_input = !inputs.is_empty();
+        violation.evidence.exit_code = status.and_then(|status| status.code()).map(i64::from);
+        match &stderr {
+            Some(stderr) => violation.with_dual_templates(templates_of_end(stderr)),
+            None => violation,
+        }
+    }
+
+    /// Says which of our limits the process exceeded, if that is the `cause`.
     fn describe_overrun(&mut self, cause: &NoLine, timeout: Duration) -> Option<String> {
         let text = match (cause, self.limits) {
             (NoLine::TimedOut(Timeout::Cpu), _) => format!(
@@ -277,7 +291,7 @@ impl Child {
         Some(text + &place.map_or(String::new(), |place| format!(", at {}", printable(&place, QUOTED_MAX))))
     }
 
-    /// Adds the end of stderr to a violation outside of a run, where there is no trace for it.
+    /// Appends the end of stderr to a violation that happened outside a run, where no trace can show it.
     pub fn with_stderr(&mut self, mut violation: Violation) -> Violation {
         let lines = self.pipes.take_stderr();
         let last = &lines[lines.len().saturating_sub(STDERR_LINES_MAX)..];
@@ -287,7 +301,7 @@ impl Child {
 }
 
 fn allowance_of_host(limits: ServerLimits, launcher: Option<u32>) -> Allowance {
-    // Base64 and JSON make the data longer.
+    // Base64 and JSON make the data up to half as long again.
     let line = LINE_BYTES_MAX + (limits.data.bytes + limits.log.bytes) / 2 * 3;
     Allowance { line, memory: Some(limits.memory.bytes), launcher }
 }

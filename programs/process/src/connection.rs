@@ -1,4 +1,5 @@
-//! The processes of one run, which it takes from a pool and gives back.
+//! Connects one run to its processes: takes them from a pool, routes each node's inputs to the right one, and gives
+//! them back at the end.
 
 use super::batch::BatchedRun;
 use super::checkpoints::CachedRun;
@@ -30,9 +31,11 @@ use std::sync::Arc;
 /// Which process serves which node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Placement {
+    /// One process from the pool serves all nodes.
     OneProcess,
     /// One process that has served no other run, and serves none afterwards.
     NewProcess,
+    /// Each node gets its own process.
     ProcessPerNode,
     /// A new process for each start of a node, which is what every server uses. See [`Connection::start_process`].
     ProcessPerStart,
@@ -53,11 +56,11 @@ pub struct Exchange {
 struct Program {
     pool: Arc<Pool>,
     hello: Arc<Hello>,
-    /// By the node that each serves; `None` for the one that serves all.
+    /// The processes, keyed by the node that each serves, or by `None` if one serves all nodes.
     children: SortedMap<Option<NodeId>, Child>,
-    /// Takes the place of `children`.
+    /// The run's place in a shared process. If this is set, `children` is unused.
     batched: Option<BatchedRun>,
-    /// With it, a host has a child only from its first new input on.
+    /// The run's view of the cache. If this is set, a host gets a child only at its first uncached input.
     cached: Option<CachedRun>,
 }
 
@@ -66,7 +69,7 @@ pub struct Connection {
     new: Program,
     /// `None` unless the scenario has an old version.
     old: Option<Program>,
-    /// The hosts that have last started as the old version.
+    /// The hosts whose latest start was with the old version.
     old_hosts: SortedSet<NodeId>,
     pub nodes: NodeCount,
     /// Hashes of the states that nodes were given for snapshots. They may write no other.
@@ -75,7 +78,7 @@ pub struct Connection {
     reports_votes: [bool; 2],
     /// Lines of stderr that are not in the trace yet.
     pub stderr: Vec<String>,
-    /// What the hosts have read of the real machine.
+    /// The real files that the hosts have read.
     pub inputs: BTreeSet<String>,
     pub lookups: BTreeSet<(Version, Lookup)>,
     pub stalls: Vec<PlacedStall>,
@@ -85,22 +88,23 @@ pub struct Connection {
     placement: Placement,
     /// Whether a host that starts again keeps its process, if that can be reset.
     pub reuses_hosts: bool,
-    /// The version as which each host of a server has last started.
+    /// The version with which each of a server's hosts last started.
     started_hosts: SortedMap<NodeId, Version>,
     has_failed_in_batch: bool,
-    /// A mistake that an SDK has reported of itself. It has stopped the run like a violation.
+    /// An internal error that an SDK reported. It stops the run like a violation.
     pub internal_error: Option<String>,
-    /// The limit of ours that a process has exceeded, in words. It has stopped the run like a violation.
+    /// A description of our limit that a process exceeded. It stops the run like a violation.
     pub overrun: Option<String>,
     /// All outputs so far, if they are wanted and none is missing.
     pub log: Option<OutputLog>,
-    /// The outputs of the same run, which take the place of any process.
+    /// The outputs from an earlier execution of this run. If they are set, no process is used.
     kept_outputs: Option<std::vec::IntoIter<String>>,
-    /// The lines of one version.
+    /// The inputs and outputs of the version `transcribed`.
     transcript: Vec<Exchange>,
     transcribed: Version,
     transcript_bytes_left: usize,
-    /// Only for hosts that can be copied. A fork keeps one thread, so they have no use for a second core.
+    /// The core that the run is pinned to. Only hosts that can be copied get one, since a fork keeps a single thread
+    /// and cannot use a second core.
     core: Option<OwnCore>,
 }
 
@@ -115,7 +119,7 @@ impl Program {
         }
     }
 
-    /// Gives its processes back.
+    /// Resets the program's processes, and returns them to the pool.
     fn finish(&mut self, placement: Placement, overrun: &mut Option<String>) -> Result<(), Violation> {
         if self.batched.take().is_some_and(|run| !run.reset()) {
             return Err(failure_in_batch());
@@ -203,16 +207,19 @@ impl Connection {
         self.old.iter().chain([&self.new]).flat_map(|program| &program.cached).any(|run| run.has_diverged)
     }
 
-    /// Whether a host that starts now may be copied for a recorded run, and can be told later to keep no more log.
+    /// Whether a host that starts now should keep a log, so that it can be copied for a recorded run. This requires
+    /// that it can later be told to stop logging.
     pub(super) fn shares_log_of(&mut self, host: NodeId) -> bool {
         self.new.cached.as_ref().is_some_and(CachedRun::is_in_shared_start)
             && self.program_of(host).hello.server.as_ref().is_some_and(|server| Some(4) <= server.revision)
     }
 
-    /// Comes before any host gets an input that depends on the run's own seed.
+    /// Ends the shared start. Call this before any host gets an input that depends on the run's own seed.
     pub(super) fn end_shared_start(&mut self) {
         for Program { cached, children, .. } in self.old.iter_mut().chain([&mut self.new]) {
-            cached.iter_mut().for_each(|run| run.end_shared_start(children));
+            if let Some(run) = cached {
+                run.end_shared_start(children);
+            }
         }
     }
 
@@ -224,7 +231,7 @@ impl Connection {
         mem::take(&mut self.transcript)
     }
 
-    /// Leads the inputs of a host to the program of this version from now on. Returns the `hello` of that program.
+    /// Routes a host's inputs to this version's program from now on, and returns that program's `hello`.
     pub(super) fn choose_program(&mut self, host: NodeId, version: Version) -> Arc<Hello> {
         if self.placement == Placement::ProcessPerStart && !self.can_reuse(host, version) {
             self.program_of(host).children.remove(&Some(host));
@@ -261,7 +268,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Gives a host of Linux programs an order between two steps. Returns `false` if that host has ended.
+    /// Sends an inspector's order to a Linux host between two steps. Returns `false` if that host has ended.
     pub fn order(&mut self, host: NodeId, order: &Order) -> bool {
         let input = serde_json::json!({"type": "inspect", "order": order}).to_string();
         let child = self.program_of(host).children.get_mut(&Some(host));
@@ -281,8 +288,8 @@ impl Connection {
         self.old.as_mut().filter(|_| self.old_hosts.contains(&host)).unwrap_or(&mut self.new)
     }
 
-    /// What `parse` reads from an input and its line. A process that gives no valid line is killed, unless it has reported
-    /// an error.
+    /// Sends an input to a node's process, and returns what `parse` makes of the input and the answering line. A
+    /// process that gives no valid line is killed, unless it reported an error.
     pub fn exchange_with<T>(
         &mut self,
         node: NodeId,
@@ -311,7 +318,7 @@ impl Connection {
         }
     }
 
-    /// Not inlined, so that the stack of an interleaved run stays small.
+    /// Exchanges one line outside a batch. This is not inlined, so that the stack of an interleaved run stays small.
     #[inline(never)]
     fn exchange_alone<T>(
         &mut self,
@@ -337,7 +344,7 @@ impl Connection {
             run.begin_step(node);
         }
         if !children.contains_key(&key) {
-            // The host has failed, and has ended the run with that.
+            // The host has failed, which ended the run.
             if inspection::current().is_some_and(|inspector| inspector.has_left_run()) {
                 return parse(input, r#"{"deadline":null}"#);
             }
@@ -388,7 +395,7 @@ impl Connection {
 
     /// Ends the run, and gives its processes back.
     pub fn finish(&mut self) -> Result<(), Violation> {
-        // A batch holds the processes of other runs too, so each program must end its part, whatever the other one does.
+        // A batch is shared with other runs, so each program must finish its part even if the other one fails.
         let of_old = self.old.as_mut().map_or(Ok(()), |old| old.finish(self.placement, &mut self.overrun));
         let of_new = self.new.finish(self.placement, &mut self.overrun);
         if self.has_failed_in_batch { Err(failure_in_batch()) } else { of_old.and(of_new) }

@@ -1,4 +1,4 @@
-//! Stops a process at the step of `replay --break`.
+//! Lets the user debug a process at the step that `replay --break` names.
 
 use seaworthy_engine::engine::breakpoint::NextStep;
 use std::io;
@@ -7,13 +7,13 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 use tempfile::TempDir;
 
-/// Tells a process that it may be debugged.
+/// The environment variable that tells a process that it may be debugged.
 pub(super) const VARIABLE: &str = "SEAWORTHY_BREAK";
 
 static IS_ENABLED: AtomicBool = AtomicBool::new(false);
 static LEAST_TIMEOUT_SECONDS: AtomicU64 = AtomicU64::new(0);
 
-/// Gives each process [`VARIABLE`], and any time for its outputs.
+/// Sets [`VARIABLE`] for every process, and removes the time limit on its outputs.
 pub fn enable() {
     IS_ENABLED.store(true, Ordering::Relaxed);
     set_least_timeout(Duration::MAX);
@@ -43,12 +43,13 @@ pub(super) fn wait_for_user(step: NextStep, group: u32) {
     eprintln!("  Java:    jdb -connect com.sun.jdi.ProcessAttach:pid={pid}");
     eprintln!("  others:  gdb -p {pid}");
     eprintln!("Set a breakpoint in your code, and let the process continue. Then press Enter here.");
-    // Without an input, there is nothing to wait for.
+    // If stdin is closed, there is nothing to wait for.
     let _ = io::stdin().read_line(&mut String::new());
 }
 
-/// `input` for a process that has its own debugger. The field `break` names a socket in the returned folder, from which that
-/// debugger can read what the user types: the process cannot use the terminal, since it is in the background.
+/// Adds the `break` field to `input`, for a process that has its own debugger. The field names a socket in the returned
+/// folder, from which that debugger reads what the user types. The process cannot use the terminal, because it runs in
+/// the background.
 pub(super) fn with_break(input: &str) -> io::Result<(String, TempDir)> {
     let folder = tempfile::tempdir()?;
     let path = folder.path().join("stdin");

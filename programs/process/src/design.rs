@@ -1,4 +1,4 @@
-//! The fields of `hello` that declare the design of a system.
+//! Parses the fields of `hello` that declare a system's design, and converts them to the engine's types.
 
 use seaworthy_engine::base::capabilities::Feature;
 use seaworthy_engine::base::design::{DeclaredDesign, Design};
@@ -41,7 +41,7 @@ struct QuorumsJson {
     commit: u64,
 }
 
-/// In microseconds.
+/// A system's own timeouts, in microseconds.
 #[derive(Deserialize)]
 #[serde(expecting = "an object with `heartbeat_interval`, `election_timeout_min` and `election_timeout_max`")]
 struct TimeoutsJson {
@@ -108,6 +108,7 @@ pub struct ServerJson {
 impl ServerJson {
     pub(super) fn design(&self) -> ServerDesign {
         let defaults = DeclaredServer::default();
+        let from_micros = |micros: u64| Span(micros.saturating_mul(1_000));
         DeclaredServer {
             operator_commands: self.operator_commands.clone().unwrap_or_default(),
             disk_size: self.disk_size.unwrap_or(defaults.disk_size),
@@ -118,9 +119,9 @@ impl ServerJson {
             nodes_losing_power: self.nodes_losing_power.map(NonZeroU64::get),
             power_loss_keeps_prefix: self.power_loss_keeps_prefix.unwrap_or(false),
             max_nodes_down: self.max_nodes_down.map(NonZeroU64::get),
-            recovery_time: self.recovery_time.map(|micros| Span(micros.saturating_mul(1_000))),
-            client_timeout: self.client_timeout.map(|micros| Span(micros.saturating_mul(1_000))),
-            stop_grace_period: self.stop_grace_period.map(|micros| Span(micros.saturating_mul(1_000))),
+            recovery_time: self.recovery_time.map(from_micros),
+            client_timeout: self.client_timeout.map(from_micros),
+            stop_grace_period: self.stop_grace_period.map(from_micros),
             has_checkpoints: self.copies.unwrap_or(false),
             has_leads_command: self.leads_command.unwrap_or(false),
             has_shared_extents: self.shared_extents.unwrap_or(false),
@@ -158,7 +159,7 @@ impl From<DesignJson> for Design {
             one_leader_per_term: json.one_leader_per_term.unwrap_or(false),
             answers_every_request: json.answers_every_request.unwrap_or(false),
             recovers_answer_rate: json.recovers_answer_rate.unwrap_or(false),
-            // It counts only together with an old program.
+            // This has an effect only if there is an old program.
             downgrades: json.downgrades.unwrap_or(false),
             ..DeclaredDesign::default()
         }

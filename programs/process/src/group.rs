@@ -1,11 +1,11 @@
-//! The process group of a child. It never outlives the simulator, and is killed when it is dropped.
+//! Manages a child's process group. The group is killed when it is dropped, and never outlives the simulator.
 
 use std::io;
 use std::process::{Child, ExitStatus};
 
 pub(super) struct Group {
     id: u32,
-    /// Leads the group, and kills it if the simulator is killed, which closes its stdin.
+    /// A shell that leads the group. If the simulator is killed, the shell's stdin closes, and it kills the group.
     watchdog: Option<Child>,
 }
 
@@ -16,7 +16,8 @@ impl Group {
         Ok(Self { id: watchdog.id(), watchdog: Some(watchdog) })
     }
 
-    /// The group of a child that ends by itself once its pipes close.
+    /// Adopts the group that the child `id` leads. It needs no watchdog, because that child ends by itself once its
+    /// pipes close.
     pub(super) fn led_by(id: u32) -> Option<Self> {
         system::is_child(id).then_some(Self { id, watchdog: None })
     }
@@ -25,12 +26,12 @@ impl Group {
         self.id
     }
 
-    /// How the leader has ended, unless it still runs or is a watchdog.
+    /// The leader's exit status, or `None` if it is still running or is a watchdog.
     pub(super) fn status(&self) -> io::Result<Option<ExitStatus>> {
         if self.watchdog.is_some() { Ok(None) } else { system::status(self.id) }
     }
 
-    /// Asks the processes where they are. A process ignores this unless it has a handler.
+    /// Signals the processes to print where in their code they are. A process without a handler ignores this.
     pub(super) fn ask(&self) {
         system::ask(self.id);
     }
@@ -70,7 +71,7 @@ mod system {
         0 < id.cast_signed() && status(id).is_ok()
     }
 
-    /// The process stays a zombie, so that no other group can get its id.
+    /// Reads the exit status without reaping the process. It stays a zombie, so that no other group can get its id.
     pub(super) fn status(id: u32) -> io::Result<Option<ExitStatus>> {
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
         let end = waitid(WaitId::Pid(pid(id)), options)?;

@@ -1,4 +1,4 @@
-//! What a process declares in its first output.
+//! Parses and validates `hello`, the first output of a process, in which it declares what it is and what it supports.
 
 use super::design::{DesignJson, ServerJson};
 use super::line::parse;
@@ -23,11 +23,12 @@ use serde_json::Value;
 /// The version of the protocol.
 const VERSION: u64 = 1;
 
-/// The most marks, and the most fault points.
+/// The length limit for each list of names, such as the marks or the fault points.
 const NAMES_MAX: usize = 200;
 
-/// [`Hello::parse`], as `seaworthy-sim` passes it in. Its readers are much code that runs once per process. An inline function is
-/// compiled where it is named, so the build of the engine does not optimize them.
+/// The type of [`Hello::parse`], which `seaworthy-sim` passes in. Its deserializers are a lot of code that runs only
+/// once per process. An inline function is compiled where it is named, so this keeps them out of this crate's optimized
+/// build.
 pub type ReadHello = fn(&str) -> Result<Hello, String>;
 
 #[derive(Debug, Deserialize)]
@@ -163,17 +164,23 @@ impl Hello {
                 let message = "a `server` needs `workloads` or a `guarantee`, or else `\"clients\":false`";
                 return Err(InvalidField::new("server", message));
             }
-            let lacked = (hello.system_file["is_application"] != true).then_some(&FaultKind::ContainerDns);
-            let ruled_out = hello.unsupported_faults.iter().chain(lacked).map(|kind| kind.name());
+            // Only an application has a container DNS that can fail.
+            let inapplicable =
+                (hello.system_file["is_application"] != true).then_some(&FaultKind::ContainerDns);
+            let ruled_out = hello.unsupported_faults.iter().chain(inapplicable).map(|kind| kind.name());
             hello.design.server = Some(ruled_out.fold(server.design(), ServerDesign::without_fault).into());
         }
         for (feature, same) in
             [(Feature::PreVote, ProcessFeature::PreVote), (Feature::CheckQuorum, ProcessFeature::CheckQuorum)]
         {
-            hello.features.extend(hello.design.always_on.contains(&feature).then_some(same));
+            if hello.design.always_on.contains(&feature) {
+                hello.features.push(same);
+            }
         }
         hello.validate()?;
-        hello.promises.as_ref().map_or(Ok(()), |promises| hello.validate_promises(promises))?;
+        if let Some(promises) = &hello.promises {
+            hello.validate_promises(promises)?;
+        }
         hello.declaration = Some(hello.declare()?);
         Ok(hello)
     }
@@ -198,14 +205,15 @@ impl Hello {
         self.activation.unwrap_or(Activation::WhenAppended)
     }
 
-    /// Checks what the types of the fields do not.
+    /// Checks the constraints that the fields' types cannot express.
     fn validate(&self) -> Result<(), InvalidField> {
         let are_names = |names: &[String]| {
             let is_new =
                 |(position, name): (usize, &String)| is_name(name) && !names[..position].contains(name);
             names.len() <= NAMES_MAX && names.iter().enumerate().all(is_new)
         };
-        let (server, properties) = (self.design.server.as_ref(), self.properties.iter());
+        let server = self.design.server.as_ref();
+        let properties = self.properties.iter();
         let lists = [
             ("marks", &self.marks[..]),
             ("fault_points", &self.fault_points),
@@ -240,11 +248,8 @@ impl Hello {
     }
 
     fn validate_promises(&self, promises: &Promises) -> Result<(), InvalidField> {
-        if self
-            .features
-            .iter()
-            .any(|feature| ![ProcessFeature::Persisted, ProcessFeature::MinorityDown].contains(feature))
-        {
+        let allowed = [ProcessFeature::Persisted, ProcessFeature::MinorityDown];
+        if self.features.iter().any(|feature| !allowed.contains(feature)) {
             let message =
                 "a system other than Raft can have only the features `persisted` and `minority_down`";
             return Err(InvalidField::new("features", message));
@@ -267,7 +272,8 @@ impl Hello {
         completed.map_err(of_roles)?.with_design(self.design.clone())
     }
 
-    /// A process reports no usage. Without `persisted`, its heartbeats wait for its disk.
+    /// The properties that cannot be checked, each with the reason. A process does not report its resource usage, and
+    /// without `persisted`, its heartbeats wait for its disk.
     fn unavailable(&self) -> &'static [(Property, Excuse)] {
         const USAGE: (Property, Excuse) = (Property::BoundedResources, Excuse::NotApplicable);
         let heartbeats_wait = !self.has(ProcessFeature::Persisted) && !self.design.blocking_sync;
@@ -307,7 +313,7 @@ impl Hello {
     }
 }
 
-/// Whether `unchecked` may have this name of a property or a rule.
+/// Checks that `unchecked` may list this name of a property or a rule.
 pub fn check_unchecked(name: &str) -> Result<(), String> {
     if name.contains('.') {
         return PropertyRule::to_switch_off(name).map(drop);
@@ -336,7 +342,8 @@ fn faults<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<FaultKind>, 
 fn properties_and_rules<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<(Vec<Property>, Vec<String>), D::Error> {
-    let (mut properties, mut rules) = (Vec::new(), Vec::new());
+    let mut properties = Vec::new();
+    let mut rules = Vec::new();
     for name in or_default::<_, Vec<Value>>(deserializer)? {
         match name {
             Value::String(rule) if rule.contains('.') => rules.push(rule),

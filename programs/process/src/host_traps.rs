@@ -9,16 +9,16 @@ use std::time::{Duration, Instant};
 
 static TRAPS: OnceLock<HostTraps> = OnceLock::new();
 
-/// The functions of the host's crate, which has the `unsafe` code.
+/// Hooks into the host's crate, which contains the necessary `unsafe` code.
 pub struct HostTraps {
-    /// Turns the traps of the calling thread on or off. They also go off when the thread meets one.
+    /// Turns the calling thread's traps on or off. They also turn off when the thread hits one.
     pub set: fn(bool),
-    /// Reads a monotonic clock without meeting a trap. It may advance only every few milliseconds.
+    /// Reads a monotonic clock without hitting a trap. It may advance only every few milliseconds.
     pub clock: fn() -> Duration,
 }
 
 impl HostTraps {
-    /// Must come before the first run.
+    /// Installs the hooks. Call this before the first run.
     pub fn install(self) {
         TRAPS.get_or_init(|| self);
     }
@@ -28,12 +28,13 @@ pub(super) fn are_installed() -> bool {
     TRAPS.get().is_some()
 }
 
-/// Costs next to nothing if they are on already.
+/// Turns this thread's traps on. This costs next to nothing if they are on already.
 pub(super) fn turn_on() {
     TRAPS.get().inspect(|traps| (traps.set)(true));
 }
 
-/// Must come before the thread starts a program, which would inherit the traps without the handler.
+/// Turns this thread's traps off. Call this before starting a program, which would inherit the traps without their
+/// handler.
 pub(super) fn turn_off() {
     TRAPS.get().inspect(|traps| (traps.set)(false));
 }

@@ -1,4 +1,4 @@
-//! The lines that a process reads.
+//! Builds the JSON lines that the simulator sends to a process.
 
 use super::shared_fields::{Data, EntryJson, MembershipJson};
 use seaworthy_core::config::Config;
@@ -72,7 +72,8 @@ pub(super) enum NodeInput<'a> {
 }
 
 impl NodeInput<'_> {
-    /// Appends its JSON. The frequent inputs do without serde, which would search each key for characters to escape.
+    /// Appends the input's JSON to `line`. Frequent inputs bypass serde, which would search each key for characters to
+    /// escape.
     pub(super) fn write(&self, line: &mut Vec<u8>, node: NodeId, now: Instant) {
         append_field(line, r#"{"node":"#, node.get());
         append_field(line, r#","now":"#, now.0 / MICROSECOND);
@@ -94,7 +95,8 @@ impl NodeInput<'_> {
     }
 }
 
-/// An input as a JSON object: its text, or a function that appends it, so that it can go into a batch without a copy.
+/// An input as a JSON object. It is either text, or a function that appends the text, which lets it enter a batch
+/// without a copy.
 pub trait InputLine {
     fn append_to(&self, buffer: &mut Vec<u8>);
 
@@ -124,13 +126,15 @@ pub fn append_to_batch(batch: &mut Vec<u8>, run: u64, input: &(impl InputLine + 
     batch.push(b'\n');
 }
 
-/// Ends an open object with the fields of the one that `append` writes.
+/// Completes an open JSON object with the fields of the object that `append` writes, by replacing that one's opening
+/// brace with a comma.
 fn continue_object(line: &mut Vec<u8>, append: impl FnOnce(&mut Vec<u8>)) {
     let brace = line.len();
     append(line);
     line[brace] = b',';
 }
 
+/// Appends `key`, followed by `value` in decimal.
 #[inline]
 fn append_field(line: &mut Vec<u8>, key: &str, mut value: u64) {
     line.extend_from_slice(key.as_bytes());
@@ -171,7 +175,8 @@ pub(super) struct Start<'a> {
 
 impl<'a> Start<'a> {
     pub(super) fn new(boot: &Boot<'a>, disk: &Disk, other: &'a Value) -> Self {
-        let (config, hard_state) = (boot.config, disk.hard_state());
+        let config = boot.config;
+        let hard_state = disk.hard_state();
         let snapshot = disk.snapshot().expect("a running node has a snapshot");
         Self {
             seed: seed(config),

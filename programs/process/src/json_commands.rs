@@ -1,4 +1,5 @@
-//! Commands and answers as JSON: how they are drawn, and what they mean to a linearizable system.
+//! Defines the JSON commands and answers of a process that is not a Raft: how random commands are generated from
+//! templates, and how they map to the register model for linearizability.
 
 use arbitrary::Unstructured;
 use seaworthy_engine::checking::LinearizableBySearch;
@@ -11,20 +12,20 @@ use serde_json::{Value, json};
 use std::fmt;
 use std::sync::Arc;
 
-/// The application of such a process.
+/// The application type for a process that takes JSON commands.
 pub type Commands = WithoutModel<Command>;
 
-/// For each key its version, which is compared number by number. Ascending by key.
+/// The version of each key, sorted by key. Versions are compared number by number.
 pub(super) type Versions = Vec<(String, Vec<u64>)>;
 
 /// A JSON object with a `type`.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Command {
-    /// Compact, with sorted keys.
+    /// The compact JSON, with sorted keys.
     pub(super) text: String,
     pub(super) kind: String,
     pub(super) has_key: bool,
-    /// The other fields determine it, so it is no part of a fingerprint.
+    /// Whether the command only reads. The other fields determine this, so it is not part of a fingerprint.
     #[serde(skip)]
     pub(super) is_read: bool,
 }
@@ -42,7 +43,7 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// As in scenarios and histories.
+    /// Formats the answer as scenarios and histories do.
     pub(super) fn text(&self) -> String {
         json_text::write(&read(&self.json))
     }
@@ -70,7 +71,8 @@ impl Command {
 
     /// Like `parse`, but only accepts the commands that the model for linearizable systems understands.
     pub(super) fn parse_for_registers(text: &str) -> Result<Self, String> {
-        let (command, json) = (Self::parse(text)?, read(text));
+        let command = Self::parse(text)?;
+        let json = read(text);
         let fields: &[&str] = match command.kind.as_str() {
             "read" => &["key"],
             "write" => &["key", "value"],
@@ -94,7 +96,7 @@ impl Command {
     }
 }
 
-/// `null` if the text is no JSON.
+/// Parses JSON, and returns `null` if the text is not valid.
 fn read(text: &str) -> Value {
     serde_json::from_str(text).unwrap_or_default()
 }
@@ -123,7 +125,7 @@ fn fill(template: &Value, random: &mut Unstructured<'_>) -> Value {
     }
 }
 
-/// How a process with these templates, which are valid, is tested.
+/// The test specification for a process with these valid templates. `are_own` is false if they are register commands.
 pub(super) fn specification(templates: Vec<Value>, are_own: bool) -> Specification<Commands> {
     Specification {
         text: TextForm {
@@ -144,12 +146,15 @@ pub(super) fn specification(templates: Vec<Value>, are_own: bool) -> Specificati
     }
 }
 
+/// Converts JSON to a value of the register model.
 fn model_value(json: &Value) -> seaworthy_history::Value {
     use seaworthy_history::Value::{Integer, Nil, Text};
-    match json.as_i64() {
-        _ if json.is_null() => Nil,
-        Some(number) => Integer(number),
-        None => Text(json_text::write(json).into()),
+    if json.is_null() {
+        Nil
+    } else if let Some(number) = json.as_i64() {
+        Integer(number)
+    } else {
+        Text(json_text::write(json).into())
     }
 }
 

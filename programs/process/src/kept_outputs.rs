@@ -1,4 +1,5 @@
-//! The outputs of failed runs. From them a sweep makes the trace and the history of a run, without asking the process again.
+//! Keeps the outputs of failed runs, so that a sweep can build a run's trace and history without asking the process
+//! again.
 
 use seaworthy_engine::base::sorted_map::SortedMap;
 use std::sync::{Mutex, MutexGuard};
@@ -6,10 +7,10 @@ use std::sync::{Mutex, MutexGuard};
 /// The outputs of a longer run are not kept.
 const RUN_BYTES_MAX: usize = 4 << 20;
 
-/// The most bytes of all runs that wait to be recorded.
+/// The size limit for all runs that are waiting to be recorded.
 const ALL_BYTES_MAX: usize = 256 << 20;
 
-/// The size of a piece of [`OutputLog`]. One growing buffer would be copied again and again.
+/// An [`OutputLog`] is stored in pieces of this size, because one growing buffer would be copied again and again.
 const PIECE_BYTES: usize = 8 << 10;
 
 /// The lines of one run.
@@ -35,7 +36,7 @@ impl OutputLog {
     }
 }
 
-/// By the seed and the fingerprint of their run.
+/// The output logs of failed runs, keyed by seed and fingerprint.
 #[derive(Default)]
 pub struct KeptOutputs(Mutex<SortedMap<(u64, u64), OutputLog>>);
 
@@ -49,13 +50,8 @@ impl KeptOutputs {
 
     pub fn take(&self, run: (u64, u64)) -> Option<Vec<String>> {
         let OutputLog { full, last, .. } = self.logs().remove(&run)?;
-        Some(
-            full.iter()
-                .chain([&last])
-                .flat_map(|piece| piece.split_terminator('\n'))
-                .map(str::to_owned)
-                .collect(),
-        )
+        let lines = full.iter().chain([&last]).flat_map(|piece| piece.split_terminator('\n'));
+        Some(lines.map(str::to_owned).collect())
     }
 
     fn logs(&self) -> MutexGuard<'_, SortedMap<(u64, u64), OutputLog>> {
@@ -73,7 +69,8 @@ mod tests {
             [(0, true), (PIECE_BYTES - 3, true), (3 * PIECE_BYTES, true), (RUN_BYTES_MAX, false)]
         {
             let lines = vec!["a".to_owned(), "b".repeat(length), "c\r".to_owned()];
-            let (kept, mut log) = (KeptOutputs::default(), OutputLog::default());
+            let kept = KeptOutputs::default();
+            let mut log = OutputLog::default();
             lines.iter().for_each(|line| log.push(line));
             kept.add((1, 2), log);
             assert_eq!(kept.take((2, 2)), None);

@@ -1,4 +1,4 @@
-//! The two kinds of programs, and their worlds.
+//! Distinguishes the two kinds of programs, Rafts and all others, and starts the right kind of simulation for each.
 
 use super::any_system::AnyReplica;
 use super::connection::Connection;
@@ -20,7 +20,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-/// The kind of a program, with the way in which it is tested.
+/// The kind of a program, with the specification that it is tested against.
 #[derive(Clone)]
 pub enum Kind {
     Raft(Specification<Store>),
@@ -28,12 +28,15 @@ pub enum Kind {
 }
 
 impl Kind {
+    /// Determines the kind from what a process declared.
     pub fn of(hello: &Hello) -> Self {
-        let other = hello.promises.as_ref().map(|it| match hello.workloads() {
-            [] => json_commands::specification(it.templates(), it.has_own_commands()),
-            _ => workloads::specification(),
-        });
-        let mut kind = other.map_or_else(|| Self::Raft(Store::specification()), Self::Other);
+        let mut kind = match &hello.promises {
+            None => Self::Raft(Store::specification()),
+            Some(promises) if hello.workloads().is_empty() => {
+                Self::Other(json_commands::specification(promises.templates(), promises.has_own_commands()))
+            }
+            Some(_) => Self::Other(workloads::specification()),
+        };
         for own in &hello.properties {
             match &mut kind {
                 Self::Raft(store) => store.properties.push(own.checked_on(ProcessReplica::unmet)),

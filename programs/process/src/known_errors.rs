@@ -1,10 +1,12 @@
-//! The errors that a process has reported for a run alone. In a batch, any other error may be due to the batch.
+//! Remembers the errors that a process has reported for a run on its own. Only these are trusted in a batch, where any
+//! other error may be caused by the batching itself.
 
 use seaworthy_engine::base::property::Violation;
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+/// The hashes of the errors seen so far.
 #[derive(Default)]
 pub(super) struct KnownErrors(Mutex<BTreeSet<u64>>);
 
@@ -22,7 +24,7 @@ impl KnownErrors {
     }
 }
 
-/// Of the message without its numbers, and of the stack. The last line is the input, which does not count.
+/// Hashes an error's message, without its numbers, and its stack. The last line quotes the input, so it is left out.
 fn hash(Violation { detail, .. }: &Violation) -> u64 {
     let error = detail.rsplit_once('\n').map_or(&**detail, |(error, _)| error);
     let (message, stack) = error.split_once('\n').unwrap_or((error, ""));

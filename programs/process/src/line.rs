@@ -1,4 +1,4 @@
-//! Reads a line that a process has printed, and makes the violation for one that is not valid.
+//! Parses a line that a process printed, and builds the violation for a line that is invalid or reports an error.
 
 use super::opaque::without_payloads;
 use memchr::memmem::Finder;
@@ -13,10 +13,10 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
 use std::sync::LazyLock;
 
-/// The most characters of a line that a report quotes.
+/// How many characters of a line a report quotes.
 pub(super) const QUOTED_MAX: usize = 300;
 
-/// The most lines of a stack that a report shows at each of its ends. Languages differ in the end at which the cause is.
+/// How many lines a report shows at each end of a stack trace. Languages differ in which end has the cause.
 const STACK_END_LINES: usize = 30;
 
 /// Reads a line. The error names the field.
@@ -35,11 +35,12 @@ pub(super) fn parse_fast<T: DeserializeOwned>(line: &str) -> Result<T, String> {
     serde_json::from_str(line).or_else(|_| parse(line))
 }
 
-/// The violation for a `line` that reports an error, or else has this `mistake`.
+/// The violation for a `line` that reports an error, or else for the `mistake` that makes it invalid.
 pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violation {
     match serde_json::from_str::<Value>(line).unwrap_or_default()["error"].as_str() {
         Some(error) => {
-            let (error, input) = (message_and_stack(error), quote_line("input", input));
+            let error = message_and_stack(error);
+            let input = quote_line("input", input);
             let detail = format!("the process reported an error: {error}{input}")
                 .about(&[&Quoted(&error), &Quoted(&input)]);
             Violation::new(Property::NoPanic, detail)
@@ -60,7 +61,7 @@ pub fn internal_error_in(line: &str) -> Option<String> {
     serde_json::from_str::<Value>(line).ok()?["internal_error"].as_str().map(message_and_stack)
 }
 
-/// The message of an error, and below it the lines of its stack, with their relative indentation.
+/// Formats an error as its message, followed by its stack trace with the relative indentation preserved.
 pub(super) fn message_and_stack(error: &str) -> String {
     let lines = error.lines().map(|line| printable(&line.replace('\t', "  "), QUOTED_MAX));
     let mut stack = Vec::from_iter(lines.filter(|line| !line.is_empty()));
@@ -78,10 +79,11 @@ pub(super) fn message_and_stack(error: &str) -> String {
     stack.iter().fold(message, |text, line| text + "\n    " + &line[common..])
 }
 
-/// The violation for a `line` that is no valid answer to `input`.
+/// The violation for a `line` that is not a valid answer to `input`.
 pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
-    let (mistake, input, line) =
-        (printable(mistake, 1_000), quote_line("input", input), quote_line("output", line));
+    let mistake = printable(mistake, 1_000);
+    let input = quote_line("input", input);
+    let line = quote_line("output", line);
     Violation::new(
         Property::ProcessProtocol,
         format!("the output of the process is not valid: {mistake}{input}{line}")
@@ -90,23 +92,25 @@ pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
     .quoting_input()
 }
 
-/// A further line for the detail of a violation.
+/// Formats a labelled line to append to a violation's detail.
 pub fn quote(label: &str, line: &str) -> String {
     format!("\n  {:7} {}", format!("{label}:"), printable(line, QUOTED_MAX))
 }
 
 /// Like `quote`, for an input or output line.
 pub fn quote_line(label: &str, line: &str) -> String {
-    quote(label, &as_in_any_run(&without_payloads(line)))
+    quote(label, &without_keeps_log(&without_payloads(line)))
 }
 
-/// Two further lines with an input and its output. They are cut late, because any field may be the one that was judged.
+/// Formats an input and its output as two lines to append. They get more room than usual, because any field may be the
+/// one that matters.
 pub fn quote_exchange(input: &str, output: &str) -> String {
-    let [input, output] = [input, output].map(|line| printable(&as_in_any_run(line), 4 * QUOTED_MAX));
+    let [input, output] = [input, output].map(|line| printable(&without_keeps_log(line), 4 * QUOTED_MAX));
     format!("\n  input:  {input}\n  output: {output}")
 }
 
-/// A line without the field by which a recorded run of a server differs. Its violation must have the same text in both.
-fn as_in_any_run(line: &str) -> String {
+/// Removes the one field in which a server's recorded run differs, so that a violation has the same text with and
+/// without recording.
+fn without_keeps_log(line: &str) -> String {
     line.replacen(r#""keeps_log":true,"#, "", 1).replacen(r#""keeps_log":false,"#, "", 1)
 }

@@ -1,26 +1,28 @@
-//! The memory that a group of processes holds, with each page counted once.
+//! Measures the memory that a group of processes holds, counting each shared page once.
 
 use std::fs;
 
-/// Whether these processes hold more than `max` bytes, in their address spaces and in the files in memory that they have open.
+/// Whether these processes hold more than `max` bytes, in their address spaces and their open in-memory files.
 pub(super) fn exceeds(processes: &[u32], max: u64) -> bool {
     let texts = |file: &str| Vec::from_iter(processes.iter().map(|id| super::usage::read(*id, file)));
     let sum = |texts: &[String], field: &str| texts.iter().map(|text| bytes_of(text, field)).sum::<u64>();
-    // For the exact figure, Linux walks all pages. This bound costs next to nothing.
+    // The exact figure makes Linux walk all pages, so two cheap upper bounds are tried first.
     let resident = sum(&texts("status"), "VmRSS:");
     if resident + bytes_of(&fs::read_to_string("/proc/meminfo").unwrap_or_default(), "Shmem:") <= max {
         return false;
     }
-    let of_files = bytes_of_files_in_memory(processes);
-    if resident + of_files <= max {
+    let file_bytes = bytes_of_files_in_memory(processes);
+    if resident + file_bytes <= max {
         return false;
     }
-    // Each process has its share of a page. The mapped pages of files in memory are among those of the files.
+    // Pss gives each process its share of a page. Mapped pages of in-memory files are already counted with those
+    // files.
     let shares = texts("smaps_rollup");
-    let (all, mapped) = (sum(&shares, "Pss:"), sum(&shares, "Pss_Shmem:"));
+    let all = sum(&shares, "Pss:");
+    let mapped = sum(&shares, "Pss_Shmem:");
     // Some sandboxes have no such file.
     let all = if shares.iter().all(String::is_empty) { resident } else { all };
-    max < all + of_files.saturating_sub(mapped)
+    max < all + file_bytes.saturating_sub(mapped)
 }
 
 #[cfg(not(unix))]
@@ -36,7 +38,7 @@ fn bytes_of_files_in_memory(processes: &[u32]) -> u64 {
         processes.iter().flat_map(|id| fs::read_dir(format!("/proc/{id}/fd"))).flatten().flatten();
     let mut by_inode = std::collections::BTreeMap::new();
     for path in descriptors.map(|entry| entry.path()) {
-        // The store belongs to the simulator, and has the disks of all runs.
+        // The extent store is not counted, because it belongs to the simulator and holds the disks of all runs.
         if let Ok(target) = path.read_link()
             && target
                 .to_string_lossy()

@@ -1,4 +1,5 @@
-//! A message between nodes: its JSON, which is delivered unchanged, and the fields that checkers read.
+//! Parses a message between Raft nodes. Its JSON is delivered unchanged, and a few of its fields are read for the
+//! checkers.
 
 use super::line::parse_fast;
 use super::opaque::opaque_text;
@@ -21,7 +22,7 @@ use std::rc::Rc;
 pub struct Message {
     pub(super) facts: MessageFacts,
     pub(super) json: Box<str>,
-    /// The number of messages that have followed from the same cause as this one, without a write on the way.
+    /// How many messages have followed from the same cause as this one, with no write in between.
     pub(super) chain_length: Rc<Cell<u64>>,
 }
 
@@ -76,7 +77,10 @@ impl Scan<'_> for Fields {
         scan_fields!(scanner:
             to, kind as "type", term, early, last_index, last_term, prev_index, prev_term, entries, granted, success, match_index,
         );
-        let (to, kind, term, early) = (to?, Kind::named(kind?), term?, early.unwrap_or_default());
+        let to = to?;
+        let kind = Kind::named(kind?);
+        let term = term?;
+        let early = early.unwrap_or_default();
         Some(Self {
             to,
             kind,
@@ -153,7 +157,7 @@ impl Kind {
     }
 }
 
-/// Serde's own error would format the list of all kinds, for each message of another kind.
+/// A cheap error type. Serde's own would format the list of all kinds for every message of a custom kind.
 #[derive(Debug, thiserror::Error)]
 #[error("no message of Raft has this type")]
 struct UnknownKind;

@@ -1,4 +1,5 @@
-//! The lines that a Raft in another process prints.
+//! Parses the lines that a Raft in another process prints. A fast scanner handles the usual ones, and serde handles the
+//! rest.
 
 use super::annotations::{Annotations, FactJson};
 use super::line::{error_or_invalid, parse_fast};
@@ -130,7 +131,7 @@ pub struct ConfirmedRead {
 }
 
 impl Output {
-    /// The one or more outputs on the `line` that answers `input`.
+    /// Parses the one or more outputs on `line`, which is the answer to `input`.
     pub fn parse_all(input: &str, line: &str) -> Result<Vec<Self>, Violation> {
         let is_array = line.trim_start().starts_with('[');
         let outputs = if is_array { parse_fast(line) } else { parse_fast::<Self>(line).map(|one| vec![one]) };
@@ -150,10 +151,11 @@ impl Output {
         line: &str,
         last_membership: &mut String,
     ) -> Result<Vec<Self>, Violation> {
-        Self::scan_all(line, last_membership).map(Ok).unwrap_or_else(|| {
-            last_membership.clear();
-            Self::parse_all(input, line)
-        })
+        if let Some(outputs) = Self::scan_all(line, last_membership) {
+            return Ok(outputs);
+        }
+        last_membership.clear();
+        Self::parse_all(input, line)
     }
 
     fn scan_all(line: &str, last_membership: &mut String) -> Option<Vec<Self>> {
@@ -217,6 +219,7 @@ impl Output {
     }
 }
 
+/// Scans a `membership`, and returns `Some(None)` if its text is the same as `last`.
 fn changed_membership(scanner: &mut Scanner<'_>, last: &mut String) -> Option<Option<Box<MembershipJson>>> {
     if !last.is_empty() && scanner.take(last) {
         return Some(None);

@@ -1,4 +1,4 @@
-//! Keeps a run and its hosts on one core. They take turns anyway, and waking another core costs more than most steps.
+//! Pins a run and its hosts to one core. They take turns anyway, and waking another core costs more than most steps.
 
 pub(super) use system::{OwnCore, allowed};
 
@@ -11,20 +11,23 @@ mod system {
     /// While it exists, this thread and the processes that it starts run on one core.
     pub(crate) struct OwnCore {
         before: CpuSet,
-        /// A name that only one job of all simulators on the machine can have. Linux frees it also after a kill.
+        /// A socket whose name reserves the core among all simulators on the machine. Linux frees it even after a kill.
         _claim: UnixDatagram,
     }
 
     impl OwnCore {
-        /// Prefers the core that Linux has chosen for the thread. `None` if other jobs have all.
+        /// Claims a core, preferably the one that Linux chose for the thread. Returns `None` if other jobs hold them
+        /// all.
         pub(crate) fn claim() -> Option<Self> {
-            // Linux wakes a thread on an idle core. Without that, jobs in two containers could keep sharing one core.
+            // After a sleep, Linux wakes the thread on an idle core. Otherwise jobs in two containers could keep
+            // sharing one.
             #[allow(clippy::disallowed_methods, reason = "no run sees this time")]
             std::thread::sleep(std::time::Duration::from_micros(100));
             let before = sched_getaffinity(None).ok()?;
             std::iter::once(sched_getcpu()).chain(allowed()).find_map(|core| {
                 let name = SocketAddr::from_abstract_name(format!("seaworthy-core-{core}")).ok()?;
-                let (claim, mut only) = (UnixDatagram::bind_addr(&name).ok()?, CpuSet::new());
+                let claim = UnixDatagram::bind_addr(&name).ok()?;
+                let mut only = CpuSet::new();
                 only.set(core);
                 sched_setaffinity(None, &only).ok()?;
                 Some(Self { before, _claim: claim })
@@ -35,7 +38,7 @@ mod system {
     impl Drop for OwnCore {
         fn drop(&mut self) {
             crate::host_traps::turn_off();
-            // It fails only if the thread may no longer use any of them.
+            // This fails only if the thread may no longer use any of those cores.
             let _ = sched_setaffinity(None, &self.before);
         }
     }

@@ -1,4 +1,5 @@
-//! The properties that a process declares. Each node judges its own state, and the simulator knows when that counts.
+//! Checks the custom properties that a process declares. Each node judges its own state, and the simulator decides when
+//! that counts.
 
 use super::shared_fields::Number;
 use seaworthy_engine::base::short_text::printable;
@@ -7,7 +8,7 @@ use seaworthy_engine::interface::replica::Replica;
 use serde::Deserialize;
 use std::time::Duration;
 
-/// The most characters of the text of a node in a report.
+/// How many characters of a node's text a report shows.
 const TEXT_MAX: usize = 500;
 
 /// One of the `properties` of `hello`.
@@ -29,7 +30,7 @@ pub(super) struct Unmet {
 }
 
 impl PropertyJson {
-    /// The property that holds while no running node has it among its `unmet` ones.
+    /// Builds a property that holds as long as no running node lists it as `unmet`.
     pub(super) fn checked_on<R: Replica>(&self, unmet: fn(&R) -> &[Unmet]) -> CustomProperty<R::Application> {
         let name = self.name.clone();
         CustomProperty::new(&self.name, self.holds, move |cluster: &Cluster<'_, R::Application>| {

@@ -1,4 +1,5 @@
-//! The three pipes of a child process. No call blocks beyond its deadline, and no buffer grows without a limit.
+//! Reads and writes the three pipes of a child process. No call blocks beyond its deadline, and no buffer grows without
+//! limit.
 
 use super::debugger;
 use super::group::Group;
@@ -9,10 +10,11 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 use std::time::Duration;
 
-/// The most bytes of stderr that are taken at once. Older ones are dropped.
+/// How many bytes of stderr are returned at once. Older ones are dropped.
 const STDERR_BYTES_MAX: usize = 16 << 10;
 
-/// The most that are kept until then. The stacks of all threads may follow the message of a panic.
+/// How many bytes of stderr are buffered. This is larger because the stacks of all threads may follow a panic's
+/// message.
 const KEPT_BYTES_MAX: usize = 256 << 10;
 
 /// How long a process may take to exit after one of its pipes was closed.
@@ -21,8 +23,9 @@ const EXIT_TIME: TimeLimit = TimeLimit { time: Duration::from_secs(1), allows_al
 /// The time that a process may spend in fast steps between two samples of its memory.
 const MEMORY_PERIOD: Duration = Duration::from_millis(500);
 
-/// How a process begins the line of stderr in which it names its place, and how long it may take for that.
+/// The prefix of the stderr line in which a process says where in its code it is.
 const PLACE_PREFIX: &[u8] = b"seaworthy: at ";
+/// How long the process may take to print that line.
 const PLACE_TIME: TimeLimit = TimeLimit { time: Duration::from_secs(1), allows_all_cores: false };
 
 type Streams = (Option<ChildStdin>, Option<ChildStdout>, Option<ChildStderr>);
@@ -30,16 +33,16 @@ type Streams = (Option<ChildStdin>, Option<ChildStdout>, Option<ChildStderr>);
 /// What a process may use besides time.
 #[derive(Clone, Copy)]
 pub(super) struct Allowance {
-    /// The most bytes in a line of stdout.
+    /// The size limit for a line of stdout.
     pub(super) line: u64,
-    /// The most resident bytes.
+    /// The limit on resident memory, in bytes.
     pub(super) memory: Option<u64>,
     /// See [`Usage::of_group`].
     pub(super) launcher: Option<u32>,
 }
 
 pub struct Pipes {
-    /// `None` for the copy of a host, which that host has started.
+    /// The process handle. This is `None` for a copy of a host, which the original host started.
     child: Option<Child>,
     group: Group,
     /// Each pipe is `None` once it is closed.
@@ -48,12 +51,13 @@ pub struct Pipes {
     stderr: Option<ChildStderr>,
     /// Bytes of stdout that were not returned yet.
     unread: Vec<u8>,
+    /// Bytes of stderr that were not taken yet.
     logged: Vec<u8>,
     buffer: Vec<u8>,
     pub(super) allowance: Allowance,
     /// The time that the process has spent in steps since its memory was sampled.
     unsampled: Duration,
-    /// Whether stderr goes to the user, because a debugger speaks there.
+    /// Whether stderr is passed through to the user, because a debugger prints there.
     pub(super) shows_stderr: bool,
 }
 
@@ -80,7 +84,7 @@ impl NewPipes {
 
 /// Why there is no line.
 pub(super) enum NoLine {
-    /// Stdout was closed. Without a status, the process still runs.
+    /// Stdout was closed. Without a status, the process is still running.
     Closed(Option<ExitStatus>),
     TimedOut(Timeout),
     OutOfMemory,
@@ -142,7 +146,10 @@ impl Pipes {
         stopwatch: &mut Stopwatch,
     ) -> Result<String, NoLine> {
         let mut sampled = Moment::now();
-        let (mut unwritten, mut searched, mut missing, mut timeout) = (lines, 0, count, None);
+        let mut unwritten = lines;
+        let mut searched = 0;
+        let mut missing = count;
+        let mut timeout = None;
         loop {
             self.write(&mut unwritten);
             while 0 < missing && searched < self.unread.len() {
@@ -189,7 +196,7 @@ impl Pipes {
         lines
     }
 
-    /// Finds memory that grows in steps which are too fast for a sample of their own.
+    /// Samples the memory now and then, to catch growth in steps that are each too fast for a sample of their own.
     fn watch_memory(&mut self, sampled: Moment) -> Result<(), NoLine> {
         if self.allowance.memory.is_some() {
             self.unsampled += sampled.elapsed();
@@ -207,10 +214,11 @@ impl Pipes {
         }
     }
 
-    /// Asks the process where it is in the code of the system. It gets no further input.
+    /// Asks the process where in the system's code it is. It must get no further input afterwards.
     pub(super) fn ask_for_place(&mut self) -> Option<String> {
         self.group.ask();
-        let (mut stopwatch, mut sampled) = (Stopwatch::new(PLACE_TIME), Moment::now());
+        let mut stopwatch = Stopwatch::new(PLACE_TIME);
+        let mut sampled = Moment::now();
         while self.stderr.is_some() {
             self.unread = Vec::new();
             self.read(false, stopwatch.period().saturating_sub(sampled.elapsed())).ok()?;
@@ -246,7 +254,8 @@ impl Pipes {
     /// Closes stdin, and gives the process a moment to exit, so that it can write a profile or its coverage.
     pub(super) fn wait_for_exit(&mut self) -> Option<ExitStatus> {
         self.stdin = None;
-        let (mut stopwatch, mut sampled) = (Stopwatch::new(EXIT_TIME), Moment::now());
+        let mut stopwatch = Stopwatch::new(EXIT_TIME);
+        let mut sampled = Moment::now();
         loop {
             let status = self.poll_exit().ok()?;
             if status.is_some() || self.is_over(&mut stopwatch, &mut sampled) {
@@ -282,7 +291,7 @@ impl Pipes {
         stopwatch.add(elapsed, Usage::of_group(self.group(), self.allowance.launcher)).is_some()
     }
 
-    /// Writes as much as the pipe takes. If the process has closed it, its stdout tells what happened.
+    /// Writes as much as the pipe accepts. If the process has closed the pipe, its stdout will show what happened.
     fn write(&mut self, unwritten: &mut &[u8]) {
         if unwritten.is_empty() {
             return;
@@ -334,8 +343,8 @@ mod system {
 
     pub(super) type Ends = [OwnedFd; 3];
 
-    /// So [`Usage`](super::Usage) finds them, and their ids become free also where the first process of a container waits for
-    /// no child. Each copy of a host is an orphan.
+    /// Makes the simulator the parent of orphaned processes, such as every copy of a host. [`Usage`](super::Usage) can
+    /// then find them, and they get reaped even in a container whose first process reaps nothing.
     fn adopt_orphans() -> io::Result<()> {
         #[cfg(target_os = "linux")]
         rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
@@ -343,7 +352,7 @@ mod system {
     }
 
     pub(super) fn spawn(command: &mut Command, group: &Group) -> io::Result<Child> {
-        // An emulator may refuse. Then an orphan only escapes the limits.
+        // An emulator may refuse this. The only consequence is that an orphan escapes the limits.
         let _ = adopt_orphans();
         crate::host_traps::turn_off();
         let child = command.process_group(group.id().cast_signed()).spawn()?;
@@ -353,7 +362,9 @@ mod system {
 
     pub(super) fn prepare_copy() -> io::Result<(Streams, Ends)> {
         adopt_orphans()?;
-        let ((input, stdin), (stdout, output), (stderr, errors)) = (io::pipe()?, io::pipe()?, io::pipe()?);
+        let (input, stdin) = io::pipe()?;
+        let (stdout, output) = io::pipe()?;
+        let (stderr, errors) = io::pipe()?;
         let [stdin, stdout, stderr]: [OwnedFd; 3] = [stdin.into(), stdout.into(), stderr.into()];
         rustix::io::ioctl_fionbio(&stdin, true)?;
         let streams = (Some(stdin.into()), Some(stdout.into()), Some(stderr.into()));

@@ -1,4 +1,4 @@
-//! The processes that no run uses.
+//! Keeps a program's idle processes, so that runs can reuse them, along with the caches that all its runs share.
 
 use super::checkpoints::Cache;
 use super::child::Child;
@@ -13,17 +13,17 @@ use std::time::Duration;
 
 const NEVER_POISONED: &str = "nothing panics while it holds the lock";
 
-/// A new process is started only if there is none.
+/// The idle processes of one program. A new process is started only if none is idle.
 pub struct Pool {
     /// The system as the user has named it.
     pub name: String,
     command: String,
     timeout: Duration,
     read_hello: ReadHello,
-    /// The group of the process that has answered `hello` first. That of a server may launch its hosts.
+    /// The process group that answered `hello` first. For a server, that group may launch the hosts.
     first_group: u32,
     idle: Mutex<Vec<Child>>,
-    /// Hosts that only get `copy`, each with the cores on which it runs.
+    /// Unstarted hosts that exist only to be copied, each with the cores on which it runs.
     launchers: Mutex<Vec<(Vec<usize>, Child)>>,
     pub(super) known_errors: KnownErrors,
     pub kept_outputs: KeptOutputs,
@@ -46,19 +46,24 @@ impl Pool {
         }
     }
 
-    /// A process that no run has used.
+    /// Starts a fresh process.
     pub fn start_child(&self) -> Result<Child, Violation> {
         Child::start(&self.command, self.timeout, self.read_hello).map(|(child, _)| child)
     }
 
-    /// The process for one start of a server's host. If possible it is a copy, which takes a fraction of the time of a new program.
+    /// Provides the process for one start of a server's host. If possible it is a copy, which is much faster than a new
+    /// program.
     pub(super) fn process_for_host(&self, hello: &Hello, seed: u32) -> Result<Child, Violation> {
         if !hello.launches() {
             return self.start_for_host(hello, seed);
         }
-        let (cores, launchers) = (own_core::allowed(), || self.launchers.lock().expect(NEVER_POISONED));
+        let cores = own_core::allowed();
+        let launchers = || self.launchers.lock().expect(NEVER_POISONED);
         let parked = launchers().extract_if(.., |(own, _)| *own == cores).next();
-        let mut launcher = parked.map_or_else(|| self.start_for_host(hello, seed), |(_, it)| Ok(it))?;
+        let mut launcher = match parked {
+            Some((_, launcher)) => launcher,
+            None => self.start_for_host(hello, seed)?,
+        };
         let Some(copy) = launcher.launch() else { return self.start_for_host(hello, seed) };
         launchers().push((cores, launcher));
         Ok(copy)
@@ -75,7 +80,7 @@ impl Pool {
         self.take_idle().map_or_else(|| self.start_child(), Ok)
     }
 
-    /// The process that was used last, whose runtime has compiled the most.
+    /// Takes the most recently used idle process, whose runtime has compiled the most code.
     pub fn take_idle(&self) -> Option<Child> {
         self.idle().pop()
     }

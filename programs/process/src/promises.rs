@@ -1,4 +1,4 @@
-//! The fields of `hello` that only a process with a `guarantee`, or without clients, has.
+//! Parses the fields of `hello` that are specific to a process that is not a Raft: its guarantee, commands and roles.
 
 use super::json_commands::{Command, default_templates, sample};
 use crate::shared_fields::or_default;
@@ -10,7 +10,7 @@ use seaworthy_engine::base::node_role::{NodeRole, NodeRoles};
 use serde::Deserialize;
 use serde_json::Value;
 
-/// What such a process promises, and what it is asked.
+/// What such a process promises, and which commands its clients send.
 #[derive(Debug, Deserialize)]
 pub struct Promises {
     guarantee: Option<Guarantee>,
@@ -100,15 +100,17 @@ impl Promises {
         self.templates().iter().map(sample).collect()
     }
 
-    /// Checks what the types of the fields do not, except the roles.
+    /// Checks the constraints that the fields' types cannot express, apart from the roles.
     pub(super) fn validate(&self) -> Result<(), InvalidField> {
-        let of_clients = [
+        let fields_needing_clients = [
             (self.guarantee == Some(Guarantee::Linearizability), "the guarantee `linearizability`"),
             (!self.commands.is_empty(), "`commands`"),
             (self.has_session_guarantees(), "`session_guarantees`"),
             (self.unique_versions, "`unique_versions`"),
         ];
-        if let Some((_, field)) = of_clients.iter().find(|(is_set, _)| *is_set && !self.has_clients()) {
+        if let Some((_, field)) =
+            fields_needing_clients.iter().find(|(is_set, _)| *is_set && !self.has_clients())
+        {
             return Err(InvalidField::new(
                 "clients",
                 format!("a system without clients cannot have {field}"),
@@ -130,13 +132,15 @@ impl Promises {
         checked.map_err(|mistake| InvalidField::new("commands", format!("in `commands`, {mistake}")))
     }
 
-    /// The roles are leaked, because those of all other systems are constants.
+    /// Converts the promises to a declaration. The roles are leaked, because every other system declares them as
+    /// constants.
     pub(super) fn declaration(&self, capabilities: Capabilities) -> Declaration {
         let role = |json: &RoleJson| {
             let name: &str = json.name.clone().leak();
             let mut role = json.count.map_or(NodeRole::rest(name), |count| NodeRole::fixed(name, count));
-            [role.has_disk, role.has_state, role.has_clients] =
-                [json.disk, json.state, json.clients].map(|has| has.unwrap_or(true));
+            role.has_disk = json.disk.unwrap_or(true);
+            role.has_state = json.state.unwrap_or(true);
+            role.has_clients = json.clients.unwrap_or(true);
             role.deployment = Box::leak(Box::new(json.deployment.clone()));
             role
         };

@@ -1,4 +1,5 @@
-//! The consensus part of a node, which is in the process: sends it inputs, and keeps its last state.
+//! A proxy for the consensus part of a Raft node, which lives in the process. It sends the node inputs, and mirrors its
+//! latest state.
 
 use super::annotations::Annotator;
 use super::connection::Connection;
@@ -38,7 +39,7 @@ pub(super) struct RemoteNode {
     pub(super) outputs: Result<Vec<Output>, Violation>,
     /// The reads that were proposed as entries, with their ids.
     pub(super) reads_in_log: Vec<(EntryId, Vec<u8>)>,
-    /// The proposals of this leadership that the node has not appended at once. Their clients were refused.
+    /// The proposals in this term of leadership that the node did not append at once. Their clients were refused.
     pub(super) dropped_proposals: Vec<Bytes>,
 }
 
@@ -78,9 +79,10 @@ impl RemoteNode {
         self.outputs = self.connection.borrow_mut().exchange_with(node, &line, read);
     }
 
-    /// Gives a process that reports no votes the one that it has written.
+    /// Fills in the vote from the disk, if the process never reports votes.
     pub(super) fn complete_vote(&mut self) {
-        let (connection, written) = (&mut self.connection.borrow_mut(), self.disk.hard_state());
+        let connection = &mut self.connection.borrow_mut();
+        let written = self.disk.hard_state();
         let reports_votes = connection.reports_votes(self.view.node);
         *reports_votes |= self.view.vote.is_some();
         if !*reports_votes && written.term == self.view.term {
@@ -88,23 +90,22 @@ impl RemoteNode {
         }
     }
 
-    /// Takes over the state in an output.
+    /// Copies the state that an output reports.
     pub(super) fn update(&mut self, output: &Output) -> Result<(), String> {
         let view = &mut self.view;
-        (view.role, view.term, view.commit) = (output.role, Term(output.term.0), LogIndex(output.commit.0));
+        view.role = output.role;
+        view.term = Term(output.term.0);
+        view.commit = LogIndex(output.commit.0);
         view.vote = self.nodes.optional_node("vote", output.vote)?;
         view.leader = self.nodes.optional_node("leader", output.leader)?;
         view.followers.clear();
         for follower in output.followers.iter().filter(|_| output.role == Role::Leader) {
-            let (node, matched) =
-                (self.nodes.node("followers", follower.node.0)?, LogIndex(follower.match_index.0));
+            let node = self.nodes.node("followers", follower.node.0)?;
+            let matched = LogIndex(follower.match_index.0);
             let next = follower.next_index.map_or(matched.next(), |next| LogIndex(next.0));
-            view.followers.extend((node != view.node).then_some(FollowerView {
-                node,
-                matched,
-                next,
-                given_up: false,
-            }));
+            if node != view.node {
+                view.followers.push(FollowerView { node, matched, next, given_up: false });
+            }
         }
         view.followers.sort_by_key(|follower| follower.node);
         if let Some(membership) = &output.membership {
@@ -125,7 +126,7 @@ impl Consensus for RemoteNode {
     }
 
     fn has_committed_in_own_term(&self) -> bool {
-        // A read in the log need not wait: it is such an entry itself.
+        // A read that goes through the log need not wait, because it is itself an entry of this term.
         !self.hello.has(ProcessFeature::Reads) || self.disk.term(self.view.commit) == Some(self.view.term)
     }
 
@@ -138,7 +139,9 @@ impl Consensus for RemoteNode {
         }
         let appended = self.outputs.iter().flatten().rev().find_map(|output| output.appends(&data));
         self.dropped_proposals.retain(|dropped| *dropped != data.0);
-        self.dropped_proposals.extend(appended.is_none().then_some(data.0));
+        if appended.is_none() {
+            self.dropped_proposals.push(data.0);
+        }
         appended
     }
 

@@ -1,16 +1,18 @@
-//! Reads the usual outputs of a process in one pass. Serde needs two for a message or a record, and much more code, which the
-//! process displaces from the caches between two outputs. At `opt-level=3`, callgrind counts 6,300 instructions per
-//! output of etcd's adapter, against 10,600 with serde. In the profile `dev`, this adds 16 % to the simulator's instead.
+//! A hand-written JSON scanner that reads a process's usual outputs in one pass.
 //!
-//! Serde defines what is valid, and words the errors. So `None` only means that serde must read the line.
+//! Serde needs two passes for a message or a record, and much more code, which the process evicts from the CPU caches
+//! between two outputs. At `opt-level=3`, callgrind counts 6,300 instructions per output of etcd's adapter, against
+//! 10,600 with serde. In the `dev` profile, the scanner instead adds 16 % to the simulator's instructions.
+//!
+//! Serde still defines what is valid, and words the errors. A `None` here only means that serde must read the line.
 
 use super::shared_fields::{Data, EntryJson, Number};
 use serde::de::DeserializeOwned;
 
-/// The most brackets around a part of a skipped value.
+/// How deeply a skipped value may be nested.
 const DEPTH_MAX: u8 = 32;
 
-/// Numbers with so many digits are below 2^53.
+/// Numbers with at most this many digits are below 2^53.
 const DIGITS_MAX: usize = 15;
 
 /// A position in a line of JSON.
@@ -19,18 +21,19 @@ pub(super) struct Scanner<'a> {
     position: usize,
 }
 
-/// A type that a [`Scanner`] reads as serde does.
+/// A type that a [`Scanner`] can read, with the same result as serde.
 pub(super) trait Scan<'a>: Sized {
     fn scan(scanner: &mut Scanner<'a>) -> Option<Self>;
 }
 
-/// Reads an object into one `Option` per named field, which is `None` also for `null`. A field is read by [`Scan`], or by the
-/// expression after its name. Returns `None` from the function if that fails, or if a field is there twice.
+/// Reads an object into one `Option` variable per named field, treating `null` as `None`. A field is read with
+/// [`Scan`], or with the expression after its name. The enclosing function returns `None` if that fails, or if a field
+/// appears twice.
 macro_rules! scan_fields {
     ($scanner:ident: $($field:ident $(as $key:literal)? $(= $read:expr)?),* $(,)?) => {
         $(let mut $field = None;)*
-        let mut goes_on = $scanner.open(b'{', b'}')?;
-        while goes_on {
+        let mut has_more = $scanner.open(b'{', b'}')?;
+        while has_more {
             let key = $scanner.key()?;
             $(if key == scan_fields!(@first $($key,)? stringify!($field)) {
                 let value = if $scanner.null() { None } else { Some(scan_fields!(@first $($read,)? Scan::scan($scanner))?) };
@@ -40,7 +43,7 @@ macro_rules! scan_fields {
             } else)* {
                 $scanner.raw()?;
             }
-            goes_on = $scanner.comma_or(b'}')?;
+            has_more = $scanner.comma_or(b'}')?;
         }
         $(let $field = $field.flatten();)*
     };
@@ -53,7 +56,7 @@ impl<'a> Scanner<'a> {
         Self { line, position: 0 }
     }
 
-    /// The next byte that is no white space.
+    /// Skips whitespace, and returns the next byte without consuming it.
     #[inline]
     pub(super) fn peek(&mut self) -> Option<u8> {
         loop {
@@ -77,14 +80,14 @@ impl<'a> Scanner<'a> {
         self.take("null")
     }
 
-    /// Enters an object or an array, and returns whether it has content. An empty one is left again.
+    /// Enters an object or an array, and returns whether it has content. An empty one is consumed entirely.
     #[inline]
     pub(super) fn open(&mut self, opening: u8, closing: u8) -> Option<bool> {
         self.byte(opening)?;
         Some(self.byte(closing).is_none())
     }
 
-    /// Whether a comma follows, and not the closing bracket.
+    /// Consumes a comma or the closing bracket, and returns whether it was a comma.
     #[inline]
     pub(super) fn comma_or(&mut self, closing: u8) -> Option<bool> {
         self.byte(b',').map(|()| true).or_else(|| self.byte(closing).map(|()| false))
@@ -96,27 +99,28 @@ impl<'a> Scanner<'a> {
     }
 
     pub(super) fn array<T>(&mut self, mut element: impl FnMut(&mut Self) -> Option<T>) -> Option<Vec<T>> {
-        let (mut elements, mut goes_on) = (Vec::new(), self.open(b'[', b']')?);
-        while goes_on {
+        let mut elements = Vec::new();
+        let mut has_more = self.open(b'[', b']')?;
+        while has_more {
             elements.push(element(self)?);
-            goes_on = self.comma_or(b']')?;
+            has_more = self.comma_or(b']')?;
         }
         Some(elements)
     }
 
-    /// A value, and the text from which it was read.
+    /// Reads a value, and returns it with the text that it was read from.
     pub(super) fn with_text<T>(&mut self, read: impl FnOnce(&mut Self) -> Option<T>) -> Option<(T, &'a str)> {
         self.peek()?;
         let start = self.position;
         Some((read(self)?, &self.line[start..self.position]))
     }
 
-    /// The text of any value.
+    /// Skips any value, and returns its text.
     pub(super) fn raw(&mut self) -> Option<&'a str> {
         self.with_text(|scanner| scanner.skip(DEPTH_MAX)).map(|((), text)| text)
     }
 
-    /// A value that is rare enough to be left to serde.
+    /// Reads a value that is rare enough to be left to serde.
     #[inline(never)]
     pub(super) fn by_serde<T: DeserializeOwned>(&mut self) -> Option<T> {
         serde_json::from_str(self.raw()?).ok()
@@ -130,13 +134,13 @@ impl<'a> Scanner<'a> {
             b'-' | b'0'..=b'9' => return self.skip_number(),
             _ => return (self.null() || bool::scan(self).is_some()).then_some(()),
         };
-        let mut goes_on = self.open(opening, closing)?;
-        while goes_on {
+        let mut has_more = self.open(opening, closing)?;
+        while has_more {
             if opening == b'{' {
                 self.key()?;
             }
             self.skip(depth.checked_sub(1)?)?;
-            goes_on = self.comma_or(closing)?;
+            has_more = self.comma_or(closing)?;
         }
         Some(())
     }
@@ -156,20 +160,25 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// Only a whole number of up to 20 digits: what is left of another is no comma or bracket.
+    /// Skips a whole number of up to 20 digits. Any other number leaves a remainder, on which the caller fails.
     fn skip_number(&mut self) -> Option<()> {
         self.take("-");
         self.digits(20).map(drop)
     }
 
+    /// Reads up to `most` digits without a leading zero.
     #[inline]
     fn digits(&mut self, most: usize) -> Option<u64> {
-        let (rest, mut count, mut number) = (self.rest(), 0, 0_u64);
+        let rest = self.rest();
+        let mut count = 0;
+        let mut number = 0_u64;
         while let Some(digit @ b'0'..=b'9') = rest.get(count) {
-            (count, number) = (count + 1, number.wrapping_mul(10).wrapping_add(u64::from(digit - b'0')));
+            count += 1;
+            number = number.wrapping_mul(10).wrapping_add(u64::from(digit - b'0'));
         }
         self.position += count;
-        (count == 1 || (2..=most).contains(&count) && rest[0] != b'0').then_some(number)
+        let is_valid = count == 1 || ((2..=most).contains(&count) && rest[0] != b'0');
+        is_valid.then_some(number)
     }
 
     #[inline]
@@ -183,7 +192,7 @@ impl<'a> Scanner<'a> {
     }
 }
 
-/// The number of bytes before the first quote, backslash or control character. It tests eight at a time.
+/// The number of bytes before the first quote, backslash or control character. It tests eight bytes at a time.
 #[inline]
 fn plain_length(bytes: &[u8]) -> usize {
     const ONES: u64 = u64::MAX / 0xff;
@@ -206,7 +215,8 @@ impl<'a> Scan<'a> for &'a str {
     #[inline]
     fn scan(scanner: &mut Scanner<'a>) -> Option<Self> {
         scanner.byte(b'"')?;
-        let (start, end) = (scanner.position, scanner.position + plain_length(scanner.rest()));
+        let start = scanner.position;
+        let end = scanner.position + plain_length(scanner.rest());
         scanner.position = end + 1;
         scanner.line.get(start..end).filter(|_| scanner.line.as_bytes().get(end) == Some(&b'"'))
     }

@@ -1,4 +1,4 @@
-//! The JSON forms of values that occur in both inputs and outputs.
+//! Defines the JSON forms of values that occur in both the inputs and the outputs of a process.
 
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::{JointMajority, Majority};
@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeSet;
 use std::ops::Not;
 
-/// A whole number that JavaScript represents exactly. Sums of two cannot overflow.
+/// A whole number that JavaScript can represent exactly. The sum of two cannot overflow.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Number(pub u64);
 
@@ -94,7 +94,7 @@ impl From<&Membership> for MembershipJson {
     }
 }
 
-/// The number of nodes in a run. It turns numbers from a process into nodes that exist.
+/// The number of nodes in a run. It validates the node numbers that a process sends.
 #[derive(Clone, Copy, Debug)]
 pub struct NodeCount(pub u64);
 
@@ -104,7 +104,7 @@ impl NodeCount {
         node.ok_or_else(|| format!("`{field}` names node {number}, but the nodes are 1 to {}", self.0))
     }
 
-    /// Languages without `null` write 0 for no node.
+    /// Like `node`, for an optional field. Languages without `null` write 0 for no node.
     pub(super) fn optional_node(self, field: &str, number: Option<Number>) -> Result<Option<NodeId>, String> {
         number.filter(|number| number.0 != 0).map(|number| self.node(field, number.0)).transpose()
     }
@@ -113,8 +113,8 @@ impl NodeCount {
         let nodes = |numbers: &BTreeSet<u64>| -> Result<Vec<_>, _> {
             numbers.iter().map(|number| self.node("membership", *number)).collect()
         };
-        let (incoming, outgoing) =
-            (Majority::new(nodes(&json.voters)?), Majority::new(nodes(&json.outgoing)?));
+        let incoming = Majority::new(nodes(&json.voters)?);
+        let outgoing = Majority::new(nodes(&json.outgoing)?);
         Ok(Membership {
             voters: JointMajority { incoming, outgoing },
             learners: nodes(&json.learners)?,

@@ -1,4 +1,4 @@
-//! Decides when a process has taken too long for an output, in a way that does not depend on the load of the machine.
+//! Decides when a process has taken too long to answer, in a way that does not depend on the machine's load.
 
 use super::usage::Usage;
 use std::time::Duration;
@@ -9,20 +9,21 @@ const PERIOD_MAX: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Copy)]
 pub(super) struct TimeLimit {
-    /// Applies to the CPU time, and separately to the real time in which the process does nothing.
+    /// The limit. It applies to CPU time, and separately to the real time in which the process is idle.
     pub(super) time: Duration,
     /// Whether the process may also use all cores for that much real time, as a compiler does.
     pub(super) allows_all_cores: bool,
 }
 
-/// The time that has run out.
+/// Which of the two limits was exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Timeout {
     Cpu,
     Idle,
 }
 
-/// The times since an input. The CPU time before the first sample is not counted, so that a fast step needs none.
+/// The time that has passed since an input. CPU time before the first sample is not counted, so a fast step needs no
+/// sample.
 pub(super) struct Stopwatch {
     limit: TimeLimit,
     cpu_at_last_sample: Option<Duration>,
@@ -47,7 +48,7 @@ impl Stopwatch {
         PERIOD.clamp(self.limit.time / 50, self.limit.time / 10).clamp(Duration::from_millis(1), PERIOD_MAX)
     }
 
-    /// Adds a sample that was taken `elapsed` after the last one.
+    /// Adds a sample that was taken `elapsed` after the last one, and returns the limit that is now exceeded, if any.
     pub(super) fn add(&mut self, elapsed: Duration, usage: Usage) -> Option<Timeout> {
         let before = self.cpu_at_last_sample.replace(usage.cpu).unwrap_or(usage.cpu);
         let cpu = usage.cpu.saturating_sub(before);
@@ -60,8 +61,10 @@ impl Stopwatch {
         let TimeLimit { time, allows_all_cores } = self.limit;
         if time <= self.cpu && (time <= self.real || !allows_all_cores) {
             Some(Timeout::Cpu)
+        } else if time <= self.idle {
+            Some(Timeout::Idle)
         } else {
-            (time <= self.idle).then_some(Timeout::Idle)
+            None
         }
     }
 }

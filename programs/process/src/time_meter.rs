@@ -1,4 +1,5 @@
-//! Divides the real time of a server's run among the purposes of its steps. It reads the clock once per step.
+//! Measures where the real time of a server's run goes, by attributing each step to a purpose. It reads the clock once
+//! per step.
 
 use super::host_traps::Moment;
 use seaworthy_core::types::{Instant, NodeId};
@@ -7,17 +8,17 @@ use seaworthy_terms::HostId;
 use seaworthy_wire::host::Call;
 use std::time::Duration;
 
-/// A node that serves nobody counts as started after so many virtual nanoseconds.
+/// A node that serves nobody counts as started after this many virtual nanoseconds.
 const START_MAX: u64 = 3_000_000_000;
 
-/// The times of the steps, each with the simulator's work before it.
+/// The real time spent on each kind of step, including the simulator's work before it.
 #[derive(Clone, Copy, Default)]
 pub struct StepTimes {
     pub nodes: Duration,
     /// The first start of each node.
     pub starts: Duration,
     pub restarts: Duration,
-    /// With the operator.
+    /// The clients and the operator.
     pub clients: Duration,
     pub probes: Duration,
 }
@@ -25,13 +26,13 @@ pub struct StepTimes {
 pub struct TimeMeter {
     pub times: StepTimes,
     last_step: Moment,
-    /// The last one of each host.
+    /// The latest start of each host.
     starts: SortedMap<NodeId, Start>,
 }
 
 struct Start {
     is_first: bool,
-    /// The time at which it ends at the latest; `None` once it has ended.
+    /// The virtual time at which the start ends at the latest, or `None` once it has ended.
     until: Option<u64>,
 }
 
@@ -45,22 +46,28 @@ impl TimeMeter {
         self.starts.insert(host, Start { is_first, until: Some(now.0.saturating_add(START_MAX)) });
     }
 
-    /// A start ends when its node first sends something on a connection that it has accepted.
+    /// Attributes one step. A start ends when its node first sends something on a connection that it accepted.
     pub(super) fn on_step(&mut self, host: NodeId, now: Instant, calls: &[Call], has_probed: bool) {
         let start = self.starts.get_mut(&host).expect("the first input of a host is `start`");
         start.until.take_if(|until| *until < now.0);
-        let part = match start.until {
-            _ if HostId::from(host).node().is_none() => &mut self.times.clients,
-            _ if has_probed => &mut self.times.probes,
-            None => &mut self.times.nodes,
-            Some(_) if start.is_first => &mut self.times.starts,
-            Some(_) => &mut self.times.restarts,
+        let part = if HostId::from(host).node().is_none() {
+            &mut self.times.clients
+        } else if has_probed {
+            &mut self.times.probes
+        } else if start.until.is_none() {
+            &mut self.times.nodes
+        } else if start.is_first {
+            &mut self.times.starts
+        } else {
+            &mut self.times.restarts
         };
         let before = std::mem::replace(&mut self.last_step, Moment::now());
         // The clock may not have advanced, and the summary lists only the parts that have taken time.
         *part += self.last_step.since(before).max(Duration::from_micros(1));
-        start.until.take_if(|_| {
-            calls.iter().any(|call| matches!(call, Call::Send { stream, .. } if stream % 2 == 0))
-        });
+        // Accepted streams have even numbers.
+        let serves_peer = |call: &Call| matches!(call, Call::Send { stream, .. } if stream % 2 == 0);
+        if start.until.is_some() && calls.iter().any(serves_peer) {
+            start.until = None;
+        }
     }
 }

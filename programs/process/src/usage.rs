@@ -1,4 +1,4 @@
-//! What a group of processes uses of the machine, as Linux shows it in `/proc`.
+//! Measures the CPU time and the activity of a group of processes, by reading `/proc`.
 
 use std::fs;
 use std::time::Duration;
@@ -6,11 +6,12 @@ use std::time::Duration;
 /// The unit of the times in `/proc`.
 const TICK: Duration = Duration::from_millis(10);
 
+/// One sample of a process group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Usage {
-    /// Since their starts, with that of the children for which they have waited.
+    /// The CPU time since the processes started, including that of the children they have waited for.
     pub(super) cpu: Duration,
-    /// Whether a thread runs, or waits only for a core or a disk.
+    /// Whether any thread is running, or waiting only for a core or a disk.
     pub(super) is_active: bool,
     /// The ids of the group's processes.
     pub(super) processes: Vec<u32>,
@@ -39,12 +40,14 @@ impl Usage {
     }
 }
 
-/// The simulator's children in these groups, and their descendants. Where Linux lists no children, all processes of the machine.
+/// The simulator's children in these groups, and their descendants. If Linux does not list children, returns all
+/// processes.
 fn processes_below(groups: &[u32]) -> Vec<u32> {
     if !fs::exists("/proc/thread-self/children").unwrap_or(false) {
         return numbers_in("/proc").collect();
     }
-    let (mut found, mut searched) = (children_of(std::process::id()), 0);
+    let mut found = children_of(std::process::id());
+    let mut searched = 0;
     found.retain(|child| {
         Status::parse(*child, &read(*child, "stat")).is_some_and(|it| groups.contains(&it.group))
     });
@@ -62,7 +65,7 @@ fn children_of(process: u32) -> Vec<u32> {
     lists.split_ascii_whitespace().filter_map(|number| number.parse().ok()).collect()
 }
 
-/// A part of the file `stat` of a process.
+/// The fields that we need from a process's `stat` file.
 #[derive(Debug, PartialEq, Eq)]
 struct Status {
     id: u32,
@@ -87,7 +90,7 @@ pub fn cpu_time_with_children() -> Duration {
     Status::parse(id, &read(id, "stat")).map_or(Duration::ZERO, |status| status.cpu)
 }
 
-/// Empty if the process has ended.
+/// Reads a file in a process's `/proc` folder. The text is empty if the process has ended.
 pub(super) fn read(process: u32, file: &str) -> String {
     String::from_utf8_lossy(&fs::read(format!("/proc/{process}/{file}")).unwrap_or_default()).into_owned()
 }

@@ -1,4 +1,5 @@
-//! The workloads of a server in another process: their declaration in `hello`, and their commands as JSON.
+//! Connects a server in another process to the built-in workloads: parses their declaration in `hello`, and converts
+//! their commands and answers to and from JSON.
 
 use super::json_commands::{Answer, Command, Commands};
 use seaworthy_engine::base::shared_sort::SharedSort;
@@ -10,7 +11,7 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
-/// The field `workloads` as an object from names to options. It may be a list of names.
+/// Normalizes the `workloads` field, which may be a list of names, to an object from names to options.
 pub fn by_name(json: &Value) -> Option<Map<String, Value>> {
     match json {
         Value::Null => Some(Map::new()),
@@ -21,7 +22,7 @@ pub fn by_name(json: &Value) -> Option<Map<String, Value>> {
     }
 }
 
-/// Reads that field. The order of its names does not count.
+/// Deserializes the `workloads` field. The result is sorted, so the order of the names does not matter.
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Workload>, D::Error> {
     let declared = by_name(&Value::deserialize(deserializer)?).ok_or_else(|| {
         D::Error::custom("`workloads` is a list of names, or an object from names to options")
@@ -66,8 +67,10 @@ pub(super) fn specification() -> Specification<Commands> {
     Specification::of_workloads(text, |command| unpack(command).key().to_owned(), carrier)
 }
 
+/// Converts a workload's command to its JSON form.
 fn pack(command: workloads::Command) -> Command {
-    let (text, kind) = (json_text::write(&command), command.name().to_owned());
+    let text = json_text::write(&command);
+    let kind = command.name().to_owned();
     Command { text, kind, has_key: !command.key().is_empty(), is_read: command.is_read() }
 }
 

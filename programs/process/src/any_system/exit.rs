@@ -1,4 +1,4 @@
-//! The fields of an output that say how the processes of a server have ended.
+//! Works out how a server's processes ended (by an exit, a panic or a crash) from the fields of an output.
 
 use super::fatal_panic::{FatalPanic, fatal_panic};
 use super::wrapped_exception::innermost_fatal_panic;
@@ -15,7 +15,7 @@ use seaworthy_wire::host::Call;
 use seaworthy_wire::process_end::{EndKind, ProcessEnd, ProcessReport};
 use serde::Deserialize;
 
-/// The fields of one output.
+/// The fields of one output that can report the end of a process.
 #[derive(Default)]
 pub(super) struct Ends {
     pub(super) unsupported: Option<String>,
@@ -72,11 +72,12 @@ enum FailureKind {
     Crash,
 }
 
-/// How to read what a process has printed.
+/// Which rules to use when reading what a process printed.
 #[derive(Clone, Copy)]
 enum Reading {
     Current,
-    /// Release 0.1.6 took the last exception for the cause, even if it only wrapped another one or Python had ignored it.
+    /// The rules of release 0.1.6, which took the last exception for the cause, even if it only wrapped another one or
+    /// Python ignored it.
     Released,
 }
 
@@ -86,11 +87,11 @@ const ABORT_CODES: [i64; 3] = [132, 133, 134];
 /// The exit codes that stand for SIGBUS, SIGFPE, SIGSEGV and SIGSYS.
 const CRASH_CODES: [i64; 4] = [135, 136, 139, 159];
 
-/// How many lines of a process its report has.
+/// How many of a process's last lines its report includes.
 const LAST_LINES: usize = 30;
 
 impl Ends {
-    /// The last calls of the step.
+    /// Converts the fields into calls, which become the last calls of the step.
     pub(super) fn into_calls(self) -> Vec<Call> {
         let Self { unsupported, error, is_setup_error, exit, mut failures, deadlock } = self;
         if let Some(text) = unsupported {
@@ -112,7 +113,8 @@ impl Ends {
     }
 }
 
-/// Reads an end in both ways, so that the id from 0.1.6 keeps matching.
+/// Reads a process's end by both sets of rules, and attaches the older result if it differs, so that its id from 0.1.6
+/// keeps matching.
 fn with_former(read: impl Fn(Reading) -> Option<ProcessEnd>) -> Option<ProcessEnd> {
     let end = read(Reading::Current)?;
     let released = read(Reading::Released).map(|mut end| end.former.take().unwrap_or_else(|| Box::new(end)));
@@ -126,10 +128,10 @@ impl Reading {
     fn relevant(self, writes: &[String]) -> Vec<String> {
         let mut writes = Vec::from_iter(writes.iter().map(|write| without_colors(write)));
         if matches!(self, Self::Current) {
-            let mut left = without_ignored_exceptions(&writes.concat()).len();
+            let mut bytes_left = without_ignored_exceptions(&writes.concat()).len();
             for write in &mut writes {
-                write.truncate(left);
-                left -= write.len();
+                write.truncate(bytes_left);
+                bytes_left -= write.len();
             }
         }
         writes
@@ -174,7 +176,8 @@ impl ExitJson {
                 code if ABORT_CODES.contains(&code) => EndKind::Panic,
                 _ => EndKind::Exit,
             };
-            // A long stack has pushed its message out of the last lines, but not out of what its process has printed.
+            // A long stack may have pushed the message out of the last lines, but the process's full output still has
+            // it.
             let printed = failures.iter().map(|failure| reading.relevant(&failure.printed).concat());
             let longer = printed.rev().find(|printed| printed.trim_end().ends_with(text.trim_end()));
             ProcessEnd {
@@ -197,7 +200,8 @@ impl ExitJson {
 }
 
 impl FailureJson {
-    /// `None` if it is a plain exit. `exit` is that of its node, if that has ended with it.
+    /// Determines how this process ended, or returns `None` for a plain exit. `exit` is the node's own exit, if the
+    /// node ended too.
     fn end(&self, exit: Option<&ExitJson>, reading: Reading) -> Option<ProcessEnd> {
         let writes = reading.relevant(&self.printed);
         let panic = reading.fatal_panic(&writes, self.code);
@@ -224,7 +228,8 @@ impl FailureJson {
         let (kind, text, place) = match (how, panic) {
             (FailureKind::Exit, None) => return None,
             (FailureKind::Exit, Some(panic)) => {
-                // A script that waits for a peer ends by an exception as often as it tries.
+                // A script that waits for a peer may end with an exception on every try, so that counts only if the
+                // node ends with it.
                 let is_passed_on = exit.is_some_and(|exit| [0, self.code].contains(&exit.code));
                 if panic.is_exception && panic.kind == EndKind::Panic && !is_passed_on {
                     return None;
@@ -265,7 +270,7 @@ impl FailureJson {
         Some(end)
     }
 
-    /// The line and the signature of its end. `panic` is what it has printed.
+    /// The source line and the signature of the process's end. `panic` is the panic that it printed, if any.
     fn origin(&self, how: FailureKind, panic: Option<&FatalPanic>) -> (Option<String>, Signature) {
         let (functions, line) = innermost(&self.frames);
         match panic.filter(|_| how != FailureKind::Crash) {

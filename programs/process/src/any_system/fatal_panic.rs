@@ -1,7 +1,7 @@
-//! Decides whether a Linux process has ended by a panic, from its exit code and from what it has printed last.
+//! Decides whether a Linux process ended with a panic, from its exit code and its last output.
 //!
-//! Servers also print panics and exceptions that they have caught. So one counts only if the process has the exit code of its
-//! runtime's panics, or has printed nothing after it.
+//! Servers also print panics and exceptions that they caught. A printed one therefore counts only if the process has
+//! the exit code that its runtime uses for panics, or printed nothing after it.
 
 use seaworthy_printed as printed;
 use seaworthy_printed::cause::templates_of_text;
@@ -16,6 +16,11 @@ use seaworthy_wire::process_end::EndKind;
 /// The exit code that stands for SIGABRT.
 const ABORTED: i64 = 134;
 
+/// The exit codes that each runtime uses for an uncaught panic or exception.
+const RUST_PANICKED: i64 = 101;
+const GO_PANICKED: i64 = 2;
+const UNCAUGHT_EXCEPTION: i64 = 1;
+
 /// The panic that has ended a process.
 #[derive(Debug)]
 pub(super) struct FatalPanic {
@@ -28,21 +33,20 @@ pub(super) struct FatalPanic {
     pub(super) source_line: Option<String>,
     pub(super) signature: Signature,
     pub(super) templates: DualTemplates,
-    /// Scripts end by an exception where other programs exit with 1.
+    /// Whether it is an exception. Scripts end with one where other programs would simply exit with 1.
     pub(super) is_exception: bool,
     pub(super) is_of_sanitizer: bool,
 }
 
+/// Finds the panic that ended a process, given its last writes and its exit code.
 pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let printed = writes.concat();
     let lines = Vec::from_iter(printed.lines().filter(|line| !line.trim().is_empty()));
-    if let Some(line) = lines
-        .iter()
-        .rev()
-        .take(2)
-        .find(|line| code == ABORTED && native::may_announce_abort(line) && is_crash(line))
-    {
-        let (text, place) = ((*line).to_owned(), common_words(line, None));
+    let announces_crash =
+        |line: &&&str| code == ABORTED && native::may_announce_abort(line) && is_crash(line);
+    if let Some(line) = lines.iter().rev().take(2).find(announces_crash) {
+        let text = (*line).to_owned();
+        let place = common_words(line, None);
         return Some(FatalPanic {
             kind: EndKind::Crash,
             text,
@@ -68,11 +72,11 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let is_exception = panic.is_exception();
     let mut causes = panic.rest.iter().filter_map(|line| jvm::cause(line));
     let is_of_sanitizer = panic.form == Form::Sanitizer;
-    let is_mistake = is_crash(panic.message) || is_exception && causes.any(is_crash);
+    let is_mistake = is_crash(panic.message) || (is_exception && causes.any(is_crash));
     // A library may wrap the error of a connection in an exception of any type.
     let is_wrapper =
         is_exception && panic.root_cause(&lines).is_some_and(|it| is_connection_error(it) && !is_crash(it));
-    let kind = if is_of_sanitizer || is_mistake && !is_wrapper {
+    let kind = if is_of_sanitizer || (is_mistake && !is_wrapper) {
         EndKind::Crash
     } else if is_uncaught || !is_exception {
         EndKind::Panic
@@ -96,22 +100,25 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     })
 }
 
-/// Python prints the causes of an exception above it, and other languages below. `lines` are those in which it was found.
+/// The panic's message with its causes. Python prints these above an exception, and other languages below. `lines` is
+/// the output in which the panic was found.
 fn reason_of(panic: &printed::Panic<'_>, lines: &[&str]) -> String {
     let chain = printed::last_traceback(lines).filter(|_| panic.form == Form::Python);
     printed::with_causes(panic.message, chain.map_or(panic.rest, |(_, range)| &lines[range]))
 }
 
-/// Whether the runtime has printed it, and has then ended the process.
+/// Whether the runtime itself printed the panic, and then ended the process.
 pub(super) fn is_uncaught(panic: &printed::Panic<'_>, writes: &[String], code: i64) -> bool {
     let has_line = |is_wanted: fn(&str) -> bool| panic.rest.iter().any(|line| is_wanted(line));
     match panic.form {
-        Form::Rust => [101, ABORTED].contains(&code),
-        Form::Go => [2, ABORTED].contains(&code) && has_line(go::begins_goroutine),
+        Form::Rust => [RUST_PANICKED, ABORTED].contains(&code),
+        Form::Go => [GO_PANICKED, ABORTED].contains(&code) && has_line(go::begins_goroutine),
         Form::Assertion => code == ABORTED,
-        Form::JavaThread { is_main } => is_main && code == 1 || panic.is_last_output(),
+        Form::JavaThread { is_main } => (is_main && code == UNCAUGHT_EXCEPTION) || panic.is_last_output(),
         Form::Exception => has_line(javascript::is_version_line),
-        Form::Python => code == 1 && panic.is_last_output() && python::is_uncaught(panic.rest, writes),
+        Form::Python => {
+            code == UNCAUGHT_EXCEPTION && panic.is_last_output() && python::is_uncaught(panic.rest, writes)
+        }
         Form::Sanitizer => true,
         Form::GoLog => false,
     }
@@ -159,8 +166,10 @@ mod tests {
         let none = python("main", "AttributeError: 'NoneType' object has no attribute 'a'");
         assert_eq!(kind(&[&none], 3), Some(Crash));
         assert_eq!(kind(&[&none, "the disk is full\n"], 1), None);
-        let (main, stack) = ("Exception in thread \"main\" ", "\n\tat a.B.f(B.java:5)\n");
-        let (io, null) = ("java.io.IOException: full", "java.lang.NullPointerException");
+        let main = "Exception in thread \"main\" ";
+        let stack = "\n\tat a.B.f(B.java:5)\n";
+        let io = "java.io.IOException: full";
+        let null = "java.lang.NullPointerException";
         assert_eq!(kind(&[main, io, stack, "shutting down\n"], 1), Some(Panic));
         assert_eq!(kind(&[main, io, stack, "Caused by: ", null, stack], 1), Some(Crash));
         assert_eq!(kind(&[io, stack], 1), None);
@@ -191,7 +200,8 @@ mod tests {
         }
         assert_eq!(kind(&["TypeError: fetch failed\n    at f (/a.js:1:2)\n"], 1), None);
         let python = |message| format!("{TRACEBACK}\n  File \"a.py\", line 3, in <module>\n{message}\n");
-        let (refused, key) = (python("ConnectionRefusedError: [Errno 111]"), python("KeyError: 'db'"));
+        let refused = python("ConnectionRefusedError: [Errno 111]");
+        let key = python("KeyError: 'db'");
         let chain = |link: &str| kind(&[&refused, link, &key], 1);
         assert_eq!(
             chain("\nThe above exception was the direct cause of the following exception:\n\n"),
@@ -201,8 +211,8 @@ mod tests {
             chain("\nDuring handling of the above exception, another exception occurred:\n\n"),
             Some(Crash)
         );
-        let (main, stack) =
-            ("Exception in thread \"main\" java.lang.IndexOutOfBoundsException", "\n\tat a.B.f(B.java:5)\n");
+        let main = "Exception in thread \"main\" java.lang.IndexOutOfBoundsException";
+        let stack = "\n\tat a.B.f(B.java:5)\n";
         assert_eq!(kind(&[main, stack, "Caused by: java.net.ConnectException", stack], 1), Some(Panic));
     }
 

@@ -1,4 +1,5 @@
-//! A process that is no Raft. It answers the clients itself, and its disk holds JSON values by key.
+//! Runs a system in another process that is not a Raft. Such a system answers its clients itself, and its disk holds
+//! JSON values by key.
 
 mod output;
 mod exit;

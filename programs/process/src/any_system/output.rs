@@ -1,4 +1,4 @@
-//! The line with which a node of such a process answers an input.
+//! Parses the JSON line with which a node answers an input, for a process that is not a Raft.
 
 use super::exit::{Ends, ExitJson, FailureJson};
 use crate::annotations::{Annotations, FactJson};
@@ -157,7 +157,7 @@ pub(super) struct Reply {
 /// A message, whose JSON is delivered unchanged.
 #[derive(Clone)]
 pub struct Message {
-    /// 0 until it is sent.
+    /// The sender's number, or 0 until the message is sent.
     pub(super) from: u64,
     pub(super) fields: MessageFields,
     pub(super) json: Box<RawValue>,
@@ -174,7 +174,8 @@ pub(super) struct MessageFields {
 }
 
 impl NodeOutput {
-    /// Gives an inspector its part. Once that has left the run, all that a checker would judge is dropped.
+    /// Passes the `observed` field to an inspector. Once the inspector has diverted the run, this drops everything that
+    /// a checker would judge.
     pub(super) fn show_to(&mut self, inspector: &dyn Inspector, host: HostId) -> Result<(), String> {
         let list = self.observed.as_ref().map_or("[]", |json| json.get());
         let observed: Vec<Observed> = serde_json::from_str(list).map_err(|error| error.to_string())?;
@@ -182,13 +183,17 @@ impl NodeOutput {
         if inspector.has_left_run() {
             self.calls.retain(|call| !matches!(call, Call::Assert { .. } | Call::MembersChanged { .. }));
             self.log_excerpts.clear();
-            (self.exit, self.error) = (None, None);
-            (self.facts, self.failures, self.deadlock, self.replies) = Default::default();
+            self.exit = None;
+            self.error = None;
+            self.facts.clear();
+            self.failures.clear();
+            self.deadlock.clear();
+            self.replies.clear();
         }
         Ok(())
     }
 
-    /// The output on the `line` that answers `input`.
+    /// Parses `line`, which is the answer to `input`.
     pub fn parse(input: &str, line: &str) -> Result<Self, Violation> {
         let mistake = match parse_fast::<Self>(line) {
             _ if line.trim_start().starts_with('[') => "only a Raft may print an array of outputs".into(),
@@ -244,6 +249,7 @@ impl fmt::Debug for Message {
     }
 }
 
+/// Deserializes a map of versions, each a number or an array of numbers, into a sorted list.
 fn versions<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Versions>, D::Error> {
     let Some(map) = Option::<Map<String, Value>>::deserialize(deserializer)? else { return Ok(None) };
     let version = |(key, version): (String, Value)| {

@@ -1,4 +1,5 @@
-//! A node of such a process as a [`Replica`]: passes inputs on, and turns outputs into effects.
+//! Implements [`Replica`] for a node in a process that is not a Raft. It forwards each input to the process, and turns
+//! the output into effects.
 
 use super::output::{Message, NodeOutput, Record, Reply};
 use crate::annotations::{Annotator, state_facts, take_stall};
@@ -37,6 +38,7 @@ use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 
+/// The simulator's stand-in for one node of the process.
 pub struct AnyReplica {
     connection: Rc<RefCell<Connection>>,
     hello: Arc<Hello>,
@@ -45,9 +47,9 @@ pub struct AnyReplica {
     annotator: Annotator,
     deadline: Instant,
     leads: bool,
-    /// The last that it has shown since its start.
+    /// The last term that the node has shown since it started.
     term: Term,
-    /// The last that it has reported since its start.
+    /// The last value that the node has reported since it started.
     value: Option<Value>,
     versions: Option<Versions>,
     /// The requests without a reply, by ascending token.
@@ -62,7 +64,7 @@ pub struct AnyReplica {
     shares_log: bool,
 }
 
-/// The first input. A host may have thousands of files, which would be slow as a `Value`.
+/// The `start` input. `host` is kept apart because it may list thousands of files, which would be slow as a `Value`.
 #[derive(serde::Serialize)]
 struct Start<'a> {
     #[serde(flatten)]
@@ -150,7 +152,8 @@ impl Replica for AnyReplica {
             .filter(|host| !host.keeps_log && connection.borrow_mut().shares_log_of(node.id))
             .cloned();
         if let Some(host) = &mut with_log {
-            (host.keeps_log, node.shares_log) = (true, true);
+            host.keeps_log = true;
+            node.shares_log = true;
         }
         if let Some(meter) = &mut connection.borrow_mut().meter {
             meter.on_start(node.id, now);
@@ -161,9 +164,10 @@ impl Replica for AnyReplica {
             &|line| serde_json::to_writer(line, &start).expect("all keys are strings"),
             effects,
         );
-        let (is_missing, mistake) = match node.promises().has_clients() {
-            true => (node.versions.is_none(), "`start` needs `versions`, which is {} on a blank disk"),
-            false => (node.value.is_none(), "with `convergence` and without clients, `start` needs `value`"),
+        let (is_missing, mistake) = if node.promises().has_clients() {
+            (node.versions.is_none(), "`start` needs `versions`, which is {} on a blank disk")
+        } else {
+            (node.value.is_none(), "with `convergence` and without clients, `start` needs `value`")
         };
         if is_missing && node.needs_versions() && boot.roles.of(node.id).has_state {
             effects.violation.get_or_insert(node.invalid(mistake));
@@ -241,8 +245,9 @@ impl Server for AnyReplica {
         if ends_start {
             self.connection.borrow_mut().end_shared_start();
         }
-        let (id, input, ends_log) =
-            (self.id, NodeInput::Events { events: &events }, ends_start && self.shares_log);
+        let id = self.id;
+        let input = NodeInput::Events { events: &events };
+        let ends_log = ends_start && self.shares_log;
         let write = |line: &mut Vec<u8>| {
             input.write(line, id, now);
             if ends_log {
@@ -280,13 +285,17 @@ impl AnyReplica {
     ) {
         let Operation::Command(command) = request.operation else { return };
         let json: Box<RawValue> = serde_json::from_str(&command.text).expect("a command is JSON");
-        let (id, client, sequence, to) = (self.id, request.session.0, request.sequence, to.map(NodeId::get));
+        let id = self.id;
+        let client = request.session.0;
+        let sequence = request.sequence;
+        let to = to.map(NodeId::get);
         let input = NodeInput::Request { token: token.0, client, sequence, command: &json, to };
         let position = self.requests.partition_point(|(other, _)| *other < token);
         self.requests.insert(position, (token, command));
         self.exchange(now, &|line| input.write(line, id, now), effects);
     }
 
+    /// Sends the input that `write` produces to the process, and applies its output.
     fn exchange(&mut self, now: Instant, write: &dyn Fn(&mut Vec<u8>), effects: &mut Effects<Self>) {
         self.annotator.prepare(&self.hello, effects);
         let input = |line: &mut Vec<u8>| {
@@ -307,6 +316,7 @@ impl AnyReplica {
             result.err().map(|violation| Violation { node: HostId::from(self.id).node(), ..violation });
     }
 
+    /// Turns an output into effects. The error says what is wrong with the output.
     fn take_output(&mut self, mut output: NodeOutput, effects: &mut Effects<Self>) -> Result<(), String> {
         if let Some(inspector) = inspection::current() {
             output.show_to(&*inspector, self.id.into())?;
@@ -368,6 +378,7 @@ impl AnyReplica {
         Ok(())
     }
 
+    /// Validates a reply, and converts it to the outcome of its request.
     fn result(&self, command: Command, reply: Reply) -> Result<ReplyOf<Self>, String> {
         if reply.refused {
             return Ok(Err(Refusal::NotLeader {
@@ -377,7 +388,8 @@ impl AnyReplica {
         if reply.unknown && self.hello.server.is_some() {
             return Ok(Err(Refusal::Unknown { leader: None }));
         }
-        let (promises, is_read) = (self.promises(), command.is_read());
+        let promises = self.promises();
+        let is_read = command.is_read();
         // Without these fields, a check could never fail.
         if !self.hello.workloads().is_empty() {
             seaworthy_engine::base::workloads::Answer::read(&workloads::unpack(&command), &reply.answer)?;
@@ -405,7 +417,8 @@ impl AnyReplica {
         self.hello.promises.as_ref().expect("the process is no Raft")
     }
 
-    /// A server cannot tell which updates a node has. Only its values are compared.
+    /// Whether the node must report its versions. A server cannot tell which updates a node has, so only its values are
+    /// compared.
     fn needs_versions(&self) -> bool {
         self.promises().converges() && self.hello.server.is_none()
     }
@@ -426,7 +439,8 @@ fn version_of<'a>(versions: &'a [(String, Vec<u64>)], key: &str) -> Option<&'a V
     versions.binary_search_by_key(&key, |(key, _)| key).ok().map(|position| &versions[position].1)
 }
 
-/// A read of one `key` says nothing about versions that it does not list. Any other read lacks them.
+/// Whether a read reflects an update, or `None` if that is unknown. A read of one `key` says nothing about the versions
+/// that it does not list, whereas any other read is missing them.
 fn reflects(
     (read, answer): CommandAndAnswer<'_, Commands>,
     (_, update): CommandAndAnswer<'_, Commands>,

@@ -7,7 +7,7 @@ use seaworthy_printed::{Exception, Form, Panic, last_traceback, panics, python, 
 use seaworthy_servers::panic_kind::common_words;
 use seaworthy_wire::process_end::EndKind;
 
-/// The exception that a process printed last, with the lines that it takes.
+/// The exception that a process printed last, with the lines that it spans.
 struct LastException<'a> {
     exception: Exception<'a>,
     form: Form,
@@ -20,7 +20,8 @@ pub(super) fn innermost_fatal_panic(writes: &[String], code: i64) -> Option<Fata
     let outer = fatal_panic(writes, code);
     let printed = writes.concat();
     let lines = Vec::from_iter(printed.lines().filter(|line| !line.trim().is_empty()));
-    let last = last_of_python(&lines, writes, code).or_else(|| last_of_others(&lines, writes, code));
+    let last =
+        last_python_exception(&lines, writes, code).or_else(|| last_other_exception(&lines, writes, code));
     let Some((last, inner)) = last.and_then(|last| last.inner_panic().map(|inner| (last, inner))) else {
         return outer;
     };
@@ -34,16 +35,20 @@ pub(super) fn innermost_fatal_panic(writes: &[String], code: i64) -> Option<Fata
     })
 }
 
-fn last_of_python<'a>(lines: &'a [&'a str], writes: &[String], code: i64) -> Option<LastException<'a>> {
+fn last_python_exception<'a>(
+    lines: &'a [&'a str],
+    writes: &[String],
+    code: i64,
+) -> Option<LastException<'a>> {
     let (exception, range) = last_traceback(lines).filter(|(_, range)| range.end == lines.len())?;
     let is_uncaught = code == 1 && python::is_uncaught(&exception.stack, writes);
     Some(LastException { exception, form: Form::Python, lines: &lines[range], is_uncaught })
 }
 
-fn last_of_others<'a>(lines: &'a [&'a str], writes: &[String], code: i64) -> Option<LastException<'a>> {
+fn last_other_exception<'a>(lines: &'a [&'a str], writes: &[String], code: i64) -> Option<LastException<'a>> {
     let panic = panics(lines).find(|panic| panic.form != Form::GoLog)?;
     let is_uncaught = is_uncaught(&panic, writes, code);
-    if !panic.is_exception() || panic.form == Form::Python || !is_uncaught && !panic.is_last_output() {
+    if !panic.is_exception() || panic.form == Form::Python || (!is_uncaught && !panic.is_last_output()) {
         return None;
     }
     let lines = &lines[lines.len() - panic.rest.len() - 1..];
@@ -52,7 +57,7 @@ fn last_of_others<'a>(lines: &'a [&'a str], writes: &[String], code: i64) -> Opt
 }
 
 impl LastException<'_> {
-    /// `None` if the outer exception is the one that counts.
+    /// The wrapped exception as a panic, or `None` if the outer exception is the one that counts.
     fn inner_panic(&self) -> Option<FatalPanic> {
         let (inner, kind) = match self.exception.mistake() {
             Some(mistake) if std::ptr::eq(mistake, &self.exception) => return None,

@@ -1,4 +1,5 @@
-//! The outputs and the checkpoints of one program, which all runs share. It forgets what the last runs have not used.
+//! Caches the outputs and checkpoints of one program, for all runs to share. Entries that recent runs have not used are
+//! dropped.
 
 use crate::child::Child;
 use std::collections::{BTreeMap, btree_map};
@@ -6,31 +7,33 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 use std::time::Duration;
 use xxhash_rust::xxh3::xxh3_128;
 
-/// An entry is dropped when so many runs have ended since its last use.
+/// An entry is dropped once this many runs have ended since its last use.
 const RUNS_UNUSED_MAX: u64 = 16;
 
 const OUTPUT_BYTES_MAX: usize = 256 << 20;
 
-/// Beyond this, only the steps of shared starts are added. Without these, their checkpoints would be useless.
+/// Beyond this size, only the steps of shared starts are added, because their checkpoints would be useless without
+/// them.
 const UNSHARED_OUTPUT_BYTES_MAX: usize = 128 << 20;
 
-/// What a step takes besides its output.
+/// The memory overhead of a step, in addition to its output.
 const STEP_BYTES: usize = 128;
 
 const CHECKPOINT_BYTES_MAX: u64 = 2 << 30;
 
-/// Beyond this, only the checkpoints stay that were used since the last run has ended, or by that run.
+/// Beyond this size, only the checkpoints that the last finished run or a later one has used are kept.
 const IDLE_CHECKPOINT_BYTES_MAX: u64 = 640 << 20;
 
-/// Each takes four descriptors, of which a process often has only 1,024.
+/// Each checkpoint takes four file descriptors, and a process often has only 1,024.
 const CHECKPOINTS_MAX: usize = 64;
 
 const NEVER_POISONED: &str = "nothing panics while it holds the lock";
 
-/// The hash of all inputs that a process has had.
+/// Identifies the state of a process by the hash of all inputs that it has received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Position(u128);
 
+/// The cached result of one input.
 pub(crate) struct Step {
     pub(crate) output: String,
     /// The real time that it took.
@@ -47,11 +50,11 @@ pub(crate) struct Cache {
 struct Entries {
     is_off: bool,
     ended_runs: u64,
-    /// By the position after each.
+    /// The steps, keyed by the position that each leads to.
     steps: BTreeMap<Position, Entry<Arc<Step>>>,
     output_bytes: usize,
     checkpoints: BTreeMap<Position, Entry<Checkpoint>>,
-    /// By the seed of a shared start: whether its first run is still in it.
+    /// For the seed of each shared start, whether its first run is still within that start.
     starts: BTreeMap<u64, Entry<bool>>,
 }
 
@@ -61,7 +64,7 @@ struct Entry<T> {
     used: u64,
 }
 
-/// A process that gets no input but `copy`.
+/// A parked process, which receives no input except requests to copy itself.
 struct Checkpoint {
     child: Arc<Mutex<Child>>,
     bytes: u64,
@@ -84,7 +87,7 @@ impl Cache {
         !self.entries().is_off
     }
 
-    /// For a program whose outputs do not depend on its inputs alone.
+    /// Turns the cache off, for a program whose outputs do not depend on its inputs alone.
     pub(super) fn stop_using(&self) {
         self.entries().is_off = true;
     }
@@ -108,7 +111,7 @@ impl Cache {
         }
     }
 
-    /// A new process in the state of the one that is parked there, if any.
+    /// Makes a new process from the one that is parked at `position`, if there is one.
     pub(super) fn copy_at(&self, position: Position) -> Option<Child> {
         let parked = {
             let Entries { checkpoints, ended_runs, .. } = &mut *self.entries();
@@ -123,7 +126,8 @@ impl Cache {
         copy.map(|(child, _)| child)
     }
 
-    /// Keeps a copy of a process, unless that refuses. The checkpoints that were used least recently make room.
+    /// Parks a copy of a process, unless it refuses to be copied. The least recently used checkpoints are evicted to
+    /// make room.
     pub(super) fn park(&self, position: Position, original: &mut Child) {
         if self.entries().checkpoints.contains_key(&position) {
             return;
@@ -144,13 +148,15 @@ impl Cache {
         }
     }
 
-    /// Whether this run is the first with a shared start. It must then [release](Self::release_start) the others, which wait here.
+    /// Returns whether this run is the first with this shared start. If so, the others wait here until it calls
+    /// [`release_start`](Self::release_start).
     pub(super) fn claim_start(&self, seed: u64) -> bool {
         let is_claimed = |entries: &mut Entries| entries.starts.get(&seed).is_some_and(|entry| entry.value);
         let mut entries = self.start_released.wait_while(self.entries(), is_claimed).expect(NEVER_POISONED);
-        let (value, used) = (!entries.starts.contains_key(&seed), entries.ended_runs);
-        entries.starts.insert(seed, Entry { value, used });
-        value
+        let is_first = !entries.starts.contains_key(&seed);
+        let used = entries.ended_runs;
+        entries.starts.insert(seed, Entry { value: is_first, used });
+        is_first
     }
 
     pub(super) fn release_start(&self, seed: u64) {

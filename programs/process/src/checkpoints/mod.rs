@@ -1,8 +1,9 @@
-//! Saves the steps that a run has in common with earlier ones, if the hosts of its server can be copied.
+//! Skips the steps that a run has in common with earlier runs, for a server whose host processes can be copied.
 //!
-//! The process of a host is a function of its inputs. While these are the same as in an earlier run, the outputs come from a
-//! [`Cache`], and the host has no process. At the first new input, it gets a copy of the last process that was parked on its way,
-//! or else a new one, and that gets the inputs since. So the cache changes no run.
+//! A host's process is a function of its inputs. As long as these match an earlier run, the outputs come from a
+//! [`Cache`], and the host has no process at all. At the first new input, the host gets a copy of the last process that
+//! was parked along its way, or else a fresh one, and the inputs since then are replayed to it. The cache therefore
+//! never changes a run.
 
 mod cache;
 
@@ -20,14 +21,14 @@ use std::time::Duration;
 /// Steps that take less time are cheaper to repeat than to save.
 const SAVED_TIME_MIN: Duration = Duration::from_millis(20);
 
-/// The most checkpoints that are parked while one host repeats its steps.
+/// How many checkpoints are parked, at most, while one host replays its steps.
 const CHECKPOINTS_PER_REPETITION: u32 = 4;
 
 /// The hosts of one program in one run.
 pub(super) struct CachedRun {
     cache: Arc<Cache>,
     hosts: SortedMap<NodeId, CachedHost>,
-    /// The seed of a shared start for which other runs wait.
+    /// The seed of the shared start that this run has claimed, and that other runs wait for.
     awaited_start: Option<u64>,
     has_shared_start: bool,
     has_ended_start: bool,
@@ -44,7 +45,8 @@ struct CachedHost {
 }
 
 impl CachedRun {
-    /// `None` if the cache is not in use. It waits while the first run with this shared start makes its checkpoints.
+    /// Begins a run, or returns `None` if the cache is off. If another run is the first with this shared start, this
+    /// waits for its checkpoints.
     pub(super) fn begin(cache: &Arc<Cache>, shared_start: Option<u64>) -> Option<Self> {
         cache.is_in_use().then(|| Self {
             cache: Arc::clone(cache),
@@ -61,11 +63,13 @@ impl CachedRun {
     }
 
     pub(super) fn start_host(&mut self, host: NodeId, seed: u32) {
-        let (position, skipped, step_began) = (Position::START, Vec::new(), Moment::now());
+        let position = Position::START;
+        let skipped = Vec::new();
+        let step_began = Moment::now();
         self.hosts.insert(host, CachedHost { seed, position, skipped, step_began });
     }
 
-    /// The output of a host without a process, if it is known.
+    /// Looks up the output for a host that has no process yet, and advances the host if it is cached.
     pub(super) fn recall(&mut self, host: NodeId, input: &str) -> Option<Arc<Step>> {
         let host = self.hosts.get_mut(&host)?;
         let position = host.position.after(input);
@@ -75,7 +79,7 @@ impl CachedRun {
         Some(step)
     }
 
-    /// A process that has had all inputs of the host so far. `start` makes a new one from a seed.
+    /// Returns a process that has received all of the host's inputs so far. `start` makes a fresh process from a seed.
     pub(super) fn resume(
         &mut self,
         host: NodeId,
@@ -88,14 +92,16 @@ impl CachedRun {
             Some(copy) => copy,
             None => (start(host.seed)?, 0),
         };
-        // Two runs have come this way, so more will probably follow, and leave it at any step.
+        // Two runs have come this way, so more will probably follow and branch off at any step. Checkpoints are parked
+        // for them.
         let total: Duration = skipped[done..].iter().map(|(_, step, _)| step.time).sum();
-        let (period, mut unsaved) = (SAVED_TIME_MIN.max(total / CHECKPOINTS_PER_REPETITION), Duration::ZERO);
+        let period = SAVED_TIME_MIN.max(total / CHECKPOINTS_PER_REPETITION);
+        let mut unsaved = Duration::ZERO;
         for (input, step, position) in &skipped[done..] {
-            if !child
+            let is_repeated = child
                 .exchange(input)
-                .is_ok_and(|output| without_blocks(&output) == without_blocks(&step.output))
-            {
+                .is_ok_and(|output| without_blocks(&output) == without_blocks(&step.output));
+            if !is_repeated {
                 self.has_diverged = true;
                 self.cache.stop_using();
                 return Err(Violation::new(
@@ -104,7 +110,7 @@ impl CachedRun {
                 ));
             }
             unsaved += step.time;
-            if period <= unsaved || *position == host.position && SAVED_TIME_MIN <= unsaved {
+            if period <= unsaved || (*position == host.position && SAVED_TIME_MIN <= unsaved) {
                 self.cache.park(*position, &mut child);
                 unsaved = Duration::ZERO;
             }
@@ -113,7 +119,7 @@ impl CachedRun {
         Ok(child)
     }
 
-    /// Must come right before the process of a host gets an input.
+    /// Starts timing a step. Call this right before the host's process gets an input.
     pub(super) fn begin_step(&mut self, host: NodeId) {
         self.hosts.get_mut(&host).expect("it has a process").step_began = Moment::now();
     }
@@ -122,7 +128,7 @@ impl CachedRun {
         let is_shared = self.is_in_shared_start();
         let host = self.hosts.get_mut(&host).expect("it has a process");
         host.position = host.position.after(input);
-        // The real machine may be the cause of these.
+        // These outputs are not cached, because the real machine may have caused them.
         if !output.contains("\"unsupported\":") && !output.contains("\"internal_error\":") {
             self.cache.add_step(
                 host.position,

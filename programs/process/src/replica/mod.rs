@@ -1,4 +1,5 @@
-//! A node of a process as a [`Replica`]: passes inputs on, and serves the clients.
+//! Implements [`Replica`] for a Raft node in another process. It forwards inputs to the process, and serves the clients
+//! itself.
 
 mod output_to_effects;
 
@@ -28,6 +29,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use xxhash_rust::xxh3::xxh3_64;
 
+/// The simulator's stand-in for one Raft node, together with the key-value service that runs on top of it.
 pub struct ProcessReplica {
     node: RemoteNode,
     service: KvService,
@@ -135,9 +137,10 @@ impl Replica for ProcessReplica {
         let mut followers = std::mem::take(&mut view.followers);
         followers.clone_from(&self.node.view.followers);
         *view = View { followers, membership: Arc::clone(&self.node.view.membership), ..self.node.view };
-        (view.applied, view.state_hash) = (self.service.applied(), self.service.hash());
-        (view.last, view.snapshot) =
-            (self.node.disk.last(), self.node.disk.snapshot().map(|snapshot| snapshot.last));
+        view.applied = self.service.applied();
+        view.state_hash = self.service.hash();
+        view.last = self.node.disk.last();
+        view.snapshot = self.node.disk.snapshot().map(|snapshot| snapshot.last);
         view.membership_index = match self.node.hello.activation() {
             Activation::WhenAppended => self.last_configuration,
             Activation::WhenApplied => view.applied,
@@ -193,7 +196,7 @@ impl ProcessReplica {
         }
     }
 
-    /// Begins to carry out an instruction. Operators watch the cluster for the result.
+    /// Starts to carry out an operator's instruction. The operator watches the cluster for the result.
     fn on_instruction(&mut self, instruction: &Instruction) -> Result<(), Refusal> {
         match instruction {
             Instruction::TakeSnapshot => {
@@ -217,24 +220,25 @@ impl ProcessReplica {
     fn finish_step(&mut self, received: Option<&Message>, effects: &mut Effects<Self>) {
         let result = self.take_outputs(received, effects).and_then(|()| self.offer_snapshot_if_due(effects));
         effects.logged.append(&mut self.node.connection.borrow_mut().stderr);
-        effects.violation = result
-            .err()
-            .or(effects.violation.take())
-            .map(|violation| Violation { node: Some(self.config.id), ..violation });
+        let violation = result.err().or(effects.violation.take());
+        effects.violation = violation.map(|violation| Violation { node: Some(self.config.id), ..violation });
         self.service.answer_reads(self.node.now, &mut effects.replies);
     }
 
+    /// Sends the node a `snapshot` input with the applied state, if it asked for one or the interval has passed.
     fn offer_snapshot_if_due(&mut self, effects: &mut Effects<Self>) -> Result<(), Violation> {
-        let (index, disk) = (self.service.applied(), &self.node.disk);
+        let index = self.service.applied();
+        let disk = &self.node.disk;
         let since = index.0.saturating_sub(self.last_snapshot.0);
         let is_due = self.wants_snapshot
             || self.config.snapshot_interval.is_some_and(|interval| interval.get() <= since);
-        // Without a term, the node has removed an applied entry, which the checkers report.
+        // If the entry has no term, the node removed an applied entry. The checkers report that.
         let Some(term) = disk.term(index).filter(|_| is_due && 0 < since) else { return Ok(()) };
         let compacted = index.0.saturating_sub(self.config.trailing_entries).max(disk.base().index.0);
         let membership = disk.membership_before(index.next()).expect("a running node has a snapshot").into();
         let data = Data(self.service.encode());
-        (self.last_snapshot, self.wants_snapshot) = (index, false);
+        self.last_snapshot = index;
+        self.wants_snapshot = false;
         self.node.connection.borrow_mut().snapshot_hashes.insert(xxh3_64(&data.0));
         self.show_state(effects);
         self.node.annotator.prepare(&self.node.hello, effects);

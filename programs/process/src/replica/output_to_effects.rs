@@ -19,9 +19,10 @@ use std::mem;
 use std::rc::Rc;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The most messages that may follow from one cause without a change of a disk, besides [`MESSAGES_PER_ENTRY`] for each entry and
-/// for each byte of a snapshot: a leader may go back one entry, or send one byte, per round trip.
+/// How many messages may follow from one cause without any change to a disk, before that counts as an endless loop.
 const CHAIN_LENGTH_MAX: u64 = 20_000;
+/// The extra allowance for each log entry and each snapshot byte, since a leader may go back one entry, or send one
+/// byte, per round trip.
 const MESSAGES_PER_ENTRY: u64 = 20;
 
 impl ProcessReplica {
@@ -50,14 +51,14 @@ impl ProcessReplica {
         Ok(())
     }
 
-    /// Whether a record writes the term and the vote that the disk holds already. Some nodes do that in every step.
+    /// Whether a record writes the same term and vote that the disk already holds. Some nodes do that in every step.
     fn repeats_term_and_vote(&self, record: &Record) -> bool {
         let held = self.node.disk.hard_state();
         matches!(record, Record::Term { term, vote, .. }
             if term.0 == held.term.0 && vote.map(|vote| vote.0) == held.vote.map(NodeId::get))
     }
 
-    /// Counts a message that has caused nothing but further messages.
+    /// Counts a message that caused nothing but further messages, and fails if that chain has grown too long.
     fn extend_chain(&self, received: &Message) -> Result<Rc<Cell<u64>>, Violation> {
         let Message { facts, chain_length, .. } = received;
         chain_length.set(chain_length.get() + 1);
@@ -121,7 +122,7 @@ impl ProcessReplica {
         let leader = self.node.leader();
         self.node.dropped_proposals.clear();
         if self.node.hello.has(ProcessFeature::Reads) {
-            // Unconfirmed reads keep waiting, so that a node which wrongly confirms one later is found out.
+            // Unconfirmed reads keep waiting, so that a node is caught if it wrongly confirms one later.
             self.service.fail_waiting_writes(leader, &mut effects.replies);
             self.service.fail_reads_of_unapplied_entries(leader, &mut effects.replies);
         } else {
@@ -173,16 +174,17 @@ impl ProcessReplica {
         Ok(ProcessWrite::Raft(write))
     }
 
-    /// Of an append that does not continue the log, a disk can hold only the entries that do. The step goes on with these,
-    /// because the rule may be switched off.
+    /// Converts an `append` record to a write. If it does not continue the log, this reports a violation but keeps the
+    /// entries that fit, because that rule may be switched off.
     fn append(
         &self,
         mut index: LogIndex,
         mut entries: Vec<EntryJson>,
         effects: &mut Effects<Self>,
     ) -> Result<Write, Violation> {
-        let (first, end) = (self.stored_snapshot().last.index.next(), self.node.disk.last().index.next());
-        // A truncation behind the end of the log removes nothing.
+        let first = self.stored_snapshot().last.index.next();
+        let end = self.node.disk.last().index.next();
+        // A truncation beyond the end of the log removes nothing.
         if entries.is_empty() {
             index = index.min(end);
         }
@@ -216,7 +218,8 @@ impl ProcessReplica {
         (index.0..).zip(entries).map(entry).collect::<Result<_, _>>().map(Write::Append)
     }
 
-    /// Brings the application up to a snapshot: by the log if that has the entries, and else by the snapshot's data.
+    /// Brings the application up to a snapshot, by applying the log if it has the entries, and otherwise by restoring
+    /// the snapshot's data.
     fn install(&mut self, snapshot: &Snapshot, effects: &mut Effects<Self>) -> Result<(), Violation> {
         if !self.node.connection.borrow().snapshot_hashes.contains(&xxh3_64(&snapshot.data)) {
             let detail = format!(
