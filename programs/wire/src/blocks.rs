@@ -9,15 +9,15 @@
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
-/// How an output with [`BlockReport`]s begins. The field `deadline` comes next.
+/// The prefix of an output with [`BlockReport`]s. The `deadline` field follows the reports.
 pub const START_OF_OUTPUT: &str = "{\"blocks\":";
 
-/// Which marked copies a host maps. It is the field `blocks` of `start`.
+/// Tells a host which marked copies to map. This is the `blocks` field of `start`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct MarkedCopies {
     /// The folder starts out with only the [`dependencies_file`]. The first host that needs a program's copies creates them.
     pub folder: PathBuf,
-    /// Each program has two copies. That for the starts after a fault lacks more breakpoints.
+    /// Which of a program's two copies to map. The one for starts after a fault has fewer breakpoints.
     pub is_after_fault: bool,
 }
 
@@ -34,21 +34,21 @@ pub enum BlockReport {
 /// A hash of the bytes of a program, below 2^53.
 pub type ProgramId = u64;
 
-/// What a sweep sees of a program.
+/// What a sweep can observe of a program.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ProgramKind {
     /// A native program whose blocks can be observed, with its real path.
     Native(ProgramId, String),
-    /// Only its logs, because it runs code of another language.
+    /// An interpreter for another language. Only its logs are observed.
     Interpreter,
-    /// Only its logs, for this reason.
+    /// A program that could not be marked, for this reason. Only its logs are observed.
     Unmarked(String),
-    /// Only its logs, because the real machine has failed to make its copies, with this error.
+    /// A program whose copies the real machine failed to make, with this error. Only its logs are observed.
     CopyFailed(String),
-    /// Nothing, because it is one of the system's tools.
+    /// One of the operating system's tools. It is not observed.
     Tool,
-    /// Nothing, because it is a shared library that a program has loaded.
+    /// A shared library that a program loaded. It is not observed.
     Library,
 }
 
@@ -61,20 +61,20 @@ pub struct Block(pub u32, pub u8);
 pub struct DescribeCode {
     /// The real path of a program.
     pub path: PathBuf,
-    /// The file must still have it.
+    /// The program's hash, which the file must still have.
     pub program: ProgramId,
-    /// The file that gets the [`ProgramCode`] as JSON. It can be longer than an output may be.
+    /// The file that receives the [`ProgramCode`] as JSON, which may be too long for an output.
     pub result: PathBuf,
     /// The folder of the marked copies, which contains the [`dependencies_file`].
     pub folder: PathBuf,
 }
 
-/// The program's own code, without that of its runtime, and of the dependencies that were not requested.
+/// The program's own code, without its runtime or any dependencies that were not requested.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ProgramCode {
-    /// Each once, however often it is inlined.
+    /// The functions, each listed once however often it is inlined.
     pub functions: Vec<Function>,
-    /// By their offsets.
+    /// The blocks, sorted by offset.
     pub blocks: Vec<BlockCode>,
     /// The code that the other fields leave out, apart from the standard library.
     #[serde(default)]
@@ -112,9 +112,9 @@ pub enum Omission {
 /// A function of the source.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Function {
-    /// Empty for all code of one file whose functions have no names.
+    /// The function's name. An empty name stands for all of a file's unnamed functions.
     pub name: String,
-    /// Empty without debug information.
+    /// The source file, or empty without debug information.
     pub file: String,
     /// The function's first line, or 0 without debug information.
     pub line: u32,
@@ -122,7 +122,7 @@ pub struct Function {
     pub bytes: u64,
 }
 
-/// The offset of a block, its size, and where its instructions come from: each the number of a function, and a line or 0.
+/// A block's offset, its size, and the origins of its instructions. Each origin is a function's index and a line, or 0.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct BlockCode(pub u32, pub u32, pub Vec<(u32, u32)>);
 
@@ -136,7 +136,7 @@ pub fn dependencies_file(folder: &Path) -> PathBuf {
     folder.join("dependencies.json")
 }
 
-/// The part of an output that depends on the inputs of its host alone.
+/// Strips the block reports from an output, leaving the part that depends only on the host's inputs.
 pub fn without_blocks(output: &str) -> &str {
     let rest = output.strip_prefix(START_OF_OUTPUT).and_then(|rest| rest.get(rest.find("\"deadline\":")?..));
     rest.unwrap_or_else(|| output.strip_prefix('{').unwrap_or(output))

@@ -20,14 +20,15 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// The variable in which a host gets the [`Commands`] as JSON, or the absolute path of a temporary file with that. So an edit of the
-/// system file does not reach a sweep that has begun.
+/// The environment variable that passes the [`Commands`] to a host, as JSON or as the absolute path of a temporary JSON
+/// file. The host never reads the system file, so editing it does not affect a sweep in progress.
 pub const COMMANDS_VARIABLE: &str = "SEAWORTHY_HOST_COMMANDS";
 
-/// The variable in which the first process gets its output for `hello`. It adds the command that starts a host.
+/// The environment variable that gives the first process its answer to `hello`. That process adds the command that
+/// starts a host.
 pub const HELLO_VARIABLE: &str = "SEAWORTHY_HOST_HELLO";
 
-/// With this variable, each system call is a line of the log.
+/// If this environment variable is set, the host logs every system call.
 pub const TRACE_VARIABLE: &str = "SEAWORTHY_TRACE_CALLS";
 
 /// The mark of a node on which the command `ready` has succeeded.
@@ -397,7 +398,7 @@ pub enum Guarantee {
 }
 
 impl Commands {
-    /// Whether the file says how to ask a node.
+    /// Whether the file defines clients that send operations to the nodes.
     pub fn has_clients(&self) -> bool {
         self.client.is_some() || !self.operations.is_empty()
     }
@@ -409,13 +410,14 @@ impl Commands {
 
     /// The [`STALL_POINTS`] that neither the file nor this role rules out. Ruling out `stall` disables both.
     pub fn stall_points(&self, role: Option<&Role>) -> &'static [&'static str] {
-        let of_role = role.map_or(&[][..], |role| &role.service.unsupported_faults);
-        let is_allowed =
-            |point: &&&str| !self.unsupported_faults.iter().chain(of_role).any(|name| name == **point);
-        &STALL_POINTS[..STALL_POINTS.iter().take_while(is_allowed).count()]
+        let ruled_out_by_role = role.map_or(&[][..], |role| &role.service.unsupported_faults);
+        let is_ruled_out =
+            |point: &str| self.unsupported_faults.iter().chain(ruled_out_by_role).any(|name| name == point);
+        let allowed = STALL_POINTS.iter().take_while(|point| !is_ruled_out(point)).count();
+        &STALL_POINTS[..allowed]
     }
 
-    /// Whether the names of the operations mean nothing to the simulator.
+    /// Whether the operations are custom ones, whose names mean nothing to the simulator.
     pub fn has_own_operations(&self) -> bool {
         !self.has_workloads && matches!(self.guarantee, Some(Guarantee::Convergence | Guarantee::None))
     }

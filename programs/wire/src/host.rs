@@ -89,7 +89,7 @@ pub struct HostStart {
     pub is_after_fault: bool,
 }
 
-/// A start whose fields are all empty or zero. Other crates cannot construct one.
+/// Returns a [`HostStart`] whose fields are all empty or zero. Other crates cannot construct one directly.
 pub fn blank_start() -> HostStart {
     HostStart {
         id: host_with_number(0),
@@ -115,7 +115,7 @@ pub fn blank_start() -> HostStart {
     }
 }
 
-/// A process reads only one start.
+/// Deserializes names as `&'static str` by leaking them. That is harmless, because a process reads only one start.
 fn leaked_names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<&'static str>, D::Error> {
     Ok(Vec::<String>::deserialize(deserializer)?.into_iter().map(|name| &*name.leak()).collect())
 }

@@ -19,7 +19,7 @@ pub struct Image {
     pub config: Config,
 }
 
-/// The fields have their meanings in the OCI Image Format Specification. An empty one counts as missing.
+/// An image's configuration, as the OCI Image Format Specification defines it. An empty field counts as missing.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -40,7 +40,7 @@ pub struct Config {
 pub struct Healthcheck {
     /// The check's command, which starts with `CMD`, `CMD-SHELL` or `NONE`.
     pub test: Option<Vec<String>>,
-    /// In nanoseconds. 0 stands for the default.
+    /// The check's timeout in nanoseconds, or 0 for the default.
     pub timeout: Option<i64>,
 }
 
@@ -56,15 +56,16 @@ pub struct ImageFile {
     pub owner: [u32; 2],
     /// When the file was modified, in seconds since 1970.
     pub time: u32,
-    /// The bytes of a regular file.
+    /// The size of a regular file, in bytes.
     pub size: u64,
-    /// How many names it has.
+    /// The number of hard links to the file.
     pub links: u64,
-    /// The name of its bytes or its listing in the flat folder. For a symbolic link, the target in the form of [`text_of`].
+    /// The name of the file in the flat folder that holds its contents or its listing. For a symbolic link, this is the
+    /// target, encoded with [`text_of`].
     pub content: String,
 }
 
-/// Has a character for each byte, because names need not be UTF-8.
+/// Encodes a name as one character per byte, because names need not be UTF-8.
 pub fn text_of(bytes: &[u8]) -> String {
     bytes.iter().copied().map(char::from).collect()
 }

@@ -8,10 +8,10 @@ use crate::host::base64_text;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
-/// The output for an order. A host whose program has ended gives another one.
+/// A host's answer to an order. A host whose program has ended answers differently.
 pub const ACCEPTED: &str = r#"{"accepted":true}"#;
 
-/// In the folder of [`Purpose::Debug`]: the socket on which the host waits for gdb.
+/// The socket on which the host waits for gdb, in the folder of [`Purpose::Debug`].
 pub const GDB_SOCKET: &str = "socket";
 /// The socket to which the host then connects.
 pub const READY_SOCKET: &str = "ready";
@@ -26,13 +26,13 @@ pub enum Order {
     ReportProcesses,
     /// Asks for [`Observed::Printed`] and [`Observed::Logged`].
     ReportLogs,
-    /// If that is possible at once, the output comes when the process goes on.
+    /// Halts a process. If that is possible at once, the host answers only when the process continues.
     Halt(Halt),
-    /// Tells gdb with this sentence that its process is gone.
+    /// Tells gdb, with this message, that its process is gone.
     EndDebugging(String),
     /// Runs this shell script. Before `start`, it takes the place of the server.
     Command(String),
-    /// For the command's stdin. No bytes close it.
+    /// Bytes for the command's stdin. An empty list closes it.
     Input(#[serde(with = "base64_text")] Vec<u8>),
 }
 
@@ -41,11 +41,11 @@ pub enum Order {
 pub struct Halt {
     /// The process id on the simulated host.
     pub pid: i32,
-    /// The path of the program that it must have loaded.
+    /// The path of the program that the process must have loaded.
     pub program: String,
-    /// A process that ends before this halts at its end.
+    /// When to halt. A process that ends before that halts at its end.
     pub trigger: Trigger,
-    /// What happens while it stands still.
+    /// What happens while the process is halted.
     pub purpose: Purpose,
 }
 
@@ -55,7 +55,7 @@ pub struct Halt {
 pub enum Trigger {
     /// As soon as possible, with this thread selected if it exists.
     Now(i32),
-    /// When the runtime of Rust or Go acts on a panic. At the exit, the stack of that panic would be gone.
+    /// When the Rust or Go runtime begins to handle a panic. By the exit, the panic's stack would be gone.
     Panic,
     /// Right before it ends.
     End,
@@ -90,11 +90,11 @@ pub enum Observed {
     },
     /// A core is complete. `program` is the real path of its executable.
     Dumped { core: PathBuf, program: PathBuf },
-    /// Why a [`Halt`] has not served its purpose.
+    /// Says why a [`Halt`] could not serve its purpose.
     Error(String),
-    /// From the command.
+    /// The command wrote to its stderr.
     Stdout(#[serde(with = "base64_text")] Vec<u8>),
-    /// From the command.
+    /// The command wrote to its stdout.
     Stderr(#[serde(with = "base64_text")] Vec<u8>),
     /// The command's need for input has changed.
     Needs(InputNeed),

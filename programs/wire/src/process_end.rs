@@ -22,27 +22,27 @@ pub enum ProcessReport {
 /// The end of a process that no fault has killed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProcessEnd {
-    /// How it has ended.
+    /// Whether it exited, panicked or crashed.
     pub kind: EndKind,
-    /// The cause in a line, and below it a stack or the last lines of the log.
+    /// The cause in one line, followed by a stack trace or the last lines of the log.
     pub text: String,
-    /// What ends with the same cause have in common, in a line.
+    /// One line that all ends with the same cause have in common.
     pub place: String,
     /// The program's own message, followed by the messages of its causes. Empty if it gave none.
     pub reason: String,
-    /// The file and the line at which it has ended, if they are known.
+    /// The source file and line at which the process ended, if they are known.
     pub source_line: Option<String>,
     /// The exit code, if the kernel reports one.
     pub code: Option<i64>,
-    /// What tells it from other ends.
+    /// What distinguishes this end from those with other causes.
     pub signature: Box<Signature>,
-    /// The templates of the lines that say why it has ended. `None` for a crash, which only its stack explains.
+    /// The log patterns of the lines that say why it ended. This is `None` for a crash, which only its stack explains.
     pub templates: Option<Vec<String>>,
     /// How 0.1.6 described this end, if that gave it another id.
     pub former: Option<Box<ProcessEnd>>,
 }
 
-/// How far an end was the choice of the program.
+/// How deliberate a process's end was.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EndKind {
     /// The program has chosen to end.
@@ -51,6 +51,6 @@ pub enum EndKind {
     Panic,
     /// A mistake that no program makes on purpose: a memory fault, a nil pointer, an index out of range.
     Crash,
-    /// A command of the system cannot be run, or does not keep to its contract.
+    /// One of the system's commands cannot be run, or breaks its contract.
     SetupError,
 }

@@ -3,19 +3,19 @@
 use seaworthy_terms::{CodePlace, PlaceUse};
 use serde::{Deserialize, Serialize};
 
-/// An item of the field `stalls` of an output.
+/// One item of the `stalls` field in a host's output.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StallReport {
-    /// What has become of the `place` of an input.
+    /// How the host used the code location that an input named in its `place` field.
     Used(CodePlace, PlaceUse),
-    /// A thread stalls. Only a recorded run has this.
+    /// A thread has begun to stall. The host reports this only in a recorded run.
     Begun {
-        /// How often the host has asked for `stall` since the firing.
+        /// How many more times the host has queried the `stall` fault point since it fired.
         later_questions: u64,
         /// Where the thread stalls.
         place: CodePlace,
-        /// Whether the firing is one of `short_stall`, for which a host asks in the same steps.
+        /// Whether the fault point was `short_stall`, which the host queries in the same steps as `stall`.
         #[serde(default)]
         is_short: bool,
     },

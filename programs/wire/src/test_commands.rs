@@ -3,12 +3,12 @@
 
 use serde::{Deserialize, Serialize};
 
-/// How much of the end of the output a host reports for a suite, or for a command that exits with 0. A test runner may
-/// name a failed test long before it ends.
+/// How many bytes from the end of the output a host reports for a suite, or for a command that exits with 0. The limit
+/// is generous because a test runner may name a failed test long before it finishes.
 pub const SUITE_OUTPUT_BYTES_MAX: usize = 256 << 10;
 
-/// Whether a host has certainly reported all of a suite's output. It drops the line that its limit cuts, so output that was shortened can
-/// be well below that limit.
+/// Whether the host certainly reported all of a suite's output. The host drops the line that its limit cuts through, so
+/// truncated output can be well below that limit.
 pub fn is_whole_output(output: &str) -> bool {
     output.len() < SUITE_OUTPUT_BYTES_MAX / 2
 }
@@ -26,7 +26,7 @@ pub enum TestOrder {
     Kill {
         id: u64,
     },
-    /// Runs the command `ready` until it succeeds once more.
+    /// Reruns the `ready` command until it succeeds again.
     CheckHealth,
 }
 
@@ -35,17 +35,18 @@ pub enum TestOrder {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TestReport {
-    /// In the first step of each start of a node that has commands.
+    /// Lists the node's test commands. A node that has any sends this in the first step of each start.
     Found { commands: Vec<String> },
-    /// In place of that, if the user must first correct the folder of commands.
+    /// Replaces `Found` if the user must first correct the folder of commands.
     InvalidFolder { mistake: String },
-    /// The exit code is that which a shell would give. `output` has the command's last lines.
+    /// A command ended. `code` is the exit code as a shell would report it, and `output` holds the last lines.
     Ended { id: u64, code: i32, output: String },
     /// A process of a command has crashed. The text names its program and the signal.
     Crashed { id: u64, text: String },
-    /// The command `ready` has failed in another way than the last time.
+    /// The `ready` command failed in a different way than last time.
     Unready(FailedCheck),
-    /// The `check` of a property has ended differently than the last time in this start. `code` is `None` if it timed out.
+    /// A property's `check` command gave a different result than last time since the node started. `code` is `None` if
+    /// it timed out.
     Checked { property: String, code: Option<i32> },
     /// A program says that the setup is complete.
     Ready,
@@ -53,7 +54,7 @@ pub enum TestReport {
     StopFaults { microseconds: u64 },
 }
 
-/// How a run of the command `ready` has ended.
+/// The outcome of one failed run of the `ready` command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedCheck {
     /// `None` if it was killed at its time limit.

@@ -1,10 +1,10 @@
-//! A command that need not have a shell.
+//! Represents a command in a system file, which is either a shell script or a list of arguments that needs no shell.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
-/// A string or a list of a system file.
+/// A command, written as a string or as a list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum CommandLine {
@@ -15,7 +15,7 @@ pub enum CommandLine {
 }
 
 impl CommandLine {
-    /// `None` if it needs no shell.
+    /// The shell script, or `None` if the command is a list of arguments.
     pub fn script(&self) -> Option<&String> {
         match self {
             Self::Script(script) => Some(script),

@@ -1,5 +1,5 @@
-//! The keys that say which files a host has, and as which user its commands run. A role has those of the whole file that it does
-//! not set itself.
+//! The system file keys that say which files a host sees, and which user its commands run as. A role inherits the
+//! top-level keys that it does not set itself.
 
 use super::Commands;
 use crate::images::Image;
@@ -10,6 +10,10 @@ use std::path::{Path, PathBuf};
 /// The signal names of Linux on x86-64, starting with signal 1.
 const SIGNALS: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU \
                        URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
+
+/// The range of real-time signals, as programs see it.
+const SIGRTMIN: i32 = 34;
+const SIGRTMAX: i32 = 64;
 
 #[allow(missing_docs, reason = "a comment could become that of the table which has these keys")]
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -194,13 +198,14 @@ impl Container {
         declared.map(|(path, _)| Path::new("/").join(path)).filter(|path| !is_covered(path)).collect()
     }
 
-    /// `None` if `stop_signal` names no signal.
+    /// The number of the stop signal, or `None` if `stop_signal` names no signal.
     pub fn stop_signal_number(&self) -> Option<i32> {
         let name = self.stop_signal.as_deref().unwrap_or("TERM").to_ascii_uppercase();
         let name = name.strip_prefix("SIG").unwrap_or(&name);
         let named = (1..).zip(SIGNALS.split(' ')).find(|(_, known)| *known == name).map(|(number, _)| number);
-        let real_time = || name.strip_prefix("RTMIN+")?.parse::<i32>().ok()?.checked_add(34);
-        named.or_else(real_time).or_else(|| name.parse().ok()).filter(|number| (1..=64).contains(number))
+        let real_time = || name.strip_prefix("RTMIN+")?.parse::<i32>().ok()?.checked_add(SIGRTMIN);
+        let number = named.or_else(real_time).or_else(|| name.parse().ok());
+        number.filter(|number| (1..=SIGRTMAX).contains(number))
     }
 }
 

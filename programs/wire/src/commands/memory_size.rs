@@ -1,12 +1,12 @@
-//! Amounts of memory, as system files and compose files write them.
+//! Parses and formats amounts of memory, as system files and compose files write them.
 
 /// Each unit is 1,024 times the one before it.
 const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
 
-/// The smallest `memory_limit`. A lower one is a number whose unit was forgotten.
+/// The smallest `memory_limit`. A lower one is almost certainly a number whose unit was forgotten.
 pub const LIMIT_MIN: u64 = 1 << 20;
 
-/// Returns the bytes of a text such as `512MiB` or `1.5g`. As in Docker, `m` and `MB` also mean MiB.
+/// Parses a size such as `512MiB` or `1.5g` into bytes. As in Docker, `m` and `MB` also mean MiB.
 pub fn parse(text: &str) -> Option<u64> {
     let (number, unit) =
         text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len()));
@@ -22,7 +22,7 @@ pub fn parse(text: &str) -> Option<u64> {
     (bytes < 1 << 53).then_some(bytes as u64)
 }
 
-/// Uses the largest unit that gives a whole number.
+/// Formats a size with the largest unit that gives a whole number.
 pub fn text(bytes: u64) -> String {
     let power = (bytes.trailing_zeros() as usize / 10).min(UNITS.len() - 1);
     format!("{}{}", bytes >> (10 * power), UNITS[power])

@@ -1,4 +1,4 @@
-//! The keys with which a role is a service of an application. `docs/compose.md#services` is the guide.
+//! The system file keys that make a role a service of an application. See `docs/compose.md#services` for the guide.
 
 use super::{CommandLine, Commands, Role};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-/// The mark of a node that has ended with 0 and never starts again, because it is a job or its `restart` says so.
+/// The mark of a node that exited with 0 and never starts again, because it is a job or its `restart` policy says so.
 pub const JOB_FINISHED: &str = "a job has finished";
 
 /// The microseconds that Docker gives a health check by default.
@@ -135,7 +135,7 @@ impl Service {
         matches!(self.suite, Some(SuiteCommand::OfRole(true)))
     }
 
-    /// `None` if the role leaves it to the file.
+    /// The role's restart policy, or `None` if the top level decides.
     pub fn restart_policy(&self) -> Option<RestartPolicy> {
         self.restart.or((self.supervised == Some(true)).then_some(RestartPolicy::Always))
     }
@@ -152,22 +152,21 @@ impl Commands {
         role.filter(|_| host < HostId::OPERATOR.number())
     }
 
-    /// The command that tells whether a node is ready. That of the whole file does not apply to a job.
+    /// The command that checks whether a node is ready. The top-level one does not apply to a job.
     pub fn ready_of<'a>(&'a self, role: Option<&'a Role>) -> Option<&'a CommandLine> {
-        let of_file = self.ready.as_ref().filter(|_| !role.is_some_and(|role| role.service.job));
-        role.and_then(|role| role.service.ready.as_ref())
-            .or(of_file)
-            .filter(|line| !matches!(line, CommandLine::Arguments(words) if words.is_empty()))
+        let is_job = role.is_some_and(|role| role.service.job);
+        let inherited = if is_job { None } else { self.ready.as_ref() };
+        let own = role.and_then(|role| role.service.ready.as_ref());
+        own.or(inherited).filter(|line| !line.is_empty())
     }
 
-    /// Whether each node states the mark [`READY`](super::READY). One without such a command does so when it starts.
+    /// Whether every node reports the [`READY`](super::READY) mark. A node without a `ready` command does so when it
+    /// starts.
     pub fn shows_readiness(&self) -> bool {
-        self.ready.is_some()
-            || self
-                .roles
-                .iter()
-                .map(|role| &role.service)
-                .any(|it| it.ready.is_some() || !it.after.is_empty() || !it.post_start.is_empty())
+        let needs_readiness = |service: &Service| {
+            service.ready.is_some() || !service.after.is_empty() || !service.post_start.is_empty()
+        };
+        self.ready.is_some() || self.roles.iter().any(|role| needs_readiness(&role.service))
     }
 
     /// The volumes of a role that more than one node may mount.
@@ -185,15 +184,14 @@ impl Commands {
         !self.roles.is_empty() && self.roles.iter().all(|role| role.count.is_some())
     }
 
-    /// Whether the exit code 0 of this role means that its program has passed.
+    /// Whether exiting with 0 means that this role's program has passed its test.
     pub fn can_pass(&self, role: Option<&Role>) -> bool {
         let is_awaited = |role: &Role| {
             self.roles.iter().any(|other| other.service.after.get(&role.name) == Some(&Milestone::Finished))
         };
-        self.tests_itself()
-            && role.is_none_or(|role| match role.service.job {
-                true => !is_awaited(role),
-                false => role.service.restart_policy().is_none(),
-            })
+        let has_verdict = |role: &Role| {
+            if role.service.job { !is_awaited(role) } else { role.service.restart_policy().is_none() }
+        };
+        self.tests_itself() && role.is_none_or(has_verdict)
     }
 }

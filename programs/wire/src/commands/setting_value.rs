@@ -1,4 +1,5 @@
-//! One of the values of a setting.
+//! Parses a value in a system file's `settings`, which may be a string, a number or a boolean, into the text of a
+//! variable.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,5 @@
-//! What the simulator keeps of a node's machine between two starts of its program, from revision 4 on.
+//! Describes the state of a node's machine that the simulator keeps between two starts of its program, from protocol
+//! revision 4 on.
 
 use super::shared_volumes::{FileLock, VolumeUse};
 use super::{Call, StoredFile};
@@ -13,7 +14,8 @@ pub fn address_of(host: u64) -> Ipv4Addr {
     Ipv4Addr::from_bits(0x0a00_0000 + index as u32)
 }
 
-/// The address of a host that has not chosen one. If another host has chosen its usual one, it moves to 10.1.x.x, 10.2.x.x and so on.
+/// The address of a host that has not chosen one. If another host has taken its usual address, it moves to 10.1.x.x,
+/// 10.2.x.x and so on.
 pub fn free_address_of(host: u64, chosen: &[Ipv4Addr]) -> Ipv4Addr {
     let mut addresses = (0..).map(|subnet| Ipv4Addr::from_bits(address_of(host).to_bits() + (subnet << 16)));
     addresses.find(|address| !chosen.contains(address)).expect("there are more subnets than nodes")
@@ -40,10 +42,10 @@ pub struct MachineStart {
     /// See [`HostEvent::FailRead`](super::HostEvent::FailRead).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failing_read: Option<u32>,
-    /// Each [`MachineChange::Origin`] since the disk was blank, also of files that are gone.
+    /// Every [`MachineChange::Origin`] since the disk was blank, including those of deleted files.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub origins: BTreeMap<String, u64>,
-    /// Whether a start has reported [`MachineChange::RanPostStart`] since the node has got a blank disk.
+    /// Whether any start has reported [`MachineChange::RanPostStart`] since the disk was blank.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_run_post_start: bool,
     /// The [shared volumes](super::shared_volumes) that the node mounts, by their names.
@@ -54,7 +56,7 @@ pub struct MachineStart {
 /// A shared volume, as a program finds it when it starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VolumeStart {
-    /// All that have a name, from its hidden directory on.
+    /// Every file that is reachable from the volume's hidden directory.
     pub files: Vec<StoredFile>,
     /// The number for the next [`Call::Create`].
     pub next_file: u64,
@@ -66,7 +68,7 @@ pub struct VolumeStart {
     pub is_watched: bool,
 }
 
-/// A system call of a server, by its number from 1.
+/// Identifies one of a server's system calls by its position, counting from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AwaitedCall {
@@ -92,47 +94,48 @@ pub struct FileAttributes {
     pub has_bytes_of_origin: bool,
 }
 
-/// A part of [`Call::Machine`]. No fault aims at one, and the trace has no line for it.
+/// The content of a [`Call::Machine`]. No fault targets such a change, and the trace has no line for it.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum MachineChange {
-    /// A new process or thread has got this id.
+    /// A new process or thread received this id.
     ProcessId(i32),
-    /// The attributes of a file of the disk, or of the file system in memory at `mount`. They come before the call that changes
-    /// them, also before the file is created, and are durable at once.
+    /// The attributes of a file on the disk, or in the in-memory file system at `mount`. They are sent before the call
+    /// that changes them, even if that call creates the file, and are durable at once.
     Attributes {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         mount: Option<String>,
         file: u64,
         attributes: FileAttributes,
     },
-    /// A change of a file or a name in the file system in memory at `mount`, which begins with only a root directory. New files
-    /// have higher numbers than those of the start.
+    /// A change to the in-memory file system at `mount`, which begins with only a root directory. New files have higher
+    /// numbers than the files at the start.
     InMemory { mount: String, call: Box<Call> },
-    /// A call that adds to the disk what counts as having been there before, such as a file of an image. It is durable at once.
+    /// A call that adds something which counts as having always been on the disk, such as a file of an image. It is
+    /// durable at once.
     Preexisting(Box<Call>),
-    /// This file of the disk takes the place of a read-only one, such as that of an image. The simulator only stores the path.
+    /// This file on the disk replaces a read-only one, such as a file of an image. The simulator only stores the path.
     Origin { file: u64, path: String },
     /// Programs see this file or directory of the disk at this path. Reports use it.
     Mounted { file: u64, path: String },
-    /// News of this file of a shared volume, or of the whole volume.
+    /// A notice about this file of a shared volume, or about the whole volume.
     Shared { file: u64, news: VolumeUse },
-    /// At the end of this step, the clock of a host with shared volumes is so many microseconds ahead of the simulator's. A host that
-    /// gets changes from the step catches up, so that it sees none before its time.
+    /// At the end of this step, the clock of a host with shared volumes is this many microseconds ahead of the
+    /// simulator's. A host that receives the step's changes catches up, so that it sees none of them early.
     Ahead(u64),
-    /// The program has met the host fault of this name, which it carries out itself.
+    /// The program encountered the named host fault, which the host carries out itself.
     MetFault(String),
-    /// A further open file has got the error of a sync that has failed.
+    /// Another open file received the error of a failed sync.
     SyncErrorReported,
-    /// A call of this step has found less space on the disk than it needs, or none.
+    /// A call in this step found less disk space than it needs.
     MetFullDisk,
     /// See [`MachineStart::awaited_call`].
     MadeAwaitedCall,
-    /// A lookup has failed because each node with that name is absent. It counts as a connection that has failed.
+    /// A name lookup failed because every node with that name is absent. It counts as a failed connection.
     FailedLookup,
-    /// Each command of its role's `post_start` has succeeded.
+    /// All of the role's `post_start` commands have succeeded.
     RanPostStart,
     /// The node ends with the usual exit code for its stop signal, which is not SIGTERM.
     EndedByStopSignal,
@@ -141,16 +144,17 @@ pub enum MachineChange {
     StartOfStores,
     /// See [`StartOfStores`](Self::StartOfStores).
     EndOfStores,
-    /// The server has set a timer or a timeout of so many seconds. Of those with similar lengths, only a longer one is reported again.
+    /// The server set a timer or timeout of this many seconds. Among similar lengths, only a longer one is reported
+    /// again.
     LongTimer(u64),
-    /// A read has reached a block that the disk cannot read. If `is_short`, it has returned the bytes before `offset`.
+    /// A read hit a block that the disk cannot read. If `is_short`, it returned the bytes before `offset`.
     FailedRead { file: u64, offset: u64, is_short: bool },
     /// A program reads this file of a disk for the first time since its node has started.
     FirstRead { file: u64 },
 }
 
 impl MachineChange {
-    /// The file of a disk or of a shared volume that it is about.
+    /// The file on a disk or shared volume that the change is about.
     pub fn file(&self) -> Option<u64> {
         match self {
             Self::Attributes { mount: None, file, .. }

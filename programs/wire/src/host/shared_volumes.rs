@@ -1,16 +1,17 @@
 //! Volumes that several nodes mount at once.
 //!
-//! The simulator stores each one, and each host that mounts it has a copy. The calls that change it are those of a disk, and the
-//! numbers of its files say to which volume they belong. Only one host takes a step at a time, and it first gets the calls of all
-//! others. So each system call finds the volume as it would on one machine.
+//! The simulator stores each volume, and every host that mounts it has a copy. A volume is changed with the same calls
+//! as a disk, and a file's number says which volume it belongs to. Only one host takes a step at a time, and it first
+//! receives the calls of all the others. Each system call therefore sees the volume as it would on a single machine.
 
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
-/// The bits of a file's number that count within its volume.
+/// How many low bits of a file's number identify it within its volume.
 const FILE_BITS: u32 = 32;
 
-/// The lowest number of a file in the volume at this position. It is that of a hidden directory, whose only entry is what nodes mount.
+/// The lowest file number in the volume with this index. It belongs to a hidden directory, whose only entry is what
+/// nodes mount.
 pub fn first_file_of(volume: usize) -> u64 {
     (volume as u64 + 1) << FILE_BITS
 }
@@ -25,11 +26,11 @@ pub fn volume_of(file: u64) -> Option<usize> {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum VolumeUse {
-    /// All locks that its programs hold or await in the volume. They replace its earlier ones.
+    /// All locks that the host's programs hold or await in the volume. This replaces its earlier list.
     Locks(Vec<FileLock>),
     /// A program watches a file of the volume with inotify. From then on, all hosts report [`Self::Notice`].
     Watch,
-    /// An event of inotify that no change of a name or of the bytes implies, such as `IN_CLOSE_WRITE`.
+    /// An inotify event that no change to a name or to the contents implies, such as `IN_CLOSE_WRITE`.
     Notice(u32),
     /// A program has opened this named pipe, or has bound or connected to this socket. Neither can reach another host.
     Endpoint,
@@ -52,14 +53,14 @@ pub struct FileLock {
     pub is_awaited: bool,
 }
 
-/// Locks of `flock` do not conflict with the other two kinds.
+/// The kind and the owner of a lock. `flock` locks do not conflict with the other two kinds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LockOwner {
     /// `F_SETLK`, with the id of a process.
     Process(i32),
-    /// `F_OFD_SETLK`, with the id of a description.
+    /// `F_OFD_SETLK`, with the id of an open file description.
     Description(u64),
-    /// `flock`, with the id of a description.
+    /// `flock`, with the id of an open file description.
     Flock(u64),
 }

@@ -1,4 +1,5 @@
-//! The keys of a request. As in [`Commands`](crate::commands::Commands), the comment of a key is its description in the schema.
+//! The system file keys that describe a request. As in [`Commands`](crate::commands::Commands), each key's doc comment
+//! becomes its description in the schema.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
@@ -6,7 +7,7 @@ use serde_json::json;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-/// A way to ask a node.
+/// A way to query a node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Task {
@@ -194,19 +195,19 @@ pub enum Encoding {
 }
 
 impl Task {
-    /// `None` for a request.
+    /// Returns the shell script, or `None` if the task is a request.
     pub fn command(&self) -> Option<&String> {
         if let Self::Command(script) = self { Some(script) } else { None }
     }
 
-    /// `None` for a command.
+    /// Returns the request, or `None` if the task is a command.
     pub fn request(&self) -> Option<&Request> {
         if let Self::Request(request) = self { Some(request) } else { None }
     }
 }
 
 impl Pointers {
-    /// In the order in which the file lists them.
+    /// Lists the pointers in the order in which the file gives them.
     pub fn all(&self) -> &[String] {
         match self {
             Self::One(pointer) => std::slice::from_ref(pointer),
@@ -215,7 +216,8 @@ impl Pointers {
     }
 }
 
-// The derived schemas would have alternatives, for which no check can name the one wrong key.
+// These schemas are written by hand. Derived ones would list alternatives, and validation could then not name the one
+// key that is wrong.
 impl JsonSchema for Task {
     fn schema_name() -> Cow<'static, str> {
         "Task".into()

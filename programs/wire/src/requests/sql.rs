@@ -1,26 +1,31 @@
-//! As much of PostgreSQL's syntax as it takes to find the end of a statement, and to turn its variables into parameters.
+//! Parses just enough PostgreSQL syntax to find the end of a statement, and to turn its variables into query
+//! parameters.
 
 use super::template::Template;
 
-/// The built-in types whose name before a string means the same as a cast. `char` and `bit` are not among them: their casts
-/// cut a value to the length 1.
+/// The built-in types for which a typed literal, such as `date '2020-01-01'`, means the same as a cast. `char` and
+/// `bit` are left out, because a cast to them truncates the value to length 1.
 const TYPES: &str = "bigint,bool,boolean,bytea,character varying,cidr,date,daterange,decimal,double precision,float,float4,float8,\
                      inet,int,int2,int4,int4range,int8,int8range,integer,interval,json,jsonb,jsonpath,macaddr,money,numeric,\
                      numrange,oid,pg_lsn,point,real,regclass,smallint,text,time,timestamp,timestamptz,timetz,tsquery,tsrange,\
                      tstzrange,tsvector,uuid,varchar,xid,xid8,xml";
 
-const UNITS: [&str; 6] = ["year", "month", "day", "hour", "minute", "second"];
+/// The units that may follow an interval literal, as in `interval '3' day`.
+const INTERVAL_UNITS: [&str; 6] = ["year", "month", "day", "hour", "minute", "second"];
 
-/// Takes the text up to a semicolon. Each variable becomes a parameter, and so does each string that has variables.
+/// Consumes one statement, up to its semicolon, and returns its SQL and its parameters. Each variable becomes a
+/// parameter, and so does each string literal that contains variables.
 pub(super) fn take_statement(rest: &mut &str) -> Result<(String, Vec<Template>), String> {
-    let (mut text, mut parameters) = (String::new(), Vec::new());
+    let mut text = String::new();
+    let mut parameters = Vec::new();
     while !rest.is_empty() && !rest.starts_with(';') {
-        let (mut piece, mut cast) = (Template::default(), None);
+        let mut piece = Template::default();
+        let mut cast = None;
         if take_comment(rest)? {
             text.push(' ');
             continue;
         } else if let Some(quote) = opening_quote(rest, &text) {
-            let is_extended = quote == "'" && without_word(&text, "e").is_some();
+            let is_extended = quote == "'" && strip_last_word(&text, "e").is_some();
             let content = take_quoted(rest, quote, is_extended)?;
             if let Some(literal) = Template::parse(content)?.literal() {
                 text.extend([quote, literal, quote]);
@@ -31,6 +36,7 @@ pub(super) fn take_statement(rest: &mut &str) -> Result<(String, Vec<Template>),
                 ));
             }
             piece = Template::parse(&content.replace("''", "'"))?;
+            // A type name before the string moves out of the text, to become a cast of the parameter.
             cast = before_type(&text).map(str::len).map(|length| text.split_off(length));
         } else if rest.strip_prefix('$').is_some_and(|it| it.starts_with(|next: char| next.is_ascii_digit()))
         {
@@ -41,26 +47,27 @@ pub(super) fn take_statement(rest: &mut &str) -> Result<(String, Vec<Template>),
         if let Some(literal) = piece.literal() {
             text += literal;
             continue;
-        } else if text.ends_with(is_of_name) {
+        } else if text.ends_with(is_identifier_char) {
             return Err("a variable is a parameter, so it cannot be a part of a name".into());
         }
         parameters.push(piece);
         text += &match cast {
-            Some(name) => with_type(parameters.len(), name.trim_end(), rest)?,
+            Some(name) => cast_parameter(parameters.len(), name.trim_end(), rest)?,
             None => format!("${} ", parameters.len()),
         };
     }
     Ok((text, parameters))
 }
 
-/// Whether the text began with a comment. Those in `/*` nest.
+/// Consumes a leading comment, and returns whether there was one. Block comments may be nested.
 fn take_comment(rest: &mut &str) -> Result<bool, String> {
     if rest.starts_with("--") {
         *rest = rest.split_once(['\n', '\r']).map_or("", |(_, rest)| rest);
         return Ok(true);
     }
     let Some(content) = rest.strip_prefix("/*") else { return Ok(false) };
-    let (mut depth, mut length) = (1, 0);
+    let mut depth = 1;
+    let mut length = 0;
     while 0 < depth {
         (depth, length) = match &content.as_bytes()[length..] {
             [] => return Err("a /* is not closed".into()),
@@ -73,24 +80,27 @@ fn take_comment(rest: &mut &str) -> Result<bool, String> {
     Ok(true)
 }
 
-/// `'`, `"`, `$$` or `$tag$`. A tag cannot begin with a capital, because a variable does.
+/// Returns the quote that `text` starts with: `'`, `"`, `$$` or `$tag$`. A tag cannot begin with a capital letter,
+/// because that would be a variable.
 fn opening_quote<'a>(text: &'a str, before: &str) -> Option<&'a str> {
     let Some(tagged) = text.strip_prefix('$') else {
         return text.starts_with(['\'', '"']).then(|| &text[..1]);
     };
-    // A name may have dollar signs.
-    if before.ends_with(is_of_name)
+    // A dollar sign inside an identifier does not open a quote.
+    if before.ends_with(is_identifier_char)
         || tagged.starts_with(|it: char| it.is_ascii_uppercase() || it.is_ascii_digit())
     {
         return None;
     }
-    let rest = tagged.trim_start_matches(is_of_name).strip_prefix('$')?;
+    let rest = tagged.trim_start_matches(is_identifier_char).strip_prefix('$')?;
     Some(&text[..text.len() - rest.len()])
 }
 
-/// Takes a text with its quotes, and returns it without them. In an extended string, a backslash escapes a quote too.
+/// Consumes a quoted string, and returns its content. In an extended string (`E'...'`), a backslash also escapes a
+/// quote.
 fn take_quoted<'a>(rest: &mut &'a str, quote: &str, is_extended: bool) -> Result<&'a str, String> {
-    let (content, mut length) = (&rest[quote.len()..], 0);
+    let content = &rest[quote.len()..];
+    let mut length = 0;
     loop {
         length += match &content.as_bytes()[length..] {
             [] => return Err(format!("a {quote} is not closed")),
@@ -104,22 +114,25 @@ fn take_quoted<'a>(rest: &mut &'a str, quote: &str, is_extended: bool) -> Result
     Ok(&content[..length])
 }
 
-/// The text before the type with which it ends, such as `date` or `timestamp(3) with time zone`.
+/// If `text` ends with a type name, such as `date` or `timestamp(3) with time zone`, returns what precedes the name.
 fn before_type(text: &str) -> Option<&str> {
     let mut zones = ["with time zone", "without time zone"].into_iter();
-    let text = zones.find_map(|zone| without_words(text, zone)).unwrap_or(text).trim_end();
-    let is_of_precision = |it: char| it.is_ascii_digit() || it == ',' || it.is_whitespace();
+    let text = zones.find_map(|zone| strip_last_words(text, zone)).unwrap_or(text).trim_end();
+    let is_precision_char = |it: char| it.is_ascii_digit() || it == ',' || it.is_whitespace();
     let before_precision =
-        text.strip_suffix(')').and_then(|it| it.trim_end_matches(is_of_precision).strip_suffix('('));
-    let before = TYPES.split(',').find_map(|name| without_words(before_precision.unwrap_or(text), name))?;
-    Some(without_word(before, "pg_catalog.").unwrap_or(before))
+        text.strip_suffix(')').and_then(|it| it.trim_end_matches(is_precision_char).strip_suffix('('));
+    let before =
+        TYPES.split(',').find_map(|name| strip_last_words(before_precision.unwrap_or(text), name))?;
+    Some(strip_last_word(before, "pg_catalog.").unwrap_or(before))
 }
 
-/// A parameter cannot follow the name of a type as a string can, so it gets a cast.
-fn with_type(number: usize, name: &str, rest: &str) -> Result<String, String> {
-    let next_word = rest.trim_start().split(|it| !is_of_name(it)).next().unwrap_or_default();
+/// Writes parameter `number` as a cast to the type `name`, because only a string literal may follow a type name
+/// directly.
+fn cast_parameter(number: usize, name: &str, rest: &str) -> Result<String, String> {
+    let next_word = rest.trim_start().split(|it| !is_identifier_char(it)).next().unwrap_or_default();
     // A cast would read a bare number as seconds, and then round it to the unit.
-    if name.eq_ignore_ascii_case("interval") && UNITS.iter().any(|unit| unit.eq_ignore_ascii_case(next_word))
+    if name.eq_ignore_ascii_case("interval")
+        && INTERVAL_UNITS.iter().any(|unit| unit.eq_ignore_ascii_case(next_word))
     {
         return Err(format!(
             "with a variable, the unit belongs into the string: interval '$COUNT {next_word}'"
@@ -128,17 +141,17 @@ fn with_type(number: usize, name: &str, rest: &str) -> Result<String, String> {
     Ok(format!("cast(${number} as {name})"))
 }
 
-fn without_words<'a>(text: &'a str, words: &str) -> Option<&'a str> {
-    words.rsplit(' ').try_fold(text, |text, word| without_word(text.trim_end(), word))
+fn strip_last_words<'a>(text: &'a str, words: &str) -> Option<&'a str> {
+    words.rsplit(' ').try_fold(text, |text, word| strip_last_word(text.trim_end(), word))
 }
 
-/// `None` unless the text ends with the whole word, in any case.
-fn without_word<'a>(text: &'a str, word: &str) -> Option<&'a str> {
+/// Strips `word` from the end of `text`, ignoring case. Returns `None` unless the text ends with that whole word.
+fn strip_last_word<'a>(text: &'a str, word: &str) -> Option<&'a str> {
     let (before, end) = text.split_at_checked(text.len().checked_sub(word.len())?)?;
-    (end.eq_ignore_ascii_case(word) && !before.ends_with(is_of_name)).then_some(before)
+    (end.eq_ignore_ascii_case(word) && !before.ends_with(is_identifier_char)).then_some(before)
 }
 
-fn is_of_name(character: char) -> bool {
+fn is_identifier_char(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
 }
 

@@ -1,4 +1,5 @@
-//! Divides the text of a request into statements, and these into their fixed parts and their data.
+//! Parses the text of an HTTP, Redis or PostgreSQL request into statements, and separates their fixed text from their
+//! variables.
 
 use super::keys::{Connection, Message};
 use super::sql;
@@ -20,16 +21,16 @@ pub enum Statement {
     Http(HttpRequest),
     /// The name of a command, and its arguments.
     Redis(Vec<Template>),
-    /// The text has `$1` in place of the first parameter.
+    /// An SQL statement, in which `$1`, `$2` and so on stand for the parameters.
     Sql {
         text: String,
         parameters: Vec<Template>,
     },
-    /// `$ACCESSES` alone, which stands for the statements of the reads and appends of a transaction.
+    /// `$ACCESSES` on its own, which expands to the statements for a transaction's reads and appends.
     Accesses,
 }
 
-/// A request in HTTP, with the headers of the connection.
+/// An HTTP request, including the headers that the connection adds.
 #[allow(missing_docs)]
 #[derive(Debug)]
 pub struct HttpRequest {
@@ -58,7 +59,7 @@ pub struct SyntaxError {
 }
 
 impl Message {
-    /// Each protocol that it names, with its text. A valid message has one.
+    /// Lists each protocol that the message specifies, with its text. A valid message specifies exactly one.
     pub fn texts(&self) -> impl Iterator<Item = (Protocol, &str)> {
         [
             (Protocol::Http, &self.http),
@@ -76,7 +77,7 @@ impl Message {
             .filter_map(|(body, text)| Some((body, text.as_deref()?)))
     }
 
-    /// Parses its first text, with its first body and all headers.
+    /// Parses the message's first text. An HTTP request also gets the first body and all headers.
     pub fn statements(&self, connection: &Connection) -> Result<Vec<Statement>, SyntaxError> {
         let at = |key| move |message| SyntaxError { key, message };
         let Some((protocol, text)) = self.texts().next() else { return Ok(Vec::new()) };
@@ -104,9 +105,10 @@ impl Protocol {
         }
     }
 
-    /// At least one statement.
+    /// Splits `text` into statements. It is an error if there are none.
     pub fn statements(self, text: &str) -> Result<Vec<Statement>, String> {
-        let (mut rest, mut statements) = (text.trim(), Vec::new());
+        let mut rest = text.trim();
+        let mut statements = Vec::new();
         while !rest.is_empty() {
             statements.extend(match self {
                 Self::Http => Some(http(std::mem::take(&mut rest))?),
@@ -153,14 +155,20 @@ fn http(text: &str) -> Result<Statement, String> {
     Err(mistake.into())
 }
 
-/// Takes the words up to a semicolon or a line break. Quotes of either kind keep these, and spaces, within a word.
+/// Consumes one Redis command, up to a semicolon or a line break. Inside single or double quotes, separators and spaces
+/// are part of the word.
 fn redis(rest: &mut &str) -> Result<Option<Statement>, String> {
-    let (mut words, mut word, mut quote) = (Vec::new(), None::<Template>, None);
+    let mut words = Vec::new();
+    let mut word = None::<Template>;
+    let mut quote = None;
     while let Some(next) = rest.chars().next() {
         match (quote, next) {
             (None, ';' | '\n') => break,
             (None, ' ' | '\t' | '\r') => words.extend(word.take()),
-            (None, '"' | '\'') => (quote, word) = (Some(next), Some(word.unwrap_or_default())),
+            (None, '"' | '\'') => {
+                quote = Some(next);
+                word = Some(word.unwrap_or_default());
+            }
             _ if quote == Some(next) => quote = None,
             _ => {
                 let escaped =
@@ -175,22 +183,23 @@ fn redis(rest: &mut &str) -> Result<Option<Statement>, String> {
         return Err(format!("a {quote} is not closed"));
     }
     words.extend(word);
-    Ok(if are_accesses(&words) {
+    Ok(if is_accesses_variable(&words) {
         Some(Statement::Accesses)
     } else {
         (!words.is_empty()).then_some(Statement::Redis(words))
     })
 }
 
+/// Consumes one SQL statement. Returns `None` if it is empty.
 fn sql(rest: &mut &str) -> Result<Option<Statement>, String> {
     let (text, parameters) = sql::take_statement(rest)?;
     Ok(match text.trim() {
         "" => None,
-        "$1" if are_accesses(&parameters) => Some(Statement::Accesses),
+        "$1" if is_accesses_variable(&parameters) => Some(Statement::Accesses),
         text => Some(Statement::Sql { text: text.into(), parameters }),
     })
 }
 
-fn are_accesses(templates: &[Template]) -> bool {
+fn is_accesses_variable(templates: &[Template]) -> bool {
     matches!(templates, [only] if only.only_variable() == Some("ACCESSES"))
 }

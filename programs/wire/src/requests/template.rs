@@ -1,4 +1,6 @@
-//! A text with variables: `$NAME`, `${NAME}` and `$base64(TEXT)`. `${$}` is a dollar sign, and so is one that begins none of these.
+//! Parses and expands the variables in a request: `$NAME`, `${NAME}` and `$base64(TEXT)`.
+//!
+//! `${$}` is a literal dollar sign, and so is any `$` that starts none of these forms.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -7,7 +9,7 @@ use serde_json::Value;
 
 const BASE64: &str = "$base64(";
 
-/// The value of each variable by its name; null if it has none.
+/// Looks up a variable's value by name. It returns null for a variable without a value.
 pub type Values<'a> = &'a dyn Fn(&str) -> Value;
 
 /// A parsed text. The value of a variable is never parsed.
@@ -30,9 +32,9 @@ impl Template {
         Ok(template)
     }
 
-    /// Appends the variable or the character with which a text begins, and returns the rest.
+    /// Appends the variable or character at the start of `text` to the template, and returns the remaining text.
     pub(super) fn take<'a>(&mut self, text: &'a str) -> Result<&'a str, String> {
-        let is_of_name = |next: char| next.is_ascii_alphanumeric() || next == '_';
+        let is_identifier_char = |next: char| next.is_ascii_alphanumeric() || next == '_';
         let (part, rest) = if let Some(rest) = text.strip_prefix(BASE64) {
             let (inner, rest) = rest.split_once(')').ok_or("`$base64(` has no `)`")?;
             if inner.contains(BASE64) {
@@ -49,7 +51,8 @@ impl Template {
         } else if let Some(rest) = text.strip_prefix('$')
             && rest.starts_with(|next: char| next.is_ascii_uppercase())
         {
-            let (name, rest) = rest.split_at(rest.find(|next| !is_of_name(next)).unwrap_or(rest.len()));
+            let (name, rest) =
+                rest.split_at(rest.find(|next| !is_identifier_char(next)).unwrap_or(rest.len()));
             (Part::Variable(name.into()), rest)
         } else {
             let (first, rest) = text.split_at(text.ceil_char_boundary(1));
@@ -62,7 +65,7 @@ impl Template {
         Ok(rest)
     }
 
-    /// `None` if it has variables.
+    /// Returns the plain text, or `None` if the template contains variables.
     pub fn literal(&self) -> Option<&str> {
         match &self.0[..] {
             [] => Some(""),
@@ -71,12 +74,12 @@ impl Template {
         }
     }
 
-    /// The name of the variable, if it consists of one.
+    /// Returns the variable's name if the template is nothing but one variable.
     pub fn only_variable(&self) -> Option<&str> {
         if let [Part::Variable(name)] = &self.0[..] { Some(name) } else { None }
     }
 
-    /// The names of its variables.
+    /// Lists the names of the template's variables.
     pub fn variables(&self) -> Vec<&str> {
         let names = self.0.iter().flat_map(|part| match part {
             Part::Text(_) => Vec::new(),
@@ -86,12 +89,12 @@ impl Template {
         names.collect()
     }
 
-    /// With each value as it is.
+    /// Expands the template without escaping any value.
     pub fn text(&self, values: Values<'_>) -> String {
         self.escaped(values, |text| text)
     }
 
-    /// With each value as `escape` writes it.
+    /// Expands the template, passing each value through `escape`.
     pub fn escaped(&self, values: Values<'_>, escape: fn(String) -> String) -> String {
         let piece = |part: &Part| match part {
             Part::Text(text) => text.clone(),
@@ -100,9 +103,12 @@ impl Template {
         self.0.iter().map(piece).collect()
     }
 
-    /// With each value as a part of the string in which it stands, or else as a whole value of JSON.
+    /// Expands a JSON template. A variable inside a JSON string becomes part of that string, and any other variable
+    /// becomes a whole JSON value.
     pub fn json(&self, values: Values<'_>) -> String {
-        let (mut json, mut is_in_string, mut is_escaped) = (String::new(), false, false);
+        let mut json = String::new();
+        let mut is_in_string = false;
+        let mut is_escaped = false;
         for part in &self.0 {
             match (part, part.value(values)) {
                 (Part::Text(text), _) => {
@@ -134,7 +140,7 @@ impl Part {
     }
 }
 
-/// A string without its quotes, nothing for null, and any other value as JSON.
+/// Converts a value to text: a string loses its quotes, null becomes empty, and anything else is written as JSON.
 pub fn as_text(value: Value) -> String {
     match value {
         Value::String(text) => text,
