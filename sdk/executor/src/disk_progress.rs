@@ -7,7 +7,8 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::Poll;
 
-/// How far a queue of writes is durable. Writes are numbered from 1 and become durable in order. Clones share their state.
+/// Tracks how much of a queue of writes is durable. Writes are numbered from 1 and become durable in order. Clones
+/// share their state.
 #[derive(Clone, Debug, Default)]
 pub struct DiskProgress(Rc<State>);
 

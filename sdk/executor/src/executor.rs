@@ -88,6 +88,7 @@ impl fmt::Debug for Executor {
     }
 }
 
+/// Records whether the future that `block_on` runs has been woken.
 struct WakeFlag(AtomicBool);
 
 impl Wake for WakeFlag {

@@ -109,6 +109,7 @@ impl<T> Receiver<T> {
     /// # Errors
     /// If the queue is empty.
     pub fn try_recv(&mut self) -> Result<T, TryRecvError> {
+        // The senders share the only weak reference to the state.
         let error = if Rc::weak_count(&self.0) == 0 { TryRecvError::Closed } else { TryRecvError::Empty };
         let value = self.0.queue.borrow_mut().pop_front().ok_or(error)?;
         self.0.senders.wake_all();

@@ -20,6 +20,8 @@ thread_local! {
 /// The time of a timer, and an id that orders the timers of one instant.
 pub(crate) type TimerKey = (Duration, u64);
 
+/// The tasks, timers and clock of one executor. It maintains these invariants:
+///
 /// - No cell is borrowed while a task is polled or dropped, since the task may use the scheduler.
 /// - All timers are later than `now`.
 /// - Ids are never reused, so the waker of a finished task wakes nothing.
@@ -62,6 +64,7 @@ impl Scheduler {
         CURRENT.with_borrow(Option::clone).expect("called outside the tasks of an `Executor`")
     }
 
+    /// Makes this the thread's current scheduler until the guard is dropped.
     pub(crate) fn enter(self: &Rc<Self>) -> EnterGuard {
         EnterGuard(CURRENT.replace(Some(Rc::clone(self))))
     }
@@ -72,13 +75,15 @@ impl Scheduler {
 
     #[track_caller]
     pub(crate) fn add_task(&self, future: Pin<Box<dyn Future<Output = ()>>>) {
-        let (id, ready) = (self.new_id(), Arc::clone(&self.ready));
+        let id = self.new_id();
+        let ready = Arc::clone(&self.ready);
         let waker = Arc::new(TaskWaker { task: id, is_queued: AtomicBool::new(false), ready });
         waker.wake_by_ref();
         let task = Task { future: RefCell::new(future), waker, spawned_at: Location::caller() };
         self.tasks.borrow_mut().insert(id, Rc::new(task));
     }
 
+    /// Moves the clock forward to `now`, and wakes the tasks whose timers are due.
     pub(crate) fn advance(&self, now: Duration) {
         self.now.set(now.max(self.now.get()));
         while let Some(waker) = self.pop_due_timer() {
@@ -108,6 +113,7 @@ impl Scheduler {
         }
     }
 
+    /// Drops every task, including any that a destructor spawns meanwhile.
     pub(crate) fn drop_tasks(&self) {
         while !self.tasks.borrow().is_empty() {
             drop(self.tasks.take());

@@ -61,7 +61,8 @@ impl Future for Sleep {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        let (scheduler, deadline) = (Scheduler::current(), self.deadline);
+        let scheduler = Scheduler::current();
+        let deadline = self.deadline;
         if deadline <= scheduler.now.get() {
             return Poll::Ready(());
         }

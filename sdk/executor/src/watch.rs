@@ -43,6 +43,7 @@ impl<T> Sender<T> {
     /// # Errors
     /// Returns the new value, and keeps the old one, if there is no receiver.
     pub fn send(&self, value: T) -> Result<(), T> {
+        // Senders and receivers both hold the state, so equal counts mean that no receiver is left.
         if Rc::strong_count(&self.0) == self.0.senders.get() {
             return Err(value);
         }

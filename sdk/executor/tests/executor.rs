@@ -81,7 +81,8 @@ fn each_executor_has_the_random_numbers_of_its_seed() {
 
 #[test]
 fn writes_complete_in_order_and_only_when_they_are_durable() {
-    let (mut executor, disk) = (executor(), DiskProgress::default());
+    let mut executor = executor();
+    let disk = DiskProgress::default();
     let ended = start(&mut executor, [3, 2, 1, 0].map(|write| disk.wait_for(write)));
     assert_eq!(ended.take(), [3]);
     disk.set_durable(2);
@@ -131,7 +132,8 @@ fn dropping_the_executor_frees_all_tasks_even_those_that_destructors_spawn() {
             spawn(async move { unreachable!("{memory:?} is dropped before the task runs") });
         }
     }
-    let (mut crashing, memory) = (executor(), Rc::new(()));
+    let mut crashing = executor();
+    let memory = Rc::new(());
     let held = SpawnsWhenDropped(Rc::clone(&memory));
     let task = crashing.spawn(async move {
         sleep(millis(1)).await;
@@ -145,7 +147,9 @@ fn dropping_the_executor_frees_all_tasks_even_those_that_destructors_spawn() {
 
 #[test]
 fn a_value_without_a_receiver_is_returned() {
-    let (once, queue, latest) = (oneshot::channel().0, mpsc::channel(1).0, watch::channel(0).0);
+    let once = oneshot::channel().0;
+    let queue = mpsc::channel(1).0;
+    let latest = watch::channel(0).0;
     assert!(once.is_closed());
     assert_eq!([once.send(1), queue.try_send(2), latest.send(3)], [Err(1), Err(2), Err(3)]);
 }
