@@ -1,4 +1,4 @@
-//! The JSON objects in the files of an artifact.
+//! The JSON formats of a saved run's result, trace and history.
 
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;

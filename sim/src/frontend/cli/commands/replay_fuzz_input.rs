@@ -16,7 +16,7 @@ use seaworthy_search::simulator::{RunRequest, Simulator};
 use seaworthy_search::sweep::{ExaminedRun, Outcome, Source};
 use std::path::Path;
 
-/// Repeats the run of an input. A failure is saved like that of a sweep.
+/// Repeats the run of a fuzzer's input. A failure is saved in the same way as a sweep's.
 pub(crate) fn replay(
     simulator: &Simulator,
     arguments: &ReplayArguments,

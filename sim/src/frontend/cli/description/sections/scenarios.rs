@@ -1,4 +1,4 @@
-//! The figures of each scenario and generator.
+//! The report section with a table of statistics for each scenario and generator.
 
 use crate::frontend::cli::description::{
     Block, Cell, Column, Description, Section, Table, Tone, counted, short_duration,
@@ -7,7 +7,7 @@ use seaworthy_engine::base::fault::counted_faults::injected_faults;
 use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_search::sweep::{ScenarioFigures, Summary, Tally};
 
-/// A heading, the kind of its column, and the cell below it.
+/// A column of the table: its heading, its kind, and the function that computes its cells.
 type Figure = (&'static str, Column, fn(&Tally) -> Cell);
 
 const FIGURES: [Figure; 9] = [
