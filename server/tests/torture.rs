@@ -16,13 +16,28 @@ use seaworthy_server::grpc::{Peers, Service, serve};
 use seaworthy_server::processes::{LaunchOptions, wait_for_stdin_end};
 use seaworthy_server::storage::{FileStorage, Storage, StorageError};
 use seaworthy_server::torture::{
-    Fault, NetworkKind, OverloadReport, Plan, check_disk_faults_possible, check_kernel_network_possible,
-    server_command, torture,
+    Fault, NetworkKind, OverloadReport, Plan, Report, TortureError, check_disk_faults_possible,
+    check_kernel_network_possible, server_command, torture,
 };
 use seaworthy_sim::internal::linearizability::Verdict;
 use seaworthy_test_support::skip;
 use std::process::Command;
 use std::time::Duration;
+use tokio::sync::RwLock;
+
+/// An overload takes all the CPU time that it can get, so it runs while no other test does.
+static MACHINE: RwLock<()> = RwLock::const_new(());
+
+async fn run(plan: &Plan, server: impl Fn(&LaunchOptions) -> Command) -> Result<Report, TortureError> {
+    let _all;
+    let _share;
+    if plan.faults.contains(&Fault::Overload) {
+        _all = MACHINE.write().await;
+    } else {
+        _share = MACHINE.read().await;
+    }
+    torture(plan, server, |_, _, _| {}).await
+}
 
 fn peers(launch: &LaunchOptions) -> String {
     let peers = launch.peers.iter().map(|(node, address)| format!("{}={address}", node.get()));
@@ -97,23 +112,21 @@ async fn a_buggy_server() {
 }
 
 fn plan(faults: impl Into<Vec<Fault>>) -> Plan {
-    let (reads, network_kind) = (ReadMode::Leader, NetworkKind::Proxies);
-    let (overload_clients, overload_duration) = (2_048, Duration::from_secs(2));
     Plan {
         faults: faults.into(),
         clients: 6,
         operations: 100,
-        reads,
-        network_kind,
-        overload_clients,
-        overload_duration,
+        reads: ReadMode::Leader,
+        network_kind: NetworkKind::Proxies,
+        overload_clients: 2_048,
+        overload_duration: Duration::from_secs(2),
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn process_and_network_faults_lose_no_acknowledged_write() {
     let plan = plan(Fault::PROCESSES);
-    let report = torture(&plan, correct_server, |_, _, _| {}).await.expect("the cluster recovers each time");
+    let report = run(&plan, correct_server).await.expect("the cluster recovers each time");
     assert_eq!(report.verdict, Verdict::Linearizable);
     assert!(1_000 <= report.ok, "without load, nothing is tested: {report:?}");
     assert!(6 <= report.kills, "{report:?}");
@@ -124,7 +137,7 @@ async fn process_and_network_faults_lose_no_acknowledged_write() {
 async fn reads_from_followers_are_linearizable() {
     let faults = [Fault::KillLeader, Fault::IsolateLeader, Fault::CutLink];
     let plan = Plan { reads: ReadMode::Follower, ..plan(faults) };
-    let report = torture(&plan, correct_server, |_, _, _| {}).await.expect("the cluster recovers each time");
+    let report = run(&plan, correct_server).await.expect("the cluster recovers each time");
     assert_eq!(report.verdict, Verdict::Linearizable);
 }
 
@@ -134,18 +147,21 @@ async fn power_and_disk_faults_lose_no_acknowledged_write() {
         return skip::needs(&format!("root and loop devices: {error}"));
     }
     let plan = plan(Fault::DISKS);
-    let report = torture(&plan, correct_server, |_, _, _| {}).await.expect("the cluster recovers each time");
+    let report = run(&plan, correct_server).await.expect("the cluster recovers each time");
     assert_eq!(report.verdict, Verdict::Linearizable);
     assert!(1 <= report.power_cuts && 1 <= report.disk_failures, "{report:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn overloaded_servers_refuse_requests_limit_their_memory_and_lose_no_write() {
-    let report = torture(&plan([Fault::Overload]), correct_server, |_, _, _| {}).await;
+async fn overloaded_servers_limit_their_memory_and_lose_no_write() {
+    let report = run(&plan([Fault::Overload]), correct_server).await;
     let report = report.expect("the cluster recovers");
     assert_eq!(report.verdict, Verdict::Linearizable);
     let overload_report = report.overload_reports.first().expect("there was one overload");
-    assert!(1 <= overload_report.answered && 1 <= overload_report.refusals, "{overload_report:?}");
+    // Whether an excess request is refused or times out depends on the machine's speed. `resource_limits` tests the refusals.
+    let excess = overload_report.refusals + overload_report.failed + overload_report.unknown;
+    assert!(1 <= excess, "the servers were not overloaded: {overload_report:?}");
+    assert!(1 <= overload_report.answered, "{overload_report:?}");
     assert!(
         overload_report.memory.is_none_or(|[_, peak, _]| peak <= OverloadReport::MEMORY_MAX),
         "{overload_report:?}"
@@ -166,7 +182,7 @@ async fn lost_packets_lose_no_acknowledged_write() {
     let faults =
         [Fault::IsolateLeader, Fault::MuteLeader, Fault::KillLeader, Fault::CutLink, Fault::IsolateFollower];
     let Some(plan) = plan_with_lost_packets(faults) else { return };
-    let report = torture(&plan, correct_server, |_, _, _| {}).await.expect("the cluster recovers each time");
+    let report = run(&plan, correct_server).await.expect("the cluster recovers each time");
     assert_eq!(report.verdict, Verdict::Linearizable);
     assert_eq!(report.disruptions, 0, "an isolated server keeps its term: {report:?}");
 }
@@ -174,30 +190,30 @@ async fn lost_packets_lose_no_acknowledged_write() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn control_with_lost_packets_a_missing_pre_vote_and_stale_reads_are_found() {
     let Some(plan) = plan_with_lost_packets([Fault::IsolateFollower; 3]) else { return };
-    let report = torture(&plan, buggy_server("no_pre_vote"), |_, _, _| {}).await;
+    let report = run(&plan, buggy_server("no_pre_vote")).await;
     assert!(1 <= report.expect("the cluster recovers each time").disruptions);
     let plan = Plan { faults: vec![Fault::IsolateLeader; 3], clients: 12, reads: ReadMode::Stale, ..plan };
-    let report = torture(&plan, correct_server, |_, _, _| {}).await.expect("the cluster recovers each time");
+    let report = run(&plan, correct_server).await.expect("the cluster recovers each time");
     assert!(matches!(report.verdict, Verdict::Violation(_)), "{report:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn control_a_server_that_never_writes_to_its_disk_is_found() {
     let plan = plan([Fault::KillAll]);
-    let report = torture(&plan, buggy_server("never_writes"), |_, _, _| {}).await;
+    let report = run(&plan, buggy_server("never_writes")).await;
     let report = report.expect("the cluster recovers, without its data");
     assert!(matches!(report.verdict, Verdict::Violation(_)), "{report:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn control_a_missing_pre_vote_is_found() {
-    let report = torture(&plan([Fault::IsolateFollower; 3]), buggy_server("no_pre_vote"), |_, _, _| {}).await;
+    let report = run(&plan([Fault::IsolateFollower; 3]), buggy_server("no_pre_vote")).await;
     assert!(1 <= report.expect("the cluster recovers each time").disruptions);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn control_stale_reads_are_found() {
     let plan = Plan { clients: 12, reads: ReadMode::Stale, ..plan([Fault::IsolateLeader; 3]) };
-    let report = torture(&plan, correct_server, |_, _, _| {}).await.expect("the cluster recovers each time");
+    let report = run(&plan, correct_server).await.expect("the cluster recovers each time");
     assert!(matches!(report.verdict, Verdict::Violation(_)), "{report:?}");
 }
