@@ -167,7 +167,7 @@ impl Summary {
     }
 
     /// A listed id that covers several of today's ids may be hiding a bug that the user has never seen.
-    pub(super) fn doubts_of_coarse_ids(&self) -> impl Iterator<Item = Gap> {
+    pub fn doubts_of_coarse_ids(&self) -> impl Iterator<Item = Gap> {
         let of_failures = self
             .known_causes
             .iter()

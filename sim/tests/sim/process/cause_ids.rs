@@ -108,7 +108,7 @@ impl Program {
         assert!(self.sweep(&[one], "", 1).contains(&format!("Cause:   {other}")));
         assert!(!self.sweep(&[one, other], "", 0).contains("too coarse"));
         let text = self.sweep(&[former], "", 3);
-        let parts = forms.into_iter().chain([one, other, "Replace it with the ids"]);
+        let parts = forms.into_iter().chain([one, other, "Replace it with the ids", "covers several causes"]);
         parts.for_each(|part| assert!(text.contains(part), "{part}: {text}"));
     }
 }

@@ -90,6 +90,9 @@ impl VerdictLine {
         };
         let hidden = match summary.hidden_failures().next() {
             Some(_) if tally.failed() == 0 => "; a known cause hides a new one",
+            _ if conclusion == Conclusion::Undecided && summary.doubts_of_coarse_ids().next().is_some() => {
+                "; a known id covers several causes"
+            }
             _ => "",
         };
         let runs = counted(tally.runs, "run");
