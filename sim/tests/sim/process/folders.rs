@@ -16,6 +16,15 @@ pub(super) fn checkout(parent: &str, prepare: &str, keys: &str) -> TestDirectory
 pub(super) const RUN: &str = "--system checkout/test/s.toml run x.json";
 
 #[test]
+fn a_file_that_receives_our_output_is_not_among_the_files_of_a_run() {
+    require!(linux_host);
+    let directory = checkout("/tmp", "echo 1 >kept", "start = 'ls; exit 1'");
+    directory.shell(&format!("seaworthy {RUN} >checkout/test/output.txt")).expect(1, "");
+    let report = fs::read_to_string(directory.path("checkout/test/output.txt")).unwrap();
+    assert!(report.contains("kept") && !report.contains("output.txt"), "{report}");
+}
+
+#[test]
 fn a_run_is_the_same_in_each_folder_and_its_report_has_the_real_paths() {
     require!(linux_host);
     let start = "start = 'ls -lai; d=$PWD; while [ $d ]; do [ ! -e $d/absent ]; d=${d%/*}; done; cd ..; cat $PWD/a $PWD/b'";
