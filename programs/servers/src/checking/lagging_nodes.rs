@@ -394,5 +394,5 @@ fn shown(answer: &Answer) -> String {
 }
 
 fn seconds(at: Time) -> Span {
-    Span::millis(at.0 / Span::millis(1).0)
+    (at - Time::ZERO).in_whole_millis()
 }

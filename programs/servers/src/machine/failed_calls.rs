@@ -124,7 +124,7 @@ impl FailedCalls {
             HostEvent::Received { stream, data } => {
                 let stream = self.streams.get_mut(stream)?;
                 stream.unanswered_since = (!stream.is_outgoing).then_some(now);
-                (stream.is_outgoing && is_error_reply(data)).then_some(CallError::Other)
+                (stream.is_outgoing && is_server_error(data)).then_some(CallError::Other)
             }
             HostEvent::Ended { stream } => {
                 let stream = self.streams.get_mut(stream)?;
@@ -146,7 +146,7 @@ impl FailedCalls {
 }
 
 /// Whether the data begins like an error of an HTTP server, of Redis or of PostgreSQL.
-fn is_error_reply(data: &[u8]) -> bool {
+fn is_server_error(data: &[u8]) -> bool {
     matches!(
         data,
         [b'H', b'T', b'T', b'P', b'/', _, _, _, b' ', b'5', ..] | [b'-', b'A'..=b'Z', ..] | [b'E', 0, 0, ..]

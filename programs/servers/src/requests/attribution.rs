@@ -9,7 +9,7 @@ use super::{Owner, Requests};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_terms::HostId;
 
-/// A request for which nothing was sent or received for this long is not continued by a timer.
+/// A timer is not taken to continue a request that has been idle for longer than this.
 const SLEEP_MAX: Span = Span::seconds(40);
 
 /// What has caused the current step of a node.
@@ -23,7 +23,7 @@ pub(super) struct Step {
     replied_links: Vec<usize>,
     /// The connections on which a request has begun to wait in this step.
     new_waits: Vec<usize>,
-    /// The requests that it answers, even if it does so only after its calls.
+    /// The requests that the step answers, including those that it answers after making its calls.
     answered: Vec<usize>,
 }
 
@@ -46,8 +46,8 @@ impl Requests {
         self.step = Step::default();
     }
 
-    /// The caller learns that its connection is open, has data, or `has_ended`.
-    pub(super) fn on_news_of_call(&mut self, now: Time, link: usize, has_ended: bool) {
+    /// Handles an event on a connection that the service has opened: it was established, has data, or has ended.
+    pub(super) fn on_outgoing_link_event(&mut self, now: Time, link: usize, has_ended: bool) {
         let owner = self.links[&link].owner;
         // A pool opens and checks connections in the background, and then hands them to the requests that wait.
         let is_upkeep = owner.is_none() && self.links[&link].turn.label.is_none();
@@ -60,7 +60,7 @@ impl Requests {
         self.end_wait(now, link, has_ended);
     }
 
-    /// The caller closes a connection. If it has only just sent something, that was a goodbye, and no call that it has given up on.
+    /// The caller closes a connection, which fails the call that is waiting on it. Data sent in this same step is only a goodbye.
     pub(super) fn hang_up(&mut self, now: Time, link: usize) {
         self.end_wait(now, link, !self.step.new_waits.contains(&link));
     }
@@ -107,7 +107,7 @@ impl Requests {
         }
     }
 
-    /// The request for which `host` changes or syncs a file. Unlike a call, that may come just before the request's reply.
+    /// The request for which `host` changes or syncs a file. Unlike a network call, this may happen in the step that sends the reply.
     pub(super) fn owner_of_file_call(&self, now: Time, host: HostId) -> Option<Owner> {
         let is_open = |owner: &&Owner| self.requests[owner.request].end.is_none();
         if let Some(last) = self.step.causes.last() {
@@ -130,6 +130,7 @@ impl Requests {
     fn owner_of_call(&self, now: Time, host: HostId, number: usize) -> Option<Owner> {
         let is_open =
             |request: usize| self.requests[request].end.is_none() && !self.step.answered.contains(&request);
+        // A conversation or a transaction on this connection stays with its request.
         let link = self.links.get(&number);
         let previous = link.and_then(|link| link.owner);
         let continues =
@@ -149,6 +150,7 @@ impl Requests {
         if last_cause.is_some_and(|cause| !cause.is_some_and(is_answered)) {
             return last_cause.flatten();
         }
+        // A timer has caused the step. Guess an open request, preferring the connection's last user, and then the longest idle.
         let rank = |position: &usize| {
             let is_previous = previous.is_some_and(|owner| owner.request == *position);
             (!is_open(*position), !is_previous, self.requests[*position].active_at)

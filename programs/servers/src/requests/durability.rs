@@ -12,7 +12,7 @@ use seaworthy_terms::HostId;
 use seaworthy_wire::host::shared_volumes::volume_of;
 use std::collections::BTreeSet;
 
-/// The kernel has written older changes to the disk by itself.
+/// After this long, the kernel has written a change to the disk even without a sync.
 const UNSYNCED_AGE_MAX: Span = Span::seconds(70);
 
 impl Requests {

@@ -73,12 +73,11 @@ pub(super) struct Turn {
 
 impl Link {
     pub(super) fn new(caller: Party, callee: Party, port: u16, owner: Option<Owner>) -> Self {
-        let protocol = Protocol::Undecided;
         Self {
             caller,
             callee,
             port,
-            protocol,
+            protocol: Protocol::Undecided,
             owner,
             turn: Turn::default(),
             committing: Vec::new(),

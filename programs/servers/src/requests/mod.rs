@@ -40,23 +40,23 @@ pub(crate) const REPAIR_TIME: Span = Span::seconds(360);
 
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
-    /// By the number of their connection.
+    /// The connections that programs have opened, by number.
     links: BTreeMap<usize, Link>,
     /// The connection of each stream that a program has opened or accepted.
     streams: BTreeMap<(HostId, u64), usize>,
-    /// In the order in which the services received them.
+    /// All requests, in the order in which the services received them.
     requests: Vec<Request>,
-    /// The positions of those that may still get an answer.
+    /// The positions of the requests that may still get an answer.
     open: Vec<usize>,
-    /// In the order in which they were sent.
+    /// All writes, in the order in which they were sent.
     writes: Vec<Write>,
     step: Step,
     /// The labels of the calls that each host has made for no request.
     background_calls: BTreeSet<(HostId, String)>,
-    /// The names of the exchanges that were made for a request, without that request.
+    /// The calls that are known to be made for requests, such as ``api → db `INSERT INTO items` ``.
     calls_of_requests: BTreeSet<String>,
-    /// A round begins when a test command starts while no other is running. A client retries only within one round. These are the
-    /// numbers of writes that the run had seen when each began.
+    /// The number of the first write in each round of tests. A round begins when a test command starts while no other is running.
+    /// A client retries only within one round.
     rounds: Vec<usize>,
     /// What the run had seen when its first fault struck.
     calm: Option<Calm>,
@@ -73,8 +73,10 @@ pub(crate) struct Requests {
     pub(crate) counts: ExchangeCounts,
 }
 
+/// The part of a run before its first fault, which shows how the application normally behaves.
 #[derive(Clone, Copy, Debug)]
 struct Calm {
+    /// The number of writes that had been sent.
     writes: usize,
     /// The number of rounds that had ended.
     rounds: usize,
@@ -195,9 +197,9 @@ impl Requests {
             HostEvent::Writable { .. } => {}
             HostEvent::Connected { .. } | HostEvent::Received { .. } if is_caller => {
                 self.confirm_writes(link);
-                self.on_news_of_call(now, link, false);
+                self.on_outgoing_link_event(now, link, false);
             }
-            _ if is_caller => self.on_news_of_call(now, link, true),
+            _ if is_caller => self.on_outgoing_link_event(now, link, true),
             HostEvent::Received { .. } => self.receive_request(now, link, exchange_of(link)),
             HostEvent::Failed { .. } => self.end_request_on(link, End::Dropped),
             // A client may close its half of the connection and still wait for the reply.
@@ -339,7 +341,7 @@ impl Requests {
         self.step.follow(Some(Owner { request: position, is_guess: false }));
     }
 
-    /// A later part of a reply may still show that it is an error.
+    /// Ends the request on a connection. An answer can be revised, because a later part of the reply may show that it is an error.
     fn end_request_on(&mut self, link: usize, end: End) {
         let Some(position) = self.links[&link].turn.request else { return };
         self.requests[position].is_acknowledged = self.links[&link].turn.is_acknowledged();

@@ -23,14 +23,14 @@ pub(super) struct Stores {
 }
 
 impl Stores {
-    /// A host that gets all its work in an unreadable protocol counts too, because nothing tells its requests apart.
+    /// Whether a host is a store. That includes one that gets all its work in an unreadable protocol, since its requests look alike.
     pub(super) fn contains(&self, host: HostId) -> bool {
         self.databases.contains(&host)
             || self.replicas.contains(&host)
             || self.with_unreadable_requests.contains(&host) && !self.with_readable_writes.contains(&host)
     }
 
-    /// A proxy stores nothing, and a replica may leave that to the others.
+    /// Whether a host's own disk is what makes its data durable. A proxy stores nothing, and a replica may leave that to the others.
     pub(super) fn relies_on_own_disk(&self, host: HostId) -> bool {
         0 < self.syncs_of(host) && !self.replicas.contains(&host)
     }

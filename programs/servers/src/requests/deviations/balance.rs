@@ -1,4 +1,6 @@
-//! Sets one series of writes against another that it causes.
+//! Keeps the account between two series of writes, of which one causes the other, such as pushing a job and storing its result.
+//!
+//! Each cause creates a debt, and each effect pays one. A debt that remains is a lost job, and an effect without a debt is a repeated one.
 
 use super::has_same_object;
 use crate::requests::Write;
@@ -10,13 +12,13 @@ use std::ops::Range;
 /// All writes of one name by one service.
 #[derive(Default)]
 pub(super) struct Series<'a> {
-    /// It is never empty.
+    /// The writes in the order in which they were sent. There is at least one.
     pub(super) writes: Vec<&'a Write>,
     /// The calls that have ended their job with a refusal, as when a card is declined.
     pub(super) declines: Vec<Entry>,
 }
 
-/// Without faults, so many `causes` are followed by so many `effects`.
+/// How many effects follow how many causes in a round of tests without faults.
 #[derive(Clone, Copy)]
 pub(super) struct Ratio {
     pub(super) causes: u64,
@@ -26,7 +28,9 @@ pub(super) struct Ratio {
 /// The result of paying each cause with its effects.
 #[derive(Default)]
 pub(super) struct Balance {
+    /// Since when effects have been owed, if some still are.
     pub(super) owed_since: Option<Time>,
+    /// When the first effect was made that no cause accounts for.
     pub(super) first_surplus: Option<Time>,
     /// The surplus effects since the last cause.
     pub(super) trailing: u64,
@@ -83,7 +87,7 @@ impl<'a> Series<'a> {
         self.writes[0]
     }
 
-    /// The entries and the declines that have one of these `numbers`, in order.
+    /// Merges `entries` with the declines, keeps the ones whose number is in `numbers`, and sorts them.
     pub(super) fn with_declines(
         &self,
         entries: impl Iterator<Item = Entry>,
@@ -134,7 +138,7 @@ pub(super) fn is_batch(write: &Write, usual_size: Option<usize>) -> bool {
     write.change.size.is_none_or(|size| 5 * usual_size.unwrap_or(0) < 4 * size)
 }
 
-/// `None` unless each calm round has both writes in the same ratio, and no effect comes before its cause.
+/// The ratio of causes to effects. `None` unless it is the same in all `rounds`, and no effect comes before its cause.
 pub(super) fn ratio(causes: &Series<'_>, effects: &Series<'_>, rounds: &[Range<usize>]) -> Option<Ratio> {
     let entries = |round: &Range<usize>| {
         [
@@ -153,7 +157,7 @@ pub(super) fn ratio(causes: &Series<'_>, effects: &Series<'_>, rounds: &[Range<u
     (0 < causes && all.iter().all(holds)).then_some(ratio)
 }
 
-/// An effect that nothing is owed for pays no later cause, so a job that is done twice cannot hide a later one that is lost.
+/// Settles causes against effects in order. A surplus effect isn't saved up, so a job that is done twice cannot hide a later lost one.
 pub(super) fn balance(causes: &[Entry], effects: &[Entry], ratio: Ratio) -> Balance {
     let mut balance = Balance::default();
     let mut owed = 0;

@@ -17,7 +17,7 @@ pub(super) struct HarmlessWrites<'a> {
     logs: BTreeSet<Object<'a>>,
     /// The counters that hand out ids, in which a gap does no harm.
     id_counters: BTreeSet<WriteName<'a>>,
-    /// The writes that have needed a proof, and have got it at least once.
+    /// The calls that don't look like writes, but have made their callee write at least once.
     proven: BTreeSet<WriteName<'a>>,
 }
 
@@ -66,7 +66,7 @@ pub(super) fn object_of(write: &Write) -> Object<'_> {
     (&write.callee, &write.change.object)
 }
 
-/// A worker's write can coincide with one read, so it takes two.
+/// Finds the writes that at least two reading requests have made. A single one could be a worker's write that coincided with the read.
 fn writes_of_reads(all: &Requests) -> BTreeMap<WriteName<'_>, Object<'_>> {
     let mut first_readers = BTreeMap::new();
     let mut writes = BTreeMap::new();
@@ -80,7 +80,8 @@ fn writes_of_reads(all: &Requests) -> BTreeMap<WriteName<'_>, Object<'_>> {
     writes
 }
 
-/// A service appends to a log, and never syncs or reads it. If it stores nothing anywhere else, that file is its data all the same.
+/// Finds the log files: a service appends to them, and never syncs or reads them. If the service stores nothing anywhere else, such a
+/// file counts as its data instead.
 fn logs(all: &Requests) -> BTreeSet<Object<'_>> {
     let appends = all
         .writes
@@ -95,7 +96,8 @@ fn logs(all: &Requests) -> BTreeSet<Object<'_>> {
     appends.filter(|write| storing.contains(&write.caller)).map(object_of).collect()
 }
 
-/// A counter hands out ids if each successful request passes its value on to a later write. The value 1 is too common to show that.
+/// Finds the counters that hand out ids: each successful request passes the value on to a later write. The value 1 is ignored, because it
+/// occurs in many writes by chance.
 fn id_counters(all: &Requests) -> BTreeSet<WriteName<'_>> {
     let mut counters = BTreeMap::new();
     for write in all.writes.iter().filter(|it| it.is_confirmed) {

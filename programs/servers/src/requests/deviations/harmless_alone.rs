@@ -40,7 +40,7 @@ impl<'a> Comparison<'a> {
 }
 
 impl Write {
-    /// A write to SQLite always has a size, which is its number of rows.
+    /// Whether it replaces the content of an ordinary file. The lack of a size rules out SQLite, whose writes count their rows.
     fn overwrites_file(&self) -> bool {
         self.is_to_own_disk()
             && self.change.size.is_none()

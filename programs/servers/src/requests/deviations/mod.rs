@@ -1,4 +1,4 @@
-//! Finds the work that has had other effects than it always has without faults.
+//! Finds requests and jobs whose writes differ from those that they always make without faults.
 //!
 //! `usual` learns the writes of each kind of request from the requests that succeed, and `of_requests` compares the others with them.
 //! `of_jobs` does the same for the writes that follow a request's reply, such as those of a worker. Names only tell writes apart: no
@@ -26,6 +26,7 @@ type WriteName<'a> = (&'a str, &'a str);
 /// How often each write was made.
 type Tally<'a> = BTreeMap<WriteName<'a>, u32>;
 
+/// A request or a job that has left out, repeated or lost some of its usual writes.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Deviation {
     /// The node and the service that did the work.
@@ -54,7 +55,7 @@ pub(crate) struct Findings {
     pub(crate) deviations: Vec<Deviation>,
     /// The run's counts, together with what could not be compared.
     pub(crate) counts: ExchangeCounts,
-    /// Whether a write has passed for a repair that may yet turn out to have a timer of its own.
+    /// Whether a write has counted as a repair, although a longer wait may show that it is only periodic work.
     pub(crate) has_doubtful_repair: bool,
 }
 
@@ -89,7 +90,8 @@ pub(crate) struct WriteCount {
 }
 
 impl Requests {
-    /// `wait_began_at` says since when the application has had time for repairs. Without that, its jobs may still be under way.
+    /// Compares all work so far with the work without faults. `wait_began_at` is when the wait for repairs began. Jobs are reported only
+    /// after such a wait, because they may still be under way before it.
     pub(crate) fn compare(&mut self, now: Time, wait_began_at: Option<Time>) -> Findings {
         self.refine_key_patterns();
         let comparison = Comparison::new(self);

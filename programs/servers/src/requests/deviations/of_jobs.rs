@@ -16,10 +16,10 @@ use seaworthy_engine::engine::report::ExchangeCounts;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// A write that a service makes so many times after the last cause has a timer of its own.
+/// A write that occurs this many times after the last cause is periodic work, and not a repeated job.
 const PERIODIC_WRITES: u64 = 4;
 
-/// A write that is made more often than this is routine, such as a heartbeat.
+/// A write that occurs more often than this is routine, such as a heartbeat, and doesn't mark a job as failed.
 const GIVEN_UP_JOBS_MAX: usize = 10;
 
 /// The service that makes a write, and the name of the write.
@@ -38,7 +38,8 @@ struct Account<'a> {
 }
 
 impl<'a> Comparison<'a> {
-    /// Also notes the background writes that have no account, and the writes that excuse an unfinished job.
+    /// Finds the unfinished and the repeated jobs. `counts` receives the background writes that could not be checked, and the writes
+    /// that excuse an unfinished job.
     pub(super) fn of_jobs(&self, counts: &mut ExchangeCounts) -> Vec<Deviation> {
         let series = self.series();
         let rounds = self.calm_rounds();
@@ -162,7 +163,8 @@ impl<'a> Comparison<'a> {
         calm.any(|write| !self.is_in_background(write))
     }
 
-    /// `None` if the calm rounds show no cause. If there are several possible causes, all must agree that something is wrong.
+    /// Settles `effects` against their cause, which is one of `all`. `None` if the rounds without faults show no cause. If they show
+    /// several, all must agree that something is wrong.
     fn account(
         &self,
         effects: &Series<'a>,
@@ -230,8 +232,8 @@ impl<'a> Comparison<'a> {
         effects.with_declines(harmful.map(Entry::of_effect), &(since..usize::MAX))
     }
 
-    /// A repeatable write outside the queue may be a cursor or a summary, which one write brings up to date for many jobs. So it
-    /// counts only if all results of the job are missing.
+    /// Finds an unfinished job among the accounts of one service. A repeatable write outside the queue may be a cursor or a summary,
+    /// which one write brings up to date for many jobs, so it counts only if all results of the job are missing.
     fn unfinished(&self, accounts: &[Account<'a>]) -> Option<Deviation> {
         let lacks_all_results = accounts.iter().all(|it| it.is_on_queue || it.missing_since.is_some());
         let is_missing = |account: &&Account<'_>| {

@@ -18,7 +18,7 @@ const STUCK: Span = Span::seconds(30);
 struct NoComparison;
 
 impl<'a> Comparison<'a> {
-    /// Also counts the requests that cannot be compared.
+    /// Finds the requests that deviate. `counts` receives the ones that cannot be compared.
     pub(super) fn of_requests(
         &self,
         now: Time,
@@ -74,7 +74,8 @@ impl<'a> Comparison<'a> {
         Ok(Some((Effect::HalfDone { failure, made, possible }, missing)))
     }
 
-    /// Data can keep any request from a write, so this takes a call that has failed or a store that was down.
+    /// The usual writes that a successful request has left out. A request may skip a write because of its data, so this is reported
+    /// only if one of its calls has failed, or the store was down.
     fn missing_despite_success(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
         let request = &self.all.requests[position];
         let has_failed_call = request.broken_after.is_some();
@@ -143,7 +144,7 @@ impl<'a> Comparison<'a> {
         (!doubled.is_empty()).then_some((Effect::Doubled, doubled))
     }
 
-    /// Only repetitions of the same call count. Another call that changes the same data may be a compensation.
+    /// The writes that repetitions of `call` have doubled. A different call that changes the same data may be a compensation, and is ignored.
     fn doubled_by(&self, call: &'a Write, position: usize, kind: Kind<'a>) -> Tally<'a> {
         let alike = |position| self.writes_of(position).filter(|write| name_of(write) == name_of(call));
         let traces_of = |calls: Vec<&'a Write>| tally_of(calls.into_iter().flat_map(|it| self.traces_of(it)));
@@ -182,7 +183,8 @@ impl<'a> Comparison<'a> {
         write.change.nature == Nature::Push && self.all.writes.iter().any(is_consumer)
     }
 
-    /// A service may restore a file from another one that it has synced, as from a write-ahead log.
+    /// The writes of a successful request that a power loss has destroyed. That leaves out a file which the service has restored from
+    /// another one, such as a write-ahead log.
     fn destroyed(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
         let request = &self.all.requests[position];
         if !has_succeeded(request) || request.is_read {

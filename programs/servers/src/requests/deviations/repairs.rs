@@ -9,7 +9,7 @@ use seaworthy_engine::base::time::Time;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// A write has a timer of its own if it occurs in each of so many equal parts of the wait for repairs.
+/// The wait for repairs is split into this many equal parts. A write that occurs in all of them is periodic work, and no repair.
 const PARTS_OF_WAIT: u64 = 3;
 
 /// A shorter word occurs in unrelated data by chance.
@@ -102,8 +102,8 @@ impl<'c, 'a> Repairs<'c, 'a> {
             || missing.keys().all(|name| self.find_repair(named(*name), &values, true))
     }
 
-    /// A write is a repair if it carries one of the request's `values`, or if it brings everything up to date. Otherwise it must have
-    /// no timer of its own, and then it `is_used_up` by one request, unless it is a batch.
+    /// Looks for a repair among `writes`. One is certain if it carries one of the request's `values`, or brings everything up to date.
+    /// Any other write counts unless it is periodic. With `is_used_up`, such a write repairs only one request, unless it is a batch.
     fn find_repair(
         &mut self,
         mut writes: impl Iterator<Item = &'a Write> + Clone,

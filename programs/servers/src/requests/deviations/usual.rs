@@ -7,7 +7,7 @@ use crate::requests::protocols::{Nature, Outcome};
 use crate::requests::{End, Request, Requests, Write};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// With fewer kinds of requests, a write that they all make may well be their purpose.
+/// A write is bookkeeping only if at least this many kinds of requests make it. With fewer, it may well be their purpose.
 const KINDS_FOR_BOOKKEEPING: usize = 3;
 
 /// The most services through which a call is followed.
@@ -25,7 +25,7 @@ pub(super) struct Comparison<'a> {
     background: Vec<&'a Write>,
     /// The requests of each kind that have succeeded without any trouble.
     examples: BTreeMap<Kind<'a>, Vec<usize>>,
-    /// What those have written.
+    /// The different sets of writes that those examples have made.
     successes: BTreeMap<Kind<'a>, BTreeSet<Tally<'a>>>,
     /// For each service, the writes that it makes for any request.
     bookkeeping: BTreeSet<(&'a str, WriteName<'a>)>,
@@ -102,8 +102,8 @@ impl<'a> Comparison<'a> {
             self.examples.iter().map(|(kind, all)| (*kind, all.iter().map(tally).collect())).collect();
     }
 
-    /// A service that stores something for other requests, but only ever returns a result for these, treats them as reads. One that
-    /// stores nothing at all may keep its data in memory.
+    /// Finds the kinds of requests that a service treats as reads: it stores something for other requests, but only returns a result
+    /// for these. A service that stores nothing at all may keep its data in memory, so it has none.
     fn find_queries(&self) -> BTreeSet<Kind<'a>> {
         let mut answered = BTreeSet::new();
         let mut writing = BTreeSet::new();

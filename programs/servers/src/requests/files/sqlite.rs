@@ -26,12 +26,12 @@ pub(super) type TableChange = (Change, Vec<u8>);
 /// Each record by its row's id. In a table without ids, the hash of a record serves as its id.
 type Rows = BTreeMap<u64, Vec<u8>>;
 
-/// An empty file is a database without tables.
+/// Whether a file begins like a database. An empty file counts as a database without tables.
 pub(super) fn is_database(files: &ServerFiles, file: u64) -> bool {
     MAGIC.starts_with(&files.read(file, 0, MAGIC.len() as u64))
 }
 
-/// The header has two bytes for it, so it writes the largest size as 1.
+/// Reads the page size from the header. The field has two bytes, so the largest size is stored as 1.
 pub(super) fn page_size(files: &ServerFiles, database: u64) -> u64 {
     number(&files.read(database, 16, 2), 0, 2).filter(|size| 1 < *size).unwrap_or(PAGE_SIZE_MAX)
 }

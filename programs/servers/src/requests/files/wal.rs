@@ -13,7 +13,7 @@ struct Frame {
     offset_of_page: u64,
 }
 
-/// `None` unless this write to the log, which the file does not contain yet, completes a frame that commits.
+/// The changes that a write of `data` to the log commits. `None` unless it completes a commit frame. The file doesn't contain the data yet.
 pub(super) fn committed_changes(
     files: &ServerFiles,
     database: u64,
