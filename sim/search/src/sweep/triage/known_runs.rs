@@ -175,7 +175,7 @@ impl Summary {
 
     /// Warns about each listed id that covers several current ids, because it may hide a bug that the user has never
     /// seen.
-    pub(crate) fn doubts_of_coarse_ids(&self) -> impl Iterator<Item = Gap> {
+    pub fn doubts_of_coarse_ids(&self) -> impl Iterator<Item = Gap> {
         let of_failures = self
             .known_causes
             .iter()
