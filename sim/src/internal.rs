@@ -35,7 +35,9 @@ pub mod artifact {
 }
 
 pub mod sweep {
-    pub use seaworthy_search::sweep::{Batch, Options, Outcome, Source, bundled_sources, sweep};
+    pub use seaworthy_search::sweep::{
+        Batch, Options, Outcome, Source, bundled_sources, not_tested_by_run, sweep,
+    };
 }
 
 pub mod shrink {

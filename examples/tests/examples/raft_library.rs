@@ -3,6 +3,7 @@
 use seaworthy_examples::full_raft::config;
 use seaworthy_examples::full_raft::raft::{Message, Output, Raft};
 use seaworthy_sim::internal::built_in::parse;
+use seaworthy_sim::internal::sweep::not_tested_by_run;
 use seaworthy_sim::raft_library::*;
 use seaworthy_sim::report::RunReport;
 use seaworthy_sim::scenario::Scenario;
@@ -106,7 +107,8 @@ fn a_library_with_ticks_restarts_from_its_own_entries_and_snapshot() {
 #[test]
 fn ticks_replace_a_campaign_unless_there_are_leases_and_then_the_report_says_so() {
     let campaign = r#""timeline": [{ "at": "1ms", "do": { "campaign": 2 } }]"#;
-    let warns = |report: RunReport| format!("{:?}", report.not_tested()).contains("ignored every `campaign`");
+    let warns =
+        |report: RunReport| format!("{:?}", not_tested_by_run(&report)).contains("ignored every `campaign`");
     assert!(!warns(run::<Ticking>(&format!(
         r#"{campaign}, "expect": [{{ "at": "60ms", "that": {{ "leads": 2 }} }}]"#
     ))));

@@ -21,6 +21,7 @@ pub use determinism::start_check::{difference_after_start, has_left_shared_start
 pub use failures::failure::{Failure, FailureCause, replay_command, verify_command};
 pub use failures::known_cause::KnownCause;
 pub use failures::known_file::KnownFile;
+pub use gaps::counted_gaps::{gaps_in_counts, not_tested_by_run};
 pub use gaps::not_tested::{Lists, MARK_OF_HOST, fault_name_for};
 pub use results::check_results::CheckResult;
 pub use results::checks::TestedFile;

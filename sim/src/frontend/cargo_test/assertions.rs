@@ -11,7 +11,9 @@ use seaworthy_engine::base::text::safe_text::safe_text;
 use seaworthy_engine::engine::report::{Conclusion, Findings, FoundViolation, RunReport, Verdict};
 use seaworthy_search::output::artifact::out_of_environment;
 use seaworthy_search::simulator::Simulator;
-use seaworthy_search::sweep::{Batch, Failure, KnownFile, Outcome, Summary, SuspectSources, SuspectText};
+use seaworthy_search::sweep::{
+    Batch, Failure, KnownFile, Outcome, Summary, SuspectSources, SuspectText, gaps_in_counts,
+};
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::path::Path;
@@ -97,7 +99,7 @@ pub(super) fn check(
         if let Some(note) = MissingChecks::note(system.name(), &system.declaration.missing_checks()) {
             print_once(note);
         }
-        let gaps = summary.reached.gaps(summary.tally.runs);
+        let gaps = gaps_in_counts(&summary.reached, summary.tally.runs);
         for gap in gaps.iter().filter(|gap| !demands.is_by_hand && !findings.reasons().contains(gap)) {
             print_once(format!("warning: {test}{gap}"));
         }

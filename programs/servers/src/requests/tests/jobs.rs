@@ -10,12 +10,9 @@ fn only_a_write_that_no_request_makes_shows_background_work() {
         application.requests.end_step();
         application.execute(&[command]);
         application.verdict();
-        let gaps = application.requests.counts.gaps(ExchangeChoice::Random);
-        assert_eq!(
-            gaps.iter().any(|gap| gap.what.ends_with("were not checked: api")),
-            is_reported,
-            "{command}"
-        );
+        let counts = &application.requests.counts;
+        let unchecked = Vec::from_iter(counts.background_writers.difference(&counts.explained_writers));
+        assert_eq!(unchecked == ["api"], is_reported, "{command}");
     }
 }
 
@@ -45,12 +42,8 @@ fn a_write_that_excuses_an_unfinished_job_is_named_as_a_gap() {
     {
         let mut application = Application::with_jobs(&worker);
         assert!(application.handle("POST /jobs", &[ENQUEUE], 200).work(commands).verdict().is_empty());
-        let gaps = application.requests.counts.gaps(ExchangeChoice::Random);
-        assert_eq!(
-            gaps.iter().any(|gap| gap.what.ends_with("as failed: `SADD failed` by api")),
-            is_named,
-            "{gaps:?}"
-        );
+        let marks = Vec::from_iter(&application.requests.counts.marks_of_failed_jobs);
+        assert_eq!(marks == ["`SADD failed` by api"], is_named, "{marks:?}");
     }
 }
 
@@ -102,11 +95,7 @@ fn a_write_that_requests_also_make_is_named_as_a_gap() {
     assert!(
         application.handle("POST /jobs", &[ENQUEUE], 200).work(&["LPOP jobs", update]).verdict().is_empty()
     );
-    let gaps = application.requests.counts.gaps(ExchangeChoice::Random);
-    assert!(
-        gaps.iter().any(|gap| gap.what.ends_with("requests make them too: `SADD updated` by api")),
-        "{gaps:?}"
-    );
+    assert_eq!(Vec::from_iter(&application.requests.counts.shared_writes), ["`SADD updated` by api"]);
 }
 
 #[test]

@@ -3,7 +3,6 @@ mod jobs;
 use super::deviations::{Deviation, Effect, Findings, WriteCount};
 use super::*;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::engine::report::ExchangeChoice;
 use seaworthy_wire::host::StreamError;
 
 const TESTS: u64 = 1;
@@ -262,17 +261,13 @@ fn what_cannot_be_judged_is_reported() {
     let link = application.send([API, REDIS], "\x16\x03\x01");
     application.complete(link);
     assert!(application.verdict().is_empty());
-    let gaps = Vec::from_iter(
-        application.requests.counts.gaps(ExchangeChoice::Random).into_iter().map(|gap| gap.what),
-    );
-    assert!(
-        gaps[0].contains(
-            "2 different calls between services, including 1 write: api → redis `HSET order:*` for `POST /orders`"
-        ),
-        "{gaps:?}"
-    );
-    assert!(gaps[1].ends_with("in this traffic: api → redis"), "{gaps:?}");
-    assert!(gaps[2].ends_with("half done: `POST /orders` at api"), "{gaps:?}");
+    let counts = &application.requests.counts;
+    let spared = Vec::from_iter(counts.kinds.iter().filter(|(_, kind)| !kind.was_interrupted));
+    let writes = Vec::from_iter(spared.iter().filter(|(_, kind)| kind.writes).map(|(name, _)| name));
+    assert_eq!((spared.len(), writes.len()), (2, 1), "{spared:?}");
+    assert!(writes[0].starts_with("api → redis `HSET order:*` for `POST /orders`"), "{writes:?}");
+    assert_eq!(Vec::from_iter(&counts.unreadable), ["api → redis"]);
+    assert_eq!(Vec::from_iter(&counts.uncompared), ["`POST /orders` at api"]);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! What the clients, the operator and the faults of a server achieved. A run passes even if they achieved little, so these counts
 //! tell the user how much its "ok" is worth.
 
-use super::exchange_counts::{ExchangeChoice, ExchangeCounts};
+use super::exchange_counts::ExchangeCounts;
 use super::late_answer_counts::LateAnswerCounts;
 use super::not_judged::Gap;
 use super::test_counts::TestCounts;
@@ -14,16 +14,8 @@ use seaworthy_printed::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// With fewer tries, faults alone may explain why none succeeded.
-const TRIES_MIN: u64 = 3;
-
 /// With this many tries and no success, an operation counts as never exercised.
 const TRIES_FOR_VERDICT: u64 = 10;
-
-/// An operation is hardly tested if it takes more than this many tries per answer, over at least `RARE_TRIES_MIN` tries. Faults and
-/// standbys that refuse requests stay well below that.
-const TRIES_PER_ANSWER_MAX: u64 = 10;
-const RARE_TRIES_MIN: u64 = 100;
 
 /// A node that serves is unreliable if it leaves more than `UNANSWERED_MIN` requests unanswered, and more than
 /// `UNANSWERED_PER_ANSWER` for each one that it answers.
@@ -31,7 +23,7 @@ const UNANSWERED_MIN: u64 = 20;
 const UNANSWERED_PER_ANSWER: u64 = 3;
 
 /// How many characters of a command's name, and of a `ready` command's failure, a report quotes.
-const NAME_MAX: usize = 60;
+pub const NAME_MAX: usize = 60;
 const FAILURE_MAX: usize = 1_000;
 
 /// The counts of one run, or their sum over several runs.
@@ -151,7 +143,7 @@ impl Activity {
         self.services.get(node).map_or(node, String::as_str)
     }
 
-    fn names_in<T>(&self, of_nodes: &BTreeMap<String, T>) -> String {
+    pub fn names_in<T>(&self, of_nodes: &BTreeMap<String, T>) -> String {
         listed(of_nodes.keys().map(|node| self.name_of(node)))
     }
 
@@ -164,56 +156,6 @@ impl Activity {
         })
     }
 
-    /// Lists what was hardly tested, given that these counts are the sum over `runs` runs.
-    pub fn gaps(&self, runs: u64, choice: ExchangeChoice) -> Vec<Gap> {
-        let of_runs = |count: u64| of_runs(count, runs);
-        let mut gaps = Vec::from_iter(self.gap_of_readiness());
-        gaps.extend(self.tests.iter().flat_map(TestCounts::gaps));
-        gaps.extend(self.exchanges.gaps(choice));
-        gaps.extend(self.settings.iter().flat_map(TriedSettings::gaps));
-        gaps.extend(self.unclear_checks.gaps(&of_runs));
-        gaps.extend(self.failing_requests(TRIES_MIN, 1));
-        gaps.extend(self.rare_answers());
-        gaps.extend(self.gap_of_late_starts(runs).filter(|_| runs / 2 < self.late_starts));
-        let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
-        if 0 < self.runs_with_assertions.tried && self.runs_with_assertions.succeeded == 0 {
-            add(
-                "no assertion was checked during a fault".into(),
-                "The first one came after all faults had ended. Write the line `ready` to /proc/seaworthy when the test begins.",
-            );
-        }
-        if 0 < self.unreliable_runs {
-            let Tries { tried, succeeded } = self.unreliable_requests;
-            add(
-                format!(
-                    "most requests went unanswered after the last fault{}",
-                    of_runs(self.unreliable_runs)
-                ),
-                &format!(
-                    "The nodes that were serving again answered {} of {}. Use --trace to see how the others end.",
-                    grouped(succeeded),
-                    grouped(tried)
-                ),
-            );
-        }
-        if let Some(most) = self.silent_nodes.values().max() {
-            let when = if self.silent_nodes.values().all(|count| count == most) {
-                of_runs(*most)
-            } else {
-                " in some runs".into()
-            };
-            add(
-                format!("{} answered nothing after the last fault{when}", self.names_in(&self.silent_nodes)),
-                "A standby may stay silent, and so may a node whose disk has failed. Use --trace to see what the node prints.",
-            );
-        }
-        gaps
-    }
-
-    pub(super) fn routine_gaps(&self) -> impl Iterator<Item = Gap> {
-        self.tests.iter().flat_map(TestCounts::routine_gaps).chain(self.late_answers.gaps())
-    }
-
     /// Lists what never worked in a search of `runs` runs.
     pub(super) fn unexercised(&self, runs: u64) -> Vec<Gap> {
         let mut gaps = self.failing_requests(TRIES_FOR_VERDICT, TRIES_FOR_VERDICT);
@@ -221,7 +163,7 @@ impl Activity {
         gaps
     }
 
-    fn gap_of_late_starts(&self, runs: u64) -> Option<Gap> {
+    pub fn gap_of_late_starts(&self, runs: u64) -> Option<Gap> {
         (0 < self.late_starts).then(|| {
             Gap::new(
                 format!("the planned faults were left out{}", of_runs(self.late_starts, runs)),
@@ -231,7 +173,7 @@ impl Activity {
     }
 
     /// The operations and operator commands that were tried at least the given number of times, and never succeeded.
-    fn failing_requests(&self, operations_min: u64, commands_min: u64) -> Vec<Gap> {
+    pub fn failing_requests(&self, operations_min: u64, commands_min: u64) -> Vec<Gap> {
         // If nothing at all was answered, another gap says so.
         let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);
         let operations = never_succeeded(&self.operations, operations_min).filter(|_| has_answer);
@@ -249,22 +191,9 @@ impl Activity {
         });
         operations.chain(commands).collect()
     }
-
-    fn rare_answers(&self) -> impl Iterator<Item = Gap> {
-        self.operations.iter().filter_map(|(name, Tries { tried, succeeded })| {
-            let expected_max = succeeded.saturating_mul(TRIES_PER_ANSWER_MAX);
-            (0 < *succeeded && RARE_TRIES_MIN <= *tried && expected_max < *tried).then(|| {
-                let name = printable(name, NAME_MAX);
-                Gap::new(
-                    format!("`{name}` was answered in only {} of {} attempts", grouped(*succeeded), grouped(*tried)),
-                    "The checkers learn little from the other attempts. Replay a run with --trace to see how they end.",
-                )
-            })
-        })
-    }
 }
 
-fn of_runs(count: u64, runs: u64) -> String {
+pub fn of_runs(count: u64, runs: u64) -> String {
     match runs {
         1 => String::new(),
         _ => format!(" in {} of {} runs", grouped(count), grouped(runs)),

@@ -102,11 +102,6 @@ impl RunReport {
         }
         findings
     }
-
-    /// The items of the run's "Not tested" section.
-    pub fn not_tested(&self) -> Vec<Gap> {
-        self.findings().before(self.reached.gaps(1))
-    }
 }
 
 impl Gap {

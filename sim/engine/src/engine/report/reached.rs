@@ -5,8 +5,8 @@ use super::dropped_lines::DroppedLines;
 use super::excused_ends::ExcusedEnds;
 use super::suite_counts::counted;
 use super::{
-    Activity, Cutoff, ExchangeChoice, Extent, Findings, FoundViolation, Gap, NotJudged, RunReport, SdkUse,
-    Suspects, TwoLeaders, Verdict, WaitCounts,
+    Activity, Cutoff, Extent, Findings, FoundViolation, Gap, NotJudged, RunReport, SdkUse, Suspects,
+    TwoLeaders, Verdict, WaitCounts,
 };
 use crate::base::collections::shared_sort::tree_of;
 use crate::base::control_runs::served_requests::FinalAnswers;
@@ -172,30 +172,6 @@ impl Reached {
             gaps.extend(self.sdk.iter().flat_map(|sdk| sdk.unexercised(runs)));
         }
         gaps
-    }
-
-    /// Lists what `runs` runs left untested, the most important first.
-    pub fn gaps(&self, runs: u64) -> Vec<Gap> {
-        self.gaps_with(runs, ExchangeChoice::Random)
-    }
-
-    /// Like `gaps`, for runs that may come from `sweep --exchanges`.
-    pub fn gaps_with(&self, runs: u64, choice: ExchangeChoice) -> Vec<Gap> {
-        let mut gaps = Vec::from_iter(self.two_leaders.map(|leaders| leaders.gap(runs)));
-        gaps.extend(self.gap_of_campaigns(runs));
-        gaps.extend(self.not_judged.gaps(runs));
-        gaps.extend(self.suspects.gap());
-        gaps.extend(self.sdk.iter().flat_map(|sdk| sdk.gaps()));
-        gaps.extend(self.activity.iter().flat_map(|activity| activity.gaps(runs, choice)));
-        gaps.extend(self.waits.gap());
-        gaps.extend(self.routine_gaps());
-        gaps
-    }
-
-    /// The last of the `gaps`, which most sweeps of a well-tested system have too.
-    pub fn routine_gaps(&self) -> Vec<Gap> {
-        let of_server = self.activity.iter().flat_map(|activity| activity.routine_gaps());
-        of_server.chain(self.dropped_lines.gap()).collect()
     }
 
     /// Warns if the nodes ignored every `campaign` action in many of the `runs`.

@@ -82,7 +82,7 @@ impl SdkUse {
         self.required.iter().filter(|name| self.assertions.get(*name) == Some(&0))
     }
 
-    pub(super) fn gaps(&self) -> impl Iterator<Item = Gap> {
+    pub fn gaps(&self) -> impl Iterator<Item = Gap> {
         self.gap_of_unreached().into_iter().chain(self.gap_of_unfinished())
     }
 

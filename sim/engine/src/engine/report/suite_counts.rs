@@ -1,33 +1,29 @@
 //! Reports what a user's test suite left untested although it passed, for example because it skipped or cached its tests.
 
 use super::not_judged::Gap;
-use crate::base::control_runs::served_requests::Tries;
 use crate::base::text::short_text::grouped;
-use seaworthy_printed::{TestTally, printable};
+use seaworthy_printed::TestTally;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-
-/// How many characters of a service's name are shown.
-const NAME_MAX: usize = 100;
 
 /// How a suite passed, in one run or in several. Each number counts runs, unless its comment says otherwise.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SuiteCounts {
     /// The suite exited with 0 after the faults, but tested nothing.
-    empty_passes: BTreeMap<EmptyPass, u64>,
+    pub empty_passes: BTreeMap<EmptyPass, u64>,
     /// The suite passed, but skipped some tests, or took their results from a cache.
-    partly_skipped: u64,
-    partly_cached: u64,
+    pub partly_skipped: u64,
+    pub partly_cached: u64,
     /// The most tests that one of these passes skipped.
-    most_skipped_tests: u64,
+    pub most_skipped_tests: u64,
     /// The suite ran only once after the faults.
-    single_passes: u64,
+    pub single_passes: u64,
     /// The suite failed after the faults before it passed, and the number of these failures.
-    recoveries: u64,
-    excused_failures: u64,
+    pub recoveries: u64,
+    pub excused_failures: u64,
     /// For each service, the runs in which one of its replicas took part in no pass after the faults.
-    unreached_replicas: BTreeMap<String, u64>,
+    pub unreached_replicas: BTreeMap<String, u64>,
 }
 
 /// Why an exit code of 0 says nothing about the application. The most specific reason comes first.
@@ -54,7 +50,7 @@ impl EmptyPass {
         }
     }
 
-    fn gap(self) -> Gap {
+    pub fn gap(self) -> Gap {
         let remedy = format!("{} To accept this, pass `--without liveness.suite_tests`.", self.remedy());
         Gap { what: self.reason().to_owned(), remedy }
     }
@@ -82,7 +78,7 @@ impl EmptyPass {
     }
 }
 
-const NO_CACHE: &str =
+pub const NO_CACHE: &str =
     "Turn off the test runner's cache, for example with `go test -count=1` or `gradle test --rerun`.";
 
 impl SuiteCounts {
@@ -131,102 +127,9 @@ impl SuiteCounts {
     pub(super) fn gaps_of_empty_passes(&self) -> impl Iterator<Item = Gap> {
         self.empty_passes.keys().map(|why| why.gap())
     }
-
-    /// Lists what the suite left untested. `verdicts` counts the runs in which it reached a real verdict. `load` counts its
-    /// starts during the faults, and is `None` if other tests cover that period.
-    pub(super) fn gaps(&self, verdicts: Tries, load: Option<Tries>) -> Vec<Gap> {
-        let in_runs = |count: u64| self.in_runs(count, verdicts);
-        let mut gaps = Vec::new();
-        let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
-        for (why, count) in &self.empty_passes {
-            let Gap { what, remedy } = why.gap();
-            add(what + &in_runs(*count), &remedy);
-        }
-        if 0 < self.partly_cached {
-            add(
-                format!("some results of the suite came from a cache{}", in_runs(self.partly_cached)),
-                NO_CACHE,
-            );
-        }
-        if 0 < self.partly_skipped {
-            let tests = grouped(self.most_skipped_tests);
-            add(
-                format!(
-                    "the suite skipped {tests} of its tests before and after the faults{}",
-                    in_runs(self.partly_skipped)
-                ),
-                "Check in the output of the suite that they are meant to be skipped.",
-            );
-        }
-        if let Some(load) = load.filter(|_| 0 < verdicts.succeeded) {
-            add(recovery_only(load), STRONGER_CHECK);
-        }
-        for (service, count) in &self.unreached_replicas {
-            let service = printable(service, NAME_MAX);
-            add(
-                format!(
-                    "the suite did not reach every replica of `{service}` after the faults{}",
-                    in_runs(*count)
-                ),
-                "Let the tests open several connections, or give the service a `ready` command that exercises its dependencies.",
-            );
-        }
-        gaps
-    }
-
-    /// See [`Reached::routine_gaps`](super::Reached::routine_gaps).
-    pub(super) fn routine_gaps(&self, verdicts: Tries) -> Vec<Gap> {
-        let in_runs = |count: u64| self.in_runs(count, verdicts);
-        let mut gaps = Vec::new();
-        let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
-        if 0 < self.recoveries {
-            add(
-                format!(
-                    "the suite failed after the faults and then passed{}, so {} excused as recovery",
-                    in_runs(self.recoveries),
-                    counted(self.excused_failures, "failure was", "failures were")
-                ),
-                "Either a fault had broken a connection, or the application only needed time. If no request may fail once the health checks pass, check that with an `eventually_` command.",
-            );
-        }
-        if 0 < self.single_passes {
-            add(
-                format!("the suite ran only once after the faults{}", in_runs(self.single_passes)),
-                "An error that hits only some requests can slip through one pass, so let the tests repeat their requests. To require \
-                 several passes whenever the suite failed during the faults, run a scenario with `\"thorough_suite\": true`, such as \
-                 one from `new --generator` (see `explain suites`).",
-            );
-        }
-        gaps
-    }
-
-    fn in_runs(&self, count: u64, verdicts: Tries) -> String {
-        match verdicts.tried + self.empty_passes.values().sum::<u64>() {
-            1 => String::new(),
-            runs => format!(" in {} of {} runs", grouped(count), grouped(runs)),
-        }
-    }
-}
-
-const STRONGER_CHECK: &str =
-    "To fail on lost or duplicated work, add a test that checks old data (see `explain suites`).";
-
-fn recovery_only(load: Tries) -> String {
-    let clause = "this suite shows recovery only, unless it checks old data";
-    match load.tried - load.succeeded {
-        0 => clause.to_owned(),
-        _ if load.tried == 1 => format!("{clause}; it ran once during the faults, and failed"),
-        failures => {
-            format!(
-                "{clause}; it failed {} of {} times during the faults",
-                grouped(failures),
-                grouped(load.tried)
-            )
-        }
-    }
 }
 
 /// Formats a count with its noun, as in `1 run` or `1,200 runs`.
-pub(super) fn counted(count: u64, one: &str, several: &str) -> String {
+pub fn counted(count: u64, one: &str, several: &str) -> String {
     format!("{} {}", grouped(count), if count == 1 { one } else { several })
 }

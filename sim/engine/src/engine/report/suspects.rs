@@ -149,7 +149,7 @@ impl Suspects {
         }
     }
 
-    pub(super) fn gap(&self) -> Option<Gap> {
+    pub fn gap(&self) -> Option<Gap> {
         self.has_more.then(|| Gap {
             what: format!("there were more than {SUSPECTS_MAX} suspects, and the rest were dropped"),
             remedy: "Fix the listed ones, or switch off the noisiest rule with --without.".to_owned(),

@@ -2,9 +2,9 @@
 
 use super::Extent;
 use super::not_judged::Gap;
-use super::suite_counts::{SuiteCounts, counted};
+use super::suite_counts::SuiteCounts;
 use crate::base::control_runs::served_requests::Tries;
-use crate::base::text::short_text::{first_items, grouped};
+use crate::base::text::short_text::first_items;
 use seaworthy_printed::printable;
 use seaworthy_terms::{SUITE, TestKind};
 use serde::{Deserialize, Serialize};
@@ -127,7 +127,7 @@ impl TestCounts {
         }
     }
 
-    fn never_passed(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Gap> {
+    pub fn never_passed(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Gap> {
         let all = self
             .commands
             .iter()
@@ -138,56 +138,12 @@ impl TestCounts {
         ))
     }
 
-    fn never_started(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Gap> {
+    pub fn never_started(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Gap> {
         let all = self.commands.iter().filter(|(name, tries)| tries.tried == 0 && is_wanted(name));
         Some(Gap::new(
             format!("{} never started", names(all.map(|(name, _)| name))?),
             &format!("Each run starts only some of the commands, so try more runs. {NEEDS_DRIVER}"),
         ))
-    }
-
-    pub(super) fn gaps(&self) -> Vec<Gap> {
-        let mut gaps =
-            self.suite.gaps(self.suite_after_faults, self.has_only_suite.then_some(self.suite_as_load));
-        let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
-        if 0 < self.incomplete_setups {
-            add(
-                format!("the setup never finished in {} of the runs", grouped(self.incomplete_setups)),
-                "No fault or test command could start in these runs. Replay one with --trace to see which node is not ready.",
-            );
-        }
-        gaps.extend(self.never_passed(|_| true));
-        gaps.extend(self.never_started(|_| true));
-        gaps.extend(self.gaps_of_kills());
-        gaps.extend(self.gaps_of_folders());
-        gaps
-    }
-
-    pub(super) fn routine_gaps(&self) -> Vec<Gap> {
-        self.suite.routine_gaps(self.suite_after_faults)
-    }
-
-    /// A command that is killed has no verdict, and may leave its work half done.
-    fn gaps_of_kills(&self) -> impl Iterator<Item = Gap> {
-        let times = |counts: &BTreeMap<String, u64>| counted(counts.values().sum(), "time", "times");
-        let overdue = names(self.killed_at_limit.keys()).map(|names| Gap {
-            what: format!(
-                "{names} had to be killed {} after the time to recover",
-                times(&self.killed_at_limit)
-            ),
-            remedy:
-                "A killed command gives no verdict. Give its requests a timeout, and let it exit by itself."
-                    .into(),
-        });
-        let excused = names(self.excused_failures.keys()).map(|names| Gap {
-            what: format!("{names} failed {} at the end of a run, which was ignored", times(&self.excused_failures)),
-            remedy: "An earlier command had been killed, and may have left its work half done. Let each command exit by itself.".into(),
-        });
-        let skipped = (0 < self.skipped_finally).then(|| Gap {
-            what: format!("the `finally_` command was skipped in {}", counted(self.skipped_finally, "run", "runs")),
-            remedy: "It runs only if every other command exits by itself. Give their requests a timeout, or use `eventually_`.".into(),
-        });
-        [overdue, excused, skipped].into_iter().flatten()
     }
 
     /// Why a suite that has passed has tested nothing.
@@ -211,7 +167,7 @@ fn is_unused(tries: &Tries) -> bool {
     tries.tried == 0
 }
 
-fn names<'a>(all: impl Iterator<Item = &'a String>) -> Option<String> {
+pub fn names<'a>(all: impl Iterator<Item = &'a String>) -> Option<String> {
     let names = Vec::from_iter(all.map(|name| format!("`{}`", printable(name, NAME_MAX))));
     (!names.is_empty()).then(|| first_items(&names, NAMES_WIDTH, ""))
 }

@@ -22,7 +22,7 @@ impl TwoLeaders {
     }
 
     /// The warning for a report that covers `runs` runs.
-    pub(super) fn gap(&self, runs: u64) -> Gap {
+    pub fn gap(&self, runs: u64) -> Gap {
         let Self { term, nodes: [first, second], .. } = self;
         let example = format!("n{first} and n{second} were both leaders of term {term}");
         let what = match runs {

@@ -42,7 +42,7 @@ impl UnclearChecks {
     }
 
     /// `of_runs` puts a number of runs into words.
-    pub(super) fn gaps(&self, of_runs: &dyn Fn(u64) -> String) -> Vec<Gap> {
+    pub fn gaps(&self, of_runs: &dyn Fn(u64) -> String) -> Vec<Gap> {
         let gap = |(property, check): (&String, &UnclearCheck)| {
             gap_of_unclear_check(property, check.code, &of_runs(check.runs))
         };

@@ -46,7 +46,7 @@ impl WaitCounts {
     }
 
     /// Names the waits that timed out. If the waits have labels, a sweep lists the pairs that it never reached instead.
-    pub(super) fn gap(&self) -> Option<Gap> {
+    pub fn gap(&self) -> Option<Gap> {
         let missed = self.situations.iter().filter(|(_, tries)| tries.succeeded < tries.tried);
         let missed = Vec::from_iter(missed.map(|(situation, Tries { tried, succeeded })| {
             format!(

@@ -1,8 +1,10 @@
 //! Lists what a sweep did not test. Each item is called a gap, and comes with its remedy.
 //!
-//! Runs report their own gaps through `Reached::gaps`. This module adds those that only a whole sweep can know, such as a fault that
+//! `counted_gaps` has those that single runs can show. This module adds those that only a whole sweep can know, such as a fault that
 //! never happened. Every output format prints this one list.
 
+use super::counted_gaps::{self, gaps_in_counts};
+use super::servers::{ExchangeChoice, uptime};
 use crate::generators::{EACH_EXCHANGE, FIRST_FAULTS, Generator, LATE_MESSAGES};
 use crate::sweep::Summary;
 use crate::sweep::schedule::turns::FIRST_FAULTS_AT_ONCE;
@@ -10,7 +12,7 @@ use seaworthy_engine::base::declarations::missing_checks::MissingChecks;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::fault::counted_faults::{CountedAs, injected_faults};
 use seaworthy_engine::base::text::short_text::{first_items, grouped};
-use seaworthy_engine::engine::report::{ExchangeChoice, Gap};
+use seaworthy_engine::engine::report::Gap;
 use seaworthy_printed::printable;
 use seaworthy_terms::{ADVICE_ON_MARKS, STALL_POINTS};
 use std::collections::BTreeMap;
@@ -63,8 +65,8 @@ impl Summary {
         let mut gaps = Vec::from_iter(self.without_faults());
         gaps.extend(self.ended_by_known_causes());
         gaps.extend(self.trouble_with_hosts());
-        let routine = self.reached.routine_gaps();
-        let of_runs = self.reached.gaps_with(self.tally.runs, self.exchange_choice());
+        let routine = counted_gaps::routine_gaps(&self.reached);
+        let of_runs = counted_gaps::gaps_with(&self.reached, self.tally.runs, self.exchange_choice());
         gaps.extend(of_runs.into_iter().filter(|gap| !routine.contains(gap)));
         gaps.extend(self.known_causes.iter().filter_map(|(id, cause)| cause.gap(id)));
         gaps.extend(self.observed.iter().flat_map(|observed| observed.gaps()));
@@ -83,7 +85,7 @@ impl Summary {
 
     /// Like `actionable_gaps`, but without the gaps that a test has only because it makes few runs.
     pub fn gaps_of_test(&self) -> Vec<Gap> {
-        let mut lasting = self.reached.gaps(self.tally.runs);
+        let mut lasting = gaps_in_counts(&self.reached, self.tally.runs);
         lasting.extend(self.missing_checks().iter().map(of_missing_checks));
         self.actionable_gaps(Lists::Short).into_iter().filter(|gap| lasting.contains(gap)).collect()
     }
@@ -93,7 +95,7 @@ impl Summary {
         if self.tally.runs == 0 {
             return Vec::new();
         }
-        let mut gaps = self.reached.routine_gaps();
+        let mut gaps = counted_gaps::routine_gaps(&self.reached);
         gaps.extend(self.ruled_out_faults());
         gaps.extend(self.untested_faults(lists));
         gaps.extend(self.names_kept_in_order());
@@ -198,7 +200,11 @@ impl Summary {
     fn later_work(&self) -> Option<Gap> {
         let is_whole_search = self.has_random_scenarios() && self.shard.is_none();
         let activity = self.reached.activity.as_ref().filter(|_| is_whole_search)?;
-        activity.uptime.gap(self.tally.runs, !activity.operations.is_empty() || activity.tests.is_some())
+        uptime::gap(
+            activity.uptime,
+            self.tally.runs,
+            !activity.operations.is_empty() || activity.tests.is_some(),
+        )
     }
 
     fn unlearned_messages(&self) -> Option<Gap> {

@@ -13,7 +13,9 @@ use seaworthy_search::injected_bug_search::detection_study::Study;
 use seaworthy_search::injected_bug_search::results::BugsReport;
 use seaworthy_search::output::artifact::TraceRecord;
 use seaworthy_search::shrink::ShrunkScenario;
-use seaworthy_search::sweep::{CauseGroup, ExaminedRun, Failure, Lists, Outcome, ShardResult, Summary};
+use seaworthy_search::sweep::{
+    CauseGroup, ExaminedRun, Failure, Lists, Outcome, ShardResult, Summary, not_tested_by_run,
+};
 use serde::Serialize;
 use serde_json::Value;
 use std::io;
@@ -125,7 +127,7 @@ impl<'a> RunObject<'a> {
             verdict_reasons: findings.map_or_else(Vec::new, |findings| findings.reasons().to_vec()),
             injected_faults: injected_faults(&report.faults),
             reached: &report.reached,
-            not_tested: if report.fails() { Vec::new() } else { report.not_tested() },
+            not_tested: if report.fails() { Vec::new() } else { not_tested_by_run(report) },
             explanation,
             artifact,
             cause_id: None,

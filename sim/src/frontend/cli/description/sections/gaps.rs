@@ -3,7 +3,7 @@
 use crate::frontend::cli::description::{Block, Item, Section};
 use seaworthy_engine::base::declarations::missing_checks::MissingChecks;
 use seaworthy_engine::engine::report::{Findings, Gap, RunReport, Verdict};
-use seaworthy_search::sweep::{Lists, Summary};
+use seaworthy_search::sweep::{Lists, Summary, not_tested_by_run};
 
 pub(crate) const TITLE: &str = "Not tested";
 
@@ -24,7 +24,7 @@ pub(crate) fn of_sweep(summary: &Summary) -> Section {
 }
 
 pub(crate) fn of_run(report: &RunReport) -> Section {
-    let gaps = has_passed(report).then(|| list(report.not_tested(), &report.findings()));
+    let gaps = has_passed(report).then(|| list(not_tested_by_run(report), &report.findings()));
     Section::new("not-tested", TITLE, gaps)
 }
 

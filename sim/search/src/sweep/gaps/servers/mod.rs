@@ -1,0 +1,96 @@
+//! Turns the counts of a server's runs into the sentences under "Not tested". The engine only counts, and words the few gaps that can
+//! change a verdict.
+
+mod test_commands;
+mod suite;
+mod exchanges;
+mod settings;
+mod late_answers;
+pub(super) mod dropped_lines;
+pub(super) mod uptime;
+
+pub(super) use exchanges::ExchangeChoice;
+
+use seaworthy_engine::base::control_runs::served_requests::Tries;
+use seaworthy_engine::base::text::short_text::grouped;
+use seaworthy_engine::engine::report::activity::{NAME_MAX, of_runs};
+use seaworthy_engine::engine::report::{Activity, Gap};
+use seaworthy_printed::printable;
+
+/// With fewer tries, faults alone may explain why none succeeded.
+const TRIES_MIN: u64 = 3;
+
+/// An operation is hardly tested if it takes more than this many tries per answer, over at least `RARE_TRIES_MIN` tries. Faults and
+/// standbys that refuse requests stay well below that.
+const TRIES_PER_ANSWER_MAX: u64 = 10;
+const RARE_TRIES_MIN: u64 = 100;
+
+/// Lists what was hardly tested, given that these counts are the sum over `runs` runs.
+pub(super) fn gaps(activity: &Activity, runs: u64, choice: ExchangeChoice) -> Vec<Gap> {
+    let of_runs = |count: u64| of_runs(count, runs);
+    let mut gaps = Vec::from_iter(activity.gap_of_readiness());
+    gaps.extend(activity.tests.iter().flat_map(test_commands::gaps));
+    gaps.extend(exchanges::gaps(&activity.exchanges, choice));
+    gaps.extend(activity.settings.iter().flat_map(settings::gaps));
+    gaps.extend(activity.unclear_checks.gaps(&of_runs));
+    gaps.extend(activity.failing_requests(TRIES_MIN, 1));
+    gaps.extend(rare_answers(activity));
+    gaps.extend(activity.gap_of_late_starts(runs).filter(|_| runs / 2 < activity.late_starts));
+    let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
+    if 0 < activity.runs_with_assertions.tried && activity.runs_with_assertions.succeeded == 0 {
+        add(
+            "no assertion was checked during a fault".into(),
+            "The first one came after all faults had ended. Write the line `ready` to /proc/seaworthy when the test begins.",
+        );
+    }
+    if 0 < activity.unreliable_runs {
+        let Tries { tried, succeeded } = activity.unreliable_requests;
+        add(
+            format!(
+                "most requests went unanswered after the last fault{}",
+                of_runs(activity.unreliable_runs)
+            ),
+            &format!(
+                "The nodes that were serving again answered {} of {}. Use --trace to see how the others end.",
+                grouped(succeeded),
+                grouped(tried)
+            ),
+        );
+    }
+    if let Some(most) = activity.silent_nodes.values().max() {
+        let when = if activity.silent_nodes.values().all(|count| count == most) {
+            of_runs(*most)
+        } else {
+            " in some runs".into()
+        };
+        add(
+            format!(
+                "{} answered nothing after the last fault{when}",
+                activity.names_in(&activity.silent_nodes)
+            ),
+            "A standby may stay silent, and so may a node whose disk has failed. Use --trace to see what the node prints.",
+        );
+    }
+    gaps
+}
+
+pub(super) fn routine_gaps(activity: &Activity) -> impl Iterator<Item = Gap> {
+    activity
+        .tests
+        .iter()
+        .flat_map(test_commands::routine_gaps)
+        .chain(late_answers::gaps(activity.late_answers))
+}
+
+fn rare_answers(activity: &Activity) -> impl Iterator<Item = Gap> {
+    activity.operations.iter().filter_map(|(name, Tries { tried, succeeded })| {
+        let expected_max = succeeded.saturating_mul(TRIES_PER_ANSWER_MAX);
+        (0 < *succeeded && RARE_TRIES_MIN <= *tried && expected_max < *tried).then(|| {
+            let name = printable(name, NAME_MAX);
+            Gap::new(
+                format!("`{name}` was answered in only {} of {} attempts", grouped(*succeeded), grouped(*tried)),
+                "The checkers learn little from the other attempts. Replay a run with --trace to see how they end.",
+            )
+        })
+    })
+}
