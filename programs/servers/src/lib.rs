@@ -42,7 +42,7 @@ mod inspected;
 pub use machine::countdown::count_file_operations;
 pub use requests::wording::{is_error_reply, readable};
 
-use checking::{Checks, ServerJudge, ServerSituation};
+use checking::{Checks, ServerJudge, ServerWorldView};
 use connections::Streams;
 use connections::exchanges::Exchanges;
 use connections::packet::Packet;
@@ -144,16 +144,16 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     /// The judge with the checks for servers, and what it may read.
-    fn judge(&mut self) -> (ServerJudge<'_, R>, ServerSituation<'_, R>) {
-        let (common, situation, Servers { checks, machines, counts, .. }) = self.world.judge_and_nodes();
+    fn judge(&mut self) -> (ServerJudge<'_, R>, ServerWorldView<'_, R>) {
+        let (common, world_view, Servers { checks, machines, counts, .. }) = self.world.judge_and_nodes();
         (
             ServerJudge { common, checks },
-            ServerSituation { common: situation, machines, server_counts: counts },
+            ServerWorldView { common: world_view, machines, server_counts: counts },
         )
     }
 
     /// What a check may read.
-    fn situation(&mut self) -> ServerSituation<'_, R> {
+    fn world_view(&mut self) -> ServerWorldView<'_, R> {
         self.judge().1
     }
 }

@@ -8,7 +8,7 @@ use seaworthy_engine::engine::network::Owner;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{Ending, Recording};
 use seaworthy_engine::engine::workload::ClientEffect;
-use seaworthy_engine::engine::world::{Admission, Nodes, Occasion, Step, Stop, World};
+use seaworthy_engine::engine::world::{Admission, Nodes, SettleReason, StepResult, Stop, World};
 use seaworthy_engine::interface::replica::{InputOf, Replica};
 use seaworthy_engine::scenarios::UnusedPart;
 use seaworthy_engine::scenarios::model::Action;
@@ -20,11 +20,11 @@ impl<R: Replica> Nodes for Servers<R> {
 
     const SHOW_TERMS_AND_MEMBERS: bool = false;
 
-    fn start(world: &mut World<'_, Self>) -> Step {
+    fn start(world: &mut World<'_, Self>) -> StepResult {
         ServerRun { world }.start()
     }
 
-    fn boot(world: &mut World<'_, Self>, node: usize, begins_run: bool) -> Step {
+    fn boot(world: &mut World<'_, Self>, node: usize, begins_run: bool) -> StepResult {
         ServerRun { world }.boot(node, begins_run)
     }
 
@@ -32,22 +32,22 @@ impl<R: Replica> Nodes for Servers<R> {
         ServerRun { world }.give_input(node, input);
     }
 
-    fn carry_out(world: &mut World<'_, Self>, node: usize) -> Step {
+    fn carry_out(world: &mut World<'_, Self>, node: usize) -> StepResult {
         ServerRun { world }.apply_server_effects(node)
     }
 
-    fn stop(world: &mut World<'_, Self>, node: usize, how: Ending) -> Step {
+    fn stop(world: &mut World<'_, Self>, node: usize, how: Ending) -> StepResult {
         match how {
             Ending::PowerLoss => ServerRun { world }.crash(node),
             _ => ServerRun { world }.end_process(node, how),
         }
     }
 
-    fn handle(world: &mut World<'_, Self>, event: Self::Event) -> Step {
+    fn handle(world: &mut World<'_, Self>, event: Self::Event) -> StepResult {
         ServerRun { world }.handle_server_event(event)
     }
 
-    fn on_client(world: &mut World<'_, Self>, effect: ClientEffect<R::Application>) -> Step {
+    fn on_client(world: &mut World<'_, Self>, effect: ClientEffect<R::Application>) -> StepResult {
         ServerRun { world }.on_client(effect)
     }
 
@@ -57,20 +57,20 @@ impl<R: Replica> Nodes for Servers<R> {
         Admission { actions: ServerRun { world }.within_limit(aimed), refusal }
     }
 
-    fn apply(world: &mut World<'_, Self>, owner: Owner, action: &Action) -> Step {
+    fn apply(world: &mut World<'_, Self>, owner: Owner, action: &Action) -> StepResult {
         ServerRun { world }.apply_resolved_action(owner, action)
     }
 
-    fn heal(world: &mut World<'_, Self>) -> Step {
+    fn heal(world: &mut World<'_, Self>) -> StepResult {
         ServerRun { world }.heal_everything()
     }
 
-    fn settle(world: &mut World<'_, Self>, occasion: Occasion) -> Step {
+    fn settle(world: &mut World<'_, Self>, reason: SettleReason) -> StepResult {
         let mut run = ServerRun { world };
-        match occasion {
-            Occasion::AfterEvent => run.check_settled(),
-            Occasion::Deadline => run.on_liveness_deadline(),
-            Occasion::BeforeEnd => run.end_or_go_on(),
+        match reason {
+            SettleReason::AfterEvent => run.check_settled(),
+            SettleReason::Deadline => run.on_liveness_deadline(),
+            SettleReason::BeforeEnd => run.end_or_go_on(),
         }
     }
 

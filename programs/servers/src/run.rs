@@ -91,9 +91,9 @@ fn run_program<R: Replica>(
                 Some(carrier) => Box::new(WorkloadCommands::new(carrier, scenario, settings.declaration)),
                 None => specification.command_source(scenario),
             };
-        let blueprint = settings.blueprint(replica_type, context, specification, scenario, random);
+        let world_config = settings.world_config(replica_type, context, specification, scenario, random);
         let servers = Servers::new(program, scenario, settings);
-        World::with_nodes(blueprint, servers, commands, |world| ServerRun { world }.prepare())
+        World::with_nodes(world_config, servers, commands, |world| ServerRun { world }.prepare())
             .observed(settings)
             .run_with(|world| ServerRun { world }.show_next_event())
     })

@@ -7,7 +7,7 @@ use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::{RunReport, Verdict};
 use seaworthy_engine::engine::specification::TestedApplication;
-use seaworthy_engine::engine::world::{Blueprint, Options, ReplicaWorld, Settings, Stop};
+use seaworthy_engine::engine::world::{Options, ReplicaWorld, Settings, Stop, WorldConfig};
 use seaworthy_engine::interface::replica::ReplicaType;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
@@ -53,7 +53,7 @@ fn random_runs_pass_and_keep_to_the_declared_sizes_while_members_change() {
         let (scenario, random) = (generator.scenario(seed, &system), &mut Randomness::seeded(seed));
         let declaration = &system.declaration;
         let sizes = &declaration.design.cluster_sizes;
-        let mut world = ReplicaWorld::<RaftReplica>::from_blueprint(Blueprint {
+        let mut world = ReplicaWorld::<RaftReplica>::from_config(WorldConfig {
             replica_type: ReplicaType::OWN,
             declaration: declaration.clone(),
             context: &(),

@@ -1,7 +1,7 @@
 //! Checks the assertions that a server's programs report. Each assertion is a separate property, which can be switched
 //! off on its own.
 
-use super::{ServerJudge, ServerSituation};
+use super::{ServerJudge, ServerWorldView};
 use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
 use seaworthy_engine::engine::world::Stop;
@@ -17,7 +17,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Handles an assertion that a host has reached. `failure` is its message, if it does not hold.
     pub(crate) fn on_assertion(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         host: HostId,
         name: String,
         failure: Option<&str>,
@@ -43,7 +43,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Each declared assertion, and whether the run has judged it.
     pub(super) fn judged_assertions(
         &self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         stop: &Stop,
     ) -> Vec<(&'static str, Result<(), Excuse>)> {
         let Some(server) = &run.declaration.server else { return Vec::new() };

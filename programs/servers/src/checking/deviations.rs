@@ -1,7 +1,7 @@
 //! Words the report for a deviation, which is a request or a job whose writes differ from those that it makes without
 //! faults.
 
-use super::{ServerJudge, ServerSituation};
+use super::{ServerJudge, ServerWorldView};
 use crate::requests::deviations::{Deviation, Effect, Failure, Setback, WriteCount};
 use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
 use seaworthy_engine::base::text::short_text::listed;
@@ -20,7 +20,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     ///
     /// `waited` is the time that the application has had for a repair.
     pub(crate) fn deviation(
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         deviation: &Deviation,
         waited: Option<Span>,
     ) -> Violation {
@@ -43,7 +43,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Returns three texts: the word for the effect in an id, the rest of a sentence that begins with the service's
     /// name, and a further sentence.
     fn describe(
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         deviation: &Deviation,
         work: &str,
     ) -> (Option<&'static str>, String, String) {

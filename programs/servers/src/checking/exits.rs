@@ -5,8 +5,8 @@
 //! panic too. An end that these rules allow is still reported as a suspect unless one of the program's calls has just
 //! failed.
 
-use super::circumstances::{Circumstances, REACTION_TIME};
-use super::{ServerJudge, ServerSituation};
+use super::failure_context::{FailureContext, REACTION_TIME};
+use super::{ServerJudge, ServerWorldView};
 use crate::machine::process::Supervisor;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::sorted_map::SortedMap;
@@ -55,7 +55,7 @@ enum Explanation {
 }
 
 /// Finds the fault that explains why this host's process has ended, if there is one.
-fn explain<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> Explanation {
+fn explain<R: Replica>(run: &ServerWorldView<'_, R>, host: &Host<R>) -> Explanation {
     let process = &run.machine(host).process;
     let faults = &host.disk.faults;
     let recent = |time: Option<Span>| time.filter(|time| *time <= REACTION_TIME);
@@ -98,19 +98,19 @@ fn exit_after_disk_fault(fault: EndExcuse, is_supervised: bool) -> Exit {
     }
 }
 
-fn is_forbidden_crash<R: Replica>(run: &ServerSituation<'_, R>, end: &ProcessEnd) -> bool {
+fn is_forbidden_crash<R: Replica>(run: &ServerWorldView<'_, R>, end: &ProcessEnd) -> bool {
     end.kind == EndKind::Crash && !run.declaration.unchecked.names(rule::NO_CRASH_AFTER_FAULT)
 }
 
 /// Whether a node may keep exiting. That is so only if another node, which it may need, is down for good, or if the
 /// rule is switched off.
-pub(super) fn is_loop_excused<R: Replica>(run: &ServerSituation<'_, R>) -> bool {
+pub(super) fn is_loop_excused<R: Replica>(run: &ServerWorldView<'_, R>) -> bool {
     run.hosts.iter().any(|host| host.shut_down) || run.declaration.unchecked.names(rule::NO_EXIT_LOOP)
 }
 
 /// Whether this is a worker that exits with 0 after each piece of work. A node that serves clients must stay up
 /// instead.
-fn is_regular_exit<R: Replica>(run: &ServerSituation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
+fn is_regular_exit<R: Replica>(run: &ServerWorldView<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
     let roles = run.declaration.roles;
     (end.kind, end.code) == (EndKind::Exit, Some(0))
         && roles.deployment_of(node).supervised == Some(true)
@@ -121,7 +121,7 @@ fn is_regular_exit<R: Replica>(run: &ServerSituation<'_, R>, node: NodeId, end: 
 /// its lease, or that finds another service still starting. A top-level `supervised` counts too, because it says that
 /// the server exits on purpose. A role's `restart` does not, because nearly every service has one.
 fn may_exit_without_failed_call<R: Replica>(
-    run: &ServerSituation<'_, R>,
+    run: &ServerWorldView<'_, R>,
     node: NodeId,
     excuse: EndExcuse,
 ) -> bool {
@@ -132,7 +132,7 @@ fn may_exit_without_failed_call<R: Replica>(
 
 /// Builds the violation for the end of a process. Without a `rule`, it counts as a panic.
 fn violation_by<R: Replica>(
-    run: &ServerSituation<'_, R>,
+    run: &ServerWorldView<'_, R>,
     end: &ProcessEnd,
     rule: Option<&'static PropertyRule>,
     id: HostId,
@@ -179,7 +179,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Judges the end of a host's program.
     pub(crate) fn on_exit(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         id: HostId,
         end: &ProcessEnd,
     ) -> Result<Exit, Violation> {
@@ -256,17 +256,17 @@ impl<R: Replica> ServerJudge<'_, R> {
 
     /// Whether this is a panic of a supervised role that a fault, or a service that is still starting, may have cut off
     /// from a peer.
-    fn may_explain_panic(&mut self, run: &ServerSituation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
+    fn may_explain_panic(&mut self, run: &ServerWorldView<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
         end.kind == EndKind::Panic
             && run.declaration.roles.deployment_of(node).supervised == Some(true)
-            && self.circumstances(run, node).may_lack_peer
+            && self.failure_context(run, node).may_lack_peer
     }
 
     /// Counts an end that is not a violation. A panic or an exit with an error is reported as a suspect instead, unless
     /// a failed call explains it.
     fn excuse_or_suspect(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         node: NodeId,
         end: &ProcessEnd,
         excuse: EndExcuse,
@@ -287,12 +287,13 @@ impl<R: Replica> ServerJudge<'_, R> {
             }
             _ => end.kind == EndKind::Panic,
         };
-        if !reports_failure || is_allowed_by_user || self.circumstances(run, node).excuse(&reason).is_some() {
+        if !reports_failure || is_allowed_by_user || self.failure_context(run, node).excuse(&reason).is_some()
+        {
             self.checks.exits.excused.count(excuse, &end.place, 1);
             return Ok(());
         }
         self.checks.logged_mistakes.note_judged_end(node, run.now, end);
-        let what = format!("{} ended {}", run.name_of(node.into()), Circumstances::why_unexcused(&reason));
+        let what = format!("{} ended {}", run.name_of(node.into()), FailureContext::why_unexcused(&reason));
         let suspect = violation_by(run, end, Some(rule::LOGGED_EXCEPTION), node.into(), &what);
         self.common.suspect(run, suspect.with_templates(templates_of(end)))
     }
@@ -301,7 +302,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// for that.
     pub(crate) fn on_child_end(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         id: HostId,
         end: &ProcessEnd,
     ) -> Result<(), Violation> {
@@ -329,7 +330,7 @@ impl<R: Replica> ServerJudge<'_, R> {
 
     /// Reports a program that tests itself, and whose threads can never be woken again.
     pub(crate) fn on_deadlock(
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         id: HostId,
         stacks: &[String],
     ) -> Result<(), Violation> {
@@ -346,13 +347,13 @@ impl<R: Replica> ServerJudge<'_, R> {
     }
 
     /// Whether a supervisor has recently restarted a node, which may not stay up.
-    pub(crate) fn has_recent_exit(&self, run: &ServerSituation<'_, R>) -> bool {
+    pub(crate) fn has_recent_exit(&self, run: &ServerWorldView<'_, R>) -> bool {
         !self.checks.exits.supervised.is_empty()
             && run.hosts.iter().any(|host| run.machine(host).supervisor.is_in_row(run.now))
     }
 
     /// Whether a run should go on after its time to recover, because a node exits too slowly to have shown a loop.
-    pub(crate) fn awaits_exit_loop(run: &ServerSituation<'_, R>) -> bool {
+    pub(crate) fn awaits_exit_loop(run: &ServerWorldView<'_, R>) -> bool {
         let end = Time::ZERO + run.scenario.duration + run.scenario.time_to_recover() + Supervisor::LOOP_TIME;
         run.hosts.iter().any(|host| run.machine(host).supervisor.may_be_in_loop(run.now))
             && run.now < end
@@ -360,7 +361,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     }
 
     /// Once the time to recover is over, reports a node that still keeps exiting.
-    pub(crate) fn check_exit_loops(&self, run: &ServerSituation<'_, R>) -> Result<(), Violation> {
+    pub(crate) fn check_exit_loops(&self, run: &ServerWorldView<'_, R>) -> Result<(), Violation> {
         let loops = run
             .hosts
             .iter()

@@ -1,8 +1,8 @@
 //! Suspects a server that fails to shut down cleanly: after SIGTERM it exits with an error, panics, or has to be killed.
 
-use super::circumstances::REACTION_TIME;
 use super::exits::{reason_of, templates_of};
-use super::{ServerJudge, ServerSituation};
+use super::failure_context::REACTION_TIME;
+use super::{ServerJudge, ServerWorldView};
 use seaworthy_engine::base::property::{About, Quoted, Sentence, Violation, rule};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::Host;
@@ -21,7 +21,7 @@ const ABORTED: i64 = 134;
 const GRACE_PERIOD_MIN: Span = Span::seconds(1);
 
 /// Whether something other than the server's own code may have kept it from shutting down.
-fn is_hindered<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> bool {
+fn is_hindered<R: Replica>(run: &ServerWorldView<'_, R>, host: &Host<R>) -> bool {
     let process = &run.machine(host).process;
     let is_sync_pending = !process.syncs.is_empty();
     run.is_starting(host.id) || is_sync_pending || process.disk_fault.is_some() || host.disk.faults.is_damaged
@@ -31,7 +31,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Judges a node's program that has ended after SIGTERM.
     pub(super) fn on_stopped(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         host: &Host<R>,
         end: &ProcessEnd,
     ) -> Result<(), Violation> {
@@ -51,11 +51,11 @@ impl<R: Replica> ServerJudge<'_, R> {
             return Ok(());
         }
         // A server that cannot hand its work to another service may rightly end with an error.
-        let circumstances = self.circumstances(run, host.id);
+        let failure_context = self.failure_context(run, host.id);
         let is_explained =
-            circumstances.excuse(&reason).is_some() && self.is_disturbed(run, host, REACTION_TIME);
+            failure_context.excuse(&reason).is_some() && self.is_disturbed(run, host, REACTION_TIME);
         let is_plausible =
-            is_hindered(run, host) || end.kind == EndKind::Exit && circumstances.has_lost_connection;
+            is_hindered(run, host) || end.kind == EndKind::Exit && failure_context.has_lost_connection;
         // In `server | tee log`, the signal also ends the reader of the server's output. Pipes are not followed, so the
         // message is the only sign of that.
         let has_lost_output = reason.names("Broken pipe") || reason.names("EPIPE");
@@ -75,7 +75,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     }
 
     /// Whether a fault within this time has hit the node itself, or the peers and links that it may depend on.
-    fn is_disturbed(&mut self, run: &ServerSituation<'_, R>, host: &Host<R>, within: Span) -> bool {
+    fn is_disturbed(&mut self, run: &ServerWorldView<'_, R>, host: &Host<R>, within: Span) -> bool {
         let matters = |fault| match fault {
             ActiveFault::SlowHost(node) | ActiveFault::SlowDisk(node) if node == host.id => true,
             ActiveFault::Down(node)
@@ -97,7 +97,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// SIGTERM.
     pub(crate) fn on_stop_deadline(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         host: &Host<R>,
         waited: Span,
     ) -> Result<(), Violation> {
@@ -113,7 +113,7 @@ impl<R: Replica> ServerJudge<'_, R> {
 
     fn suspect_stop(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         host: &Host<R>,
         detail: Sentence,
         templates: Vec<String>,

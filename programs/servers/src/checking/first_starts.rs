@@ -1,14 +1,14 @@
 //! Checks that every node gets to start. A node's first start can wait for other services, and waiting forever violates
 //! liveness.
 
-use super::ServerSituation;
+use super::ServerWorldView;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
 use seaworthy_engine::engine::host::Host;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::Milestone;
 
-impl<R: Replica> ServerSituation<'_, R> {
+impl<R: Replica> ServerWorldView<'_, R> {
     /// A host that this node is still waiting for, and the milestone that the host has yet to reach.
     pub(crate) fn awaited_by(&self, node: NodeId) -> Option<(&Host<R>, Milestone)> {
         let roles = self.declaration.roles;

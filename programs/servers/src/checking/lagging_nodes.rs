@@ -5,7 +5,7 @@
 //! apart from the outdated reads. A node that returns a later write is not behind but has skipped the update, so the
 //! loss stands. The run fails either way.
 
-use super::{ServerJudge, ServerSituation};
+use super::{ServerJudge, ServerWorldView};
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent};
@@ -103,7 +103,7 @@ impl<R: Replica> ServerJudge<'_, R> {
 
     /// Prepares the second reads for a reported `loss`. Returns `None` if they could not show that it is something
     /// else.
-    pub(crate) fn doubt_loss(&self, run: &ServerSituation<'_, R>, loss: &Violation) -> Option<DoubtedLoss> {
+    pub(crate) fn doubt_loss(&self, run: &ServerWorldView<'_, R>, loss: &Violation) -> Option<DoubtedLoss> {
         let (rule_of_lag, rule_of_delay) = rules_instead_of(loss.evidence.anomaly?)?;
         let unchecked = &run.declaration.unchecked;
         let is_late_answer = loss.evidence.late_answer_at.is_some();

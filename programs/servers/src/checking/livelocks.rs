@@ -7,7 +7,7 @@
 //! | passes | is a suspect |
 
 use super::repeated_work::{Channel, RepeatedWork};
-use super::{ServerJudge, ServerSituation};
+use super::{ServerJudge, ServerWorldView};
 use crate::machine::limits::ServerLimits;
 use seaworthy_engine::base::property::{About, Property, PropertyRule, Repeats, Violation, rule};
 use seaworthy_engine::base::time::Span;
@@ -38,7 +38,7 @@ pub(crate) enum AtLimit {
 
 impl<R: Replica> ServerJudge<'_, R> {
     /// Judges a run that has ended early, for the reason given in `limit`. Returns `None` if no node was repeating anything.
-    pub(crate) fn judge_limit(&self, run: &ServerSituation<'_, R>, limit: &str) -> Option<AtLimit> {
+    pub(crate) fn judge_limit(&self, run: &ServerWorldView<'_, R>, limit: &str) -> Option<AtLimit> {
         let all = self.checks.work.repeated(run);
         let is_checked = self.common.is_checking() && !run.declaration.unchecked.excuses(rule::NO_LIVELOCK);
         let is_livelock = |work: &&RepeatedWork| {
@@ -60,7 +60,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     }
 
     /// Whether a livelock is going on that would take most of a sweep's time, if it ran until the time to recover is over.
-    pub(crate) fn has_raging_livelock(&self, run: &ServerSituation<'_, R>) -> bool {
+    pub(crate) fn has_raging_livelock(&self, run: &ServerWorldView<'_, R>) -> bool {
         let is_raging = |work: &RepeatedWork| {
             let is_fast = work.duration() * 10 < run.scenario.cluster.heartbeat_interval * work.count();
             work.is_unusual
@@ -75,7 +75,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Extends the violation of a stuck cluster with what its nodes were doing instead of recovering.
     pub(crate) fn with_repeated_work(
         &self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         mut violation: Violation,
     ) -> Violation {
         let is_stuck = violation.property == Property::Liveness
@@ -95,7 +95,7 @@ impl<R: Replica> ServerJudge<'_, R> {
 
     /// Reports repeated work in a passing run as a suspect. A run can pass although one node never catches up, because
     /// the others answer for it.
-    pub(crate) fn suspect_repeated_work(&mut self, run: &ServerSituation<'_, R>) -> Result<(), Violation> {
+    pub(crate) fn suspect_repeated_work(&mut self, run: &ServerWorldView<'_, R>) -> Result<(), Violation> {
         let all = self.checks.work.repeated(run);
         let Some(work) = all.iter().find(|work| work.is_unusual && self.is_unexplained(run, work)) else {
             return Ok(());
@@ -110,7 +110,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     }
 
     /// Whether neither clients nor a fault that outlasts the repair can account for the work.
-    fn is_unexplained(&self, run: &ServerSituation<'_, R>, work: &RepeatedWork) -> bool {
+    fn is_unexplained(&self, run: &ServerWorldView<'_, R>, work: &RepeatedWork) -> bool {
         // Test commands, and programs that test themselves, make requests that we cannot tell from the server's own work.
         let shows_requests = run.declaration.has_clients && !run.server_counts.has_started_test;
         let may_await_operator = |host: &Host<R>| {
@@ -132,11 +132,11 @@ impl<R: Replica> ServerJudge<'_, R> {
     }
 }
 
-fn has_stopped<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> bool {
+fn has_stopped<R: Replica>(run: &ServerWorldView<'_, R>, host: &Host<R>) -> bool {
     0 < host.incarnation && host.replica.is_none() && !run.machine(host).is_done(host)
 }
 
-fn text<R: Replica>(run: &ServerSituation<'_, R>, all: &mut dyn Iterator<Item = &RepeatedWork>) -> String {
+fn text<R: Replica>(run: &ServerWorldView<'_, R>, all: &mut dyn Iterator<Item = &RepeatedWork>) -> String {
     let mut texts = Vec::from_iter(all.map(|work| work.text(run)));
     if NAMED_MAX < texts.len() {
         let more = texts.split_off(NAMED_MAX).len();

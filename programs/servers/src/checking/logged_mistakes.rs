@@ -5,13 +5,13 @@
 //! The verdict waits until the run ends. By then every stack is complete, and we know which mistakes have ended their processes and
 //! were judged as such. Any other failure of the run also keeps its id that way.
 
-use super::circumstances::Circumstances;
-use super::{ServerJudge, ServerSituation};
+use super::failure_context::FailureContext;
+use super::{ServerJudge, ServerWorldView};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{About, PropertyRule, Quoted, Violation, rule};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::position;
-use seaworthy_engine::engine::judging::Situation;
+use seaworthy_engine::engine::judging::WorldView;
 use seaworthy_engine::engine::report::excused_ends::EndExcuse;
 use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
@@ -59,7 +59,7 @@ pub(crate) struct Moment {
 struct Output {
     text: String,
     /// For each excerpt, where it ends in `text`, when it arrived, and what had happened to the process by then.
-    arrivals: Vec<(usize, Moment, Circumstances)>,
+    arrivals: Vec<(usize, Moment, FailureContext)>,
 }
 
 impl LoggedMistakes {
@@ -77,14 +77,14 @@ impl LoggedMistakes {
         }
         for mistake in mistakes(&Vec::from_iter(lines.iter().map(String::as_str))) {
             let arrival = output.arrivals.partition_point(|(end, ..)| *end < ends[mistake.line]);
-            let (_, moment, ref circumstances) = output.arrivals[arrival];
+            let (_, moment, ref failure_context) = output.arrivals[arrival];
             let key = (node, templates_of(&mistake));
             let is_first = self.found.get(&key).is_none_or(|(known, _)| moment < *known);
             if self.has_ended_process(node, moment.at, &mistake) {
                 continue;
             }
             if mistake.kind == MistakeKind::Panic
-                && let Some(excuse) = circumstances.excuse(&Reason::read(&mistake.reason))
+                && let Some(excuse) = failure_context.excuse(&Reason::read(&mistake.reason))
             {
                 self.excused.push((excuse, key.1.concat()));
             } else if is_first {
@@ -163,8 +163,8 @@ fn templates_of(mistake: &Mistake) -> Vec<String> {
 
 impl<R: Replica> ServerJudge<'_, R> {
     /// Collects output that a node's program printed around a phrase that may report a mistake.
-    pub(crate) fn on_excerpt(&mut self, run: &ServerSituation<'_, R>, node: NodeId, excerpt: Excerpt) {
-        let circumstances = self.circumstances(run, node);
+    pub(crate) fn on_excerpt(&mut self, run: &ServerWorldView<'_, R>, node: NodeId, excerpt: Excerpt) {
+        let failure_context = self.failure_context(run, node);
         let logged = &mut self.checks.logged_mistakes;
         let key = (node, run.hosts[position(node)].incarnation, excerpt.source);
         let mut output = logged.unparsed.remove(&key).unwrap_or_default();
@@ -176,27 +176,27 @@ impl<R: Replica> ServerJudge<'_, R> {
             logged.parse(node, &std::mem::take(&mut output));
         }
         output.text += &excerpt.text;
-        output.arrivals.push((output.text.len(), Moment { at: run.now, step: run.step }, circumstances));
+        output.arrivals.push((output.text.len(), Moment { at: run.now, step: run.step }, failure_context));
         logged.unparsed.insert(key, output);
     }
 
     /// Updates the circumstances of this step's output, which arrives before the news that one of the step's calls
     /// failed.
-    pub(crate) fn on_failed_call(&mut self, run: &ServerSituation<'_, R>, node: NodeId) {
-        let current = self.circumstances(run, node);
+    pub(crate) fn on_failed_call(&mut self, run: &ServerWorldView<'_, R>, node: NodeId) {
+        let current = self.failure_context(run, node);
         let outputs =
             self.checks.logged_mistakes.unparsed.iter_mut().filter(|((other, ..), _)| *other == node);
         for (_, output) in outputs {
             let from_this_step =
                 output.arrivals.iter_mut().rev().take_while(|(_, moment, _)| moment.step == run.step);
-            from_this_step.for_each(|(.., circumstances)| circumstances.clone_from(&current));
+            from_this_step.for_each(|(.., failure_context)| failure_context.clone_from(&current));
         }
     }
 
     /// Notes the end of a process. If a mistake ended it, the rules for exits judge that mistake.
     pub(crate) fn note_process_end(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         node: Option<NodeId>,
         end: &ProcessEnd,
     ) {
@@ -208,7 +208,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Returns how the run ends, given that it would otherwise end with `stop`. If a mistake fails it, also returns when that was logged.
     pub(crate) fn judge_logged_mistakes(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         mut stop: Stop,
     ) -> (Stop, Option<Moment>) {
         let mut failed_at = None;
@@ -235,7 +235,7 @@ impl<R: Replica> ServerJudge<'_, R> {
             self.checks.logged_mistakes.has_further_crash |= mistake.is_certain();
             let suspect = violation_by(run, rule::LOGGED_EXCEPTION, node, mistake);
             if let Err(violation) =
-                self.common.suspect(&Situation { step: moment.step, ..run.common }, suspect)
+                self.common.suspect(&WorldView { step: moment.step, ..run.common }, suspect)
             {
                 return (violation.into(), Some(moment));
             }
@@ -250,7 +250,7 @@ impl<R: Replica> ServerJudge<'_, R> {
 }
 
 fn violation_by<R: Replica>(
-    run: &ServerSituation<'_, R>,
+    run: &ServerWorldView<'_, R>,
     rule: &'static PropertyRule,
     node: NodeId,
     mistake: &Mistake,

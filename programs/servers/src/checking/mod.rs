@@ -1,7 +1,7 @@
 //! The checks that need a server's processes, files or logs. The engine's judge makes all other checks.
 
 mod assertions;
-mod circumstances;
+mod failure_context;
 mod exits;
 mod failed_stops;
 mod slow_loops;
@@ -34,7 +34,7 @@ use repeated_work::WorkLog;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::engine::host::{Host, position};
-use seaworthy_engine::engine::judging::{FurtherChecks, Judge, Situation};
+use seaworthy_engine::engine::judging::{FurtherChecks, Judge, WorldView};
 use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::HostId;
@@ -63,21 +63,21 @@ pub(crate) struct ServerJudge<'a, R: Replica> {
 }
 
 /// What the engine's judge may read, together with the machines.
-pub(crate) struct ServerSituation<'a, R: Replica> {
-    pub(crate) common: Situation<'a, R>,
+pub(crate) struct ServerWorldView<'a, R: Replica> {
+    pub(crate) common: WorldView<'a, R>,
     pub(crate) machines: &'a [Machine],
     pub(crate) server_counts: &'a ServerCounts,
 }
 
-impl<'a, R: Replica> Deref for ServerSituation<'a, R> {
-    type Target = Situation<'a, R>;
+impl<'a, R: Replica> Deref for ServerWorldView<'a, R> {
+    type Target = WorldView<'a, R>;
 
     fn deref(&self) -> &Self::Target {
         &self.common
     }
 }
 
-impl<R: Replica> ServerSituation<'_, R> {
+impl<R: Replica> ServerWorldView<'_, R> {
     pub(crate) fn machine(&self, host: &Host<R>) -> &Machine {
         &self.machines[position(host.id)]
     }
@@ -93,7 +93,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// last checks.
     pub(crate) fn further_checks(
         &self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         stop: &Stop,
         made: ServiceChecks,
     ) -> FurtherChecks {

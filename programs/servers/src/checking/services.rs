@@ -1,7 +1,7 @@
 //! Checks that the services of an application have recovered: each is running, and its health check passes.
 
 use super::test_commands::{TestChecks, quoted};
-use super::{ServerJudge, ServerSituation};
+use super::{ServerJudge, ServerWorldView};
 use crate::machine::Machine;
 use seaworthy_engine::base::control_runs::served_requests::ONE_SHOT_TIME;
 use seaworthy_engine::base::excuse::Excuse;
@@ -21,7 +21,7 @@ pub(crate) struct ServiceChecks {
     pub(crate) tests: TestChecks,
 }
 
-impl<R: Replica> ServerSituation<'_, R> {
+impl<R: Replica> ServerWorldView<'_, R> {
     pub(crate) fn has_health_check(&self, host: &Host<R>) -> bool {
         self.declaration.roles.deployment_of(host.id).checks_readiness && !host.has_finished
     }
@@ -43,7 +43,7 @@ impl Machine {
 impl<R: Replica> ServerJudge<'_, R> {
     /// The excuse for an application that doesn't recover, if it has one. It covers all services, because each may
     /// depend on any other.
-    pub(crate) fn excuse_of_services(&self, run: &ServerSituation<'_, R>) -> Option<Excuse> {
+    pub(crate) fn excuse_of_services(&self, run: &ServerWorldView<'_, R>) -> Option<Excuse> {
         if run.hosts.iter().any(|host| host.disk.faults.is_damaged) {
             Some(Excuse::LostDisk)
         } else if self.common.cannot_recover || run.hosts.iter().any(|host| host.shut_down) {
@@ -55,7 +55,7 @@ impl<R: Replica> ServerJudge<'_, R> {
 
     /// Fails if a service exited after a fault and stayed down. Only a run without faults shows whether it is meant to
     /// exit, and until then it gets the benefit of the doubt.
-    pub(crate) fn check_ended_services(&mut self, run: &ServerSituation<'_, R>) -> Result<(), Violation> {
+    pub(crate) fn check_ended_services(&mut self, run: &ServerWorldView<'_, R>) -> Result<(), Violation> {
         let declaration = run.declaration;
         if !declaration.has_services() || declaration.unchecked.excuses(rule::SERVICES_RUN) {
             return Ok(());
@@ -72,7 +72,7 @@ impl<R: Replica> ServerJudge<'_, R> {
             if !self.checks.doubted_ends.contains(&host.id) {
                 self.checks.doubted_ends.push(host.id);
             }
-            if declaration.calm_ends.of(&(run.scenario.calm_cluster(), host.id)) == Some(false) {
+            if declaration.fault_free_ends.of(&(run.scenario.fault_free_cluster(), host.id)) == Some(false) {
                 let detail = format!(
                     "{} exited with 0 at {} and stayed down, although it keeps running without faults",
                     run.name_of(host.id.into()),
@@ -88,7 +88,7 @@ impl<R: Replica> ServerJudge<'_, R> {
 
     /// The violation for `hosts` on which the `ready` command did not succeed within the time `limit`. It blames the
     /// first one.
-    pub(crate) fn unhealthy(run: &ServerSituation<'_, R>, hosts: &[&Host<R>], limit: Span) -> Violation {
+    pub(crate) fn unhealthy(run: &ServerWorldView<'_, R>, hosts: &[&Host<R>], limit: Span) -> Violation {
         let host = hosts[0];
         let name = |host: &&Host<R>| run.name_of(host.id.into());
         let names = listed(hosts.iter().map(name));
@@ -109,7 +109,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// system is a system file.
     pub(super) fn rules_of_application(
         &self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         stop: &Stop,
         made: ServiceChecks,
     ) -> Vec<(&'static PropertyRule, Judged)> {
@@ -117,10 +117,10 @@ impl<R: Replica> ServerJudge<'_, R> {
         if !declaration.has_machine() {
             return Vec::new();
         }
-        let after_recovery = |was_fed: Option<bool>| {
-            let was_fed = was_fed.ok_or(Excuse::NotApplicable)?;
+        let after_recovery = |was_exercised: Option<bool>| {
+            let was_exercised = was_exercised.ok_or(Excuse::NotApplicable)?;
             self.common.was_recovery_judged(run, stop)?;
-            self.excuse_of_services(run).map_or(Excuse::unless_fed(was_fed), Err)
+            self.excuse_of_services(run).map_or(Excuse::unless_exercised(was_exercised), Err)
         };
         let has_health_check = declaration.roles.any_deployment(|it| it.checks_readiness);
         vec![
@@ -129,7 +129,7 @@ impl<R: Replica> ServerJudge<'_, R> {
             (rule::DRIVERS_END, after_recovery(made.tests.has_repeated_driver)),
             (
                 rule::CHECKS_END,
-                made.tests.has_run_check.map_or(Err(Excuse::NotApplicable), Excuse::unless_fed),
+                made.tests.has_run_check.map_or(Err(Excuse::NotApplicable), Excuse::unless_exercised),
             ),
         ]
     }

@@ -5,7 +5,7 @@
 //! it fails again.
 
 use super::exits::{exit_loop, is_loop_excused};
-use super::{ServerJudge, ServerSituation};
+use super::{ServerJudge, ServerWorldView};
 use crate::machine::process::Supervisor;
 use seaworthy_engine::base::property::Violation;
 use seaworthy_engine::base::time::{Span, Time};
@@ -26,7 +26,7 @@ pub(super) struct Failures {
 
 impl<R: Replica> ServerJudge<'_, R> {
     /// Notes that the process of this host has ended with an error, and that its supervisor restarts it.
-    pub(super) fn note_failure(&mut self, run: &ServerSituation<'_, R>, host: &Host<R>, exit: &Violation) {
+    pub(super) fn note_failure(&mut self, run: &ServerWorldView<'_, R>, host: &Host<R>, exit: &Violation) {
         let process = &run.machine(host).process;
         let end_of_faults = Time::ZERO + run.scenario.duration;
         let has_met_fault = run.has_lost_connection(host.id);
@@ -41,7 +41,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     }
 
     /// Fails if a node is in a slow loop. Otherwise returns whether a node may still fail again.
-    pub(crate) fn check_slow_loops(&self, run: &ServerSituation<'_, R>) -> Result<bool, Violation> {
+    pub(crate) fn check_slow_loops(&self, run: &ServerWorldView<'_, R>) -> Result<bool, Violation> {
         let mut may_fail_again = false;
         for failures in self.checks.failures.values().filter(|_| !is_loop_excused(run)) {
             if let Some(last) = failures.late.get(LATE_FAILURES_MAX - 1) {

@@ -1,7 +1,7 @@
 //! Extends the time to recover by the time that restarted services need to start. A service that takes minutes without
 //! faults takes them after a fault too.
 
-use super::ServerSituation;
+use super::ServerWorldView;
 use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::{Span, Time};
@@ -11,7 +11,7 @@ use seaworthy_engine::interface::replica::Replica;
 /// A shorter start than this fits into any time to recover.
 const SLOW_START: Span = Span::seconds(5);
 
-impl<R: Replica> ServerSituation<'_, R> {
+impl<R: Replica> ServerWorldView<'_, R> {
     /// The scenario's `liveness.within`, plus the time that the restarted services need to start.
     pub(crate) fn time_to_recover(&self) -> Span {
         self.scenario.time_to_recover() + self.time_of_restarts()

@@ -1,7 +1,7 @@
 //! Judges test commands. One that fails counts as a failed assertion with the command's name, and one that hangs
 //! violates liveness.
 
-use super::{ServerJudge, ServerSituation};
+use super::{ServerJudge, ServerWorldView};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
 use seaworthy_engine::base::text::short_text::first_items;
@@ -122,7 +122,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Judges a test command that has ended by itself. `crash` describes one of its processes that crashed, if any.
     pub(crate) fn on_test_end(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         node: NodeId,
         command: String,
         (failure, output): (Option<&TestFailure>, &str),
@@ -142,7 +142,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Reports a suspect for a command in which a process crashed, although the command did not fail the run.
     pub(crate) fn on_crash_in_test(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         node: NodeId,
         command: &str,
         crash: &str,
@@ -158,7 +158,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Reports a suite that still fails when the time to recover is over, or whose earlier failures nothing excuses.
     pub(crate) fn on_failed_suite(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         node: NodeId,
         attempts: &FailedAttempts,
         (failure, output): (&TestFailure, &str),
@@ -207,7 +207,7 @@ impl<R: Replica> ServerJudge<'_, R> {
 
     /// The violation for a command that was killed at its time limit, although no fault affected it.
     pub(crate) fn overdue_test(
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         node: NodeId,
         (command, kind): (&str, TestKind),
         limit: Span,

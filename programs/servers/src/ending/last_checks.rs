@@ -131,7 +131,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             .filter_map(|it| self.world.declaration.roles.deployment_of(it.id).ready_timeout);
         // The time allows for two health checks, because the first may have begun too early.
         let least = Span::micros(2 * timeouts.fold(READY_TIMEOUT, u64::max));
-        let run = self.situation();
+        let run = self.world_view();
         run.scenario.time_to_recover().max(least) + run.time_of_restarts()
     }
 

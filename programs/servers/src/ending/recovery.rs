@@ -6,11 +6,11 @@ use seaworthy_engine::base::cluster::node_sets::{NodeSet, only};
 use seaworthy_engine::base::property::{Violation, rule};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::event::Event;
-use seaworthy_engine::engine::world::{Step, Stop};
+use seaworthy_engine::engine::world::{StepResult, Stop};
 use seaworthy_engine::interface::replica::Replica;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    pub(crate) fn check_settled(&mut self) -> Step {
+    pub(crate) fn check_settled(&mut self) -> StepResult {
         self.slow_down_livelock();
         if self.makes_last_checks() || self.waits_for_server()? {
             return Ok(());
@@ -22,7 +22,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     /// Handles the end of the time to recover: extends it if work is still going on, and otherwise ends the run.
-    pub(crate) fn on_liveness_deadline(&mut self) -> Step {
+    pub(crate) fn on_liveness_deadline(&mut self) -> StepResult {
         if self.world.observers.judge.is_in_calm_period() || self.makes_last_checks() {
             return Err(Stop::Ended);
         }
@@ -42,7 +42,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             return self.move_deadline(due);
         }
         match self.check_recovery() {
-            Ok(()) if ServerJudge::awaits_exit_loop(&self.situation()) => {
+            Ok(()) if ServerJudge::awaits_exit_loop(&self.world_view()) => {
                 self.move_deadline(self.world.now + Span::seconds(1))
             }
             Ok(()) => Err(Stop::Ended),
@@ -53,7 +53,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    fn move_deadline(&mut self, to: Time) -> Step {
+    fn move_deadline(&mut self, to: Time) -> StepResult {
         self.world.queue.schedule_last(to, Event::LivenessDeadline);
         Ok(())
     }
@@ -73,7 +73,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     /// Decides what happens when nothing else keeps the run going. A system file then gets its last checks.
-    pub(crate) fn end_or_go_on(&mut self) -> Step {
+    pub(crate) fn end_or_go_on(&mut self) -> StepResult {
         if self.makes_last_checks() {
             return self.advance_last_checks();
         }
@@ -137,7 +137,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     fn waits_for_slow_start(&mut self) -> bool {
         let now = self.world.now;
         self.world.clients.await_final_reads()
-            && self.situation().end_of_restarts().is_some_and(|end| now < end)
+            && self.world_view().end_of_restarts().is_some_and(|end| now < end)
     }
 
     /// Without final reads, a run could end while a repeated read still has time for its answer.

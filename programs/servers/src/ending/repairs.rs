@@ -8,7 +8,7 @@ use crate::requests::REPAIR_TIME;
 use seaworthy_engine::base::control_runs::suite_control::SuiteControl;
 use seaworthy_engine::base::property::rule;
 use seaworthy_engine::base::time::{Span, Time};
-use seaworthy_engine::engine::world::Step;
+use seaworthy_engine::engine::world::StepResult;
 use seaworthy_engine::interface::replica::Replica;
 
 /// An application that polls all the time is costly to wait for. Once the wait has taken `BUSY_STEPS`, it is limited to
@@ -62,7 +62,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     /// Reports each piece of work that is still unrepaired as a suspect. Call it at the end of a run.
-    pub(super) fn suspect_deviations(&mut self) -> Step {
+    pub(super) fn suspect_deviations(&mut self) -> StepResult {
         if !self.judges_work() {
             return Ok(());
         }

@@ -9,7 +9,7 @@ use seaworthy_engine::base::property::{Property, Violation};
 use seaworthy_engine::engine::judging::LastRequests;
 use seaworthy_engine::engine::report::{FoundViolation, Reached, RunReport};
 use seaworthy_engine::engine::trace::Recording;
-use seaworthy_engine::engine::world::{Step, Stop};
+use seaworthy_engine::engine::world::{StepResult, Stop};
 use seaworthy_engine::interface::replica::Replica;
 
 use super::second_reads::can_go_on_after;
@@ -48,7 +48,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     /// Looks for the suspects that only the end of a run can show.
-    fn check_whole_run(&mut self) -> Step {
+    fn check_whole_run(&mut self) -> StepResult {
         self.suspect_deviations()?;
         let (mut judge, run) = self.judge();
         Ok(judge.suspect_repeated_work(&run)?)

@@ -13,13 +13,13 @@ use seaworthy_engine::checking::Observation;
 use seaworthy_engine::engine::host::storage::{Disk, DiskFailure};
 use seaworthy_engine::engine::host::{Standing, position};
 use seaworthy_engine::engine::trace::{HostFaultEvent, Record, TraceEvent};
-use seaworthy_engine::engine::world::Step;
+use seaworthy_engine::engine::world::StepResult;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::model::Action;
 use seaworthy_wire::host::HostEvent;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    pub(crate) fn apply_to_disk(&mut self, id: NodeId, action: &Action) -> Step {
+    pub(crate) fn apply_to_disk(&mut self, id: NodeId, action: &Action) -> StepResult {
         let cuts_power = matches!(action.fault_kind(), Some(FaultKind::CrashAt | FaultKind::TearWrite));
         if cuts_power && !self.world.may_lose_power(id) {
             return Ok(());
@@ -141,7 +141,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     /// Stops a node, damages one of its files, and starts it again. The damage aims at the values of clients.
-    fn damage_files(&mut self, id: NodeId) -> Step {
+    fn damage_files(&mut self, id: NodeId) -> StepResult {
         let node = position(id);
         self.world.stop_host(node)?;
         let values = Some(&self.world.nodes.values).filter(|values| !values.is_empty());

@@ -13,13 +13,13 @@ mod repair;
 use crate::ServerRun;
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::network::Owner;
-use seaworthy_engine::engine::world::Step;
+use seaworthy_engine::engine::world::StepResult;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::model::Action;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     /// Applies one action, whose targets must already be node numbers.
-    pub(crate) fn apply_resolved_action(&mut self, owner: Owner, action: &Action) -> Step {
+    pub(crate) fn apply_resolved_action(&mut self, owner: Owner, action: &Action) -> StepResult {
         match action {
             Action::Restart(targets) => {
                 let nodes = self.world.resolve_targets(owner, targets);

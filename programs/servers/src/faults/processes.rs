@@ -11,7 +11,7 @@ use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::{Standing, position};
 use seaworthy_engine::engine::trace::{Detail, Ending, HostFaultEvent, Loss, TraceEvent, logged_text};
-use seaworthy_engine::engine::world::{Phase, Step, Stop};
+use seaworthy_engine::engine::world::{Phase, StepResult, Stop};
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
 use seaworthy_terms::HostId;
@@ -29,7 +29,7 @@ const LOSSES_MAX: usize = 20;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     /// Cuts the power of a host. Which unsynced changes of its files survive is random.
-    pub(crate) fn crash(&mut self, node: usize) -> Step {
+    pub(crate) fn crash(&mut self, node: usize) -> StepResult {
         self.world.observers.steps += 1;
         let id = self.world.hosts[node].id;
         let keeps_writes = self.keeps_unsynced_writes(id);
@@ -68,7 +68,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     /// Ends the process of a node. Its host keeps the files, and closes the sockets.
-    pub(crate) fn end_process(&mut self, node: usize, how: Ending) -> Step {
+    pub(crate) fn end_process(&mut self, node: usize, how: Ending) -> StepResult {
         self.world.observers.steps += 1;
         let id = self.world.hosts[node].id;
         let is_awaited = self.world.hosts[node].is_awaited;
@@ -80,7 +80,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if is_awaited { self.world.restart(id) } else { Ok(()) }
     }
 
-    fn go_down(&mut self, node: usize, how: Ending) -> Step {
+    fn go_down(&mut self, node: usize, how: Ending) -> StepResult {
         let id = self.world.hosts[node].id;
         let replica = self.world.hosts[node].go_down();
         let machine = &mut self.servers().machines[node];

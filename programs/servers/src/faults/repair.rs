@@ -6,12 +6,12 @@ use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::host::storage::DiskFailure;
 use seaworthy_engine::engine::network::Owner;
 use seaworthy_engine::engine::trace::Ending;
-use seaworthy_engine::engine::world::{Phase, Step};
+use seaworthy_engine::engine::world::{Phase, StepResult};
 use seaworthy_engine::interface::replica::Replica;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     /// Ends the faults that are in force. Later ones still happen.
-    pub(crate) fn repair_for_a_while(&mut self) -> Step {
+    pub(crate) fn repair_for_a_while(&mut self) -> StepResult {
         if self.world.phase == Phase::Healed {
             return Ok(());
         }
@@ -27,7 +27,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     /// Ends all faults, and begins the liveness phase.
-    pub(crate) fn heal_everything(&mut self) -> Step {
+    pub(crate) fn heal_everything(&mut self) -> StepResult {
         self.follow_recoveries();
         self.world.nodes.counts.has_started_late = self.world.awaits_first_answer();
         self.world.end_faults();
@@ -53,7 +53,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.wake_tests();
         self.world.begin_recovery(leaves_minority_down)?;
         self.give_command_after_faults()?;
-        let run = self.situation();
+        let run = self.world_view();
         let time_of_restarts = run.time_of_restarts();
         if let Some(end) = run.end_of_restarts() {
             // The final reads wait for that moment, and without this event nothing might happen then.
@@ -63,7 +63,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
-    fn heal_connections(&mut self) -> Step {
+    fn heal_connections(&mut self) -> StepResult {
         self.release_clogged_packets();
         self.heal_clients(Owner::Timeline);
         self.heal_servers()
@@ -71,7 +71,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Repairs a host and starts its node. As an operator would, this also restarts a process that has hit a disk
     /// fault.
-    fn heal_host(&mut self, node: usize) -> Step {
+    fn heal_host(&mut self, node: usize) -> StepResult {
         let id = self.world.hosts[node].id;
         let was_full = self.world.repair_host(node);
         self.set_countdown(id, None);

@@ -353,7 +353,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Ends the run without a verdict, because a host needs `what`, which cannot be simulated.
     pub(crate) fn unsupported(&mut self, host: HostId, what: &str) -> Stop {
-        let host = self.situation().name_of(host);
+        let host = self.world_view().name_of(host);
         self.servers().unsupported = Some(format!("{host} needs what cannot be simulated: {what}"));
         Stop::Cutoff(Cutoff::Unsupported)
     }

@@ -6,11 +6,11 @@ use seaworthy_core::Application;
 use seaworthy_engine::base::history::HistoryEvent;
 use seaworthy_engine::engine::event::Event;
 use seaworthy_engine::engine::workload::{ClientEffect, Delays};
-use seaworthy_engine::engine::world::{Phase, Step};
+use seaworthy_engine::engine::world::{Phase, StepResult};
 use seaworthy_engine::interface::replica::Replica;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    pub(crate) fn on_client(&mut self, effect: ClientEffect<R::Application>) -> Step {
+    pub(crate) fn on_client(&mut self, effect: ClientEffect<R::Application>) -> StepResult {
         match effect {
             // The client of a server sends its request itself, from its own host.
             ClientEffect::Send { client, to: node, token, request, .. } => {
@@ -33,7 +33,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             <R::Application as Application>::Command,
             <R::Application as Application>::Answer,
         >,
-    ) -> Step {
+    ) -> StepResult {
         self.world.counts.operations.count(event);
         if self.world.clients.need_early_final_reads() {
             if self.world.phase == Phase::Faults {

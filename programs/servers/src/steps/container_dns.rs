@@ -27,7 +27,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         for id in Vec::from_iter(self.world.hosts.iter().map(|host| host.id)) {
             if is_started(self, id)
                 && self.world.hosts[position(id)].can_start()
-                && self.situation().awaited_by(id).is_none()
+                && self.world_view().awaited_by(id).is_none()
             {
                 starting |= only(id);
             }

@@ -86,7 +86,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         });
         for node in 0..self.world.hosts.len() {
             let id = self.world.hosts[node].id;
-            if self.world.hosts[node].awaits_others && self.situation().awaited_by(id).is_none() {
+            if self.world.hosts[node].awaits_others && self.world_view().awaited_by(id).is_none() {
                 self.world.hosts[node].awaits_others = false;
                 if !self.is_late(id) {
                     self.boot(node, true)?;

@@ -3,8 +3,8 @@
 use crate::ServerRun;
 use crate::connections::packet::ITEM_BYTES;
 use crate::event::ServerEvent;
-use seaworthy_engine::engine::agenda::Due;
 use seaworthy_engine::engine::host::position;
+use seaworthy_engine::engine::pending_events::Due;
 use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::HostId;

@@ -143,7 +143,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     let path = self.files_with(node, file).path(file);
                     let other = self.world.hosts[other].id;
                     let name = self.volumes()[volume].name;
-                    let other = self.situation().name_of(other.into());
+                    let other = self.world_view().name_of(other.into());
                     let what = format!(
                         "a Unix socket or a named pipe between two nodes: {other} also uses {path:?}, in the volume {name:?}. \
                          Let them talk over TCP, or run both programs on one node"

@@ -8,7 +8,7 @@ use seaworthy_engine::base::declarations::server_design::DeclaredServer;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::host::storage::DiskFailure;
-use seaworthy_engine::engine::world::{Start, Step};
+use seaworthy_engine::engine::world::{Start, StepResult};
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::{HostId, Milestone};
 use seaworthy_wire::host::machine::{AwaitedCall, MachineStart};
@@ -16,7 +16,7 @@ use seaworthy_wire::host::{HostEvent, HostStart, WINDOW, blank_start};
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     /// Begins the run.
-    pub(crate) fn start(&mut self) -> Step {
+    pub(crate) fn start(&mut self) -> StepResult {
         let drifts = self.world.scenario.clocks.iter().any(|clock| clock.drift_ppm != 0);
         self.world.count_fault_if(FaultKind::ClockDrift, drifts);
         self.add_names_before_starts(|server, id| !server.is_late(id));
@@ -29,7 +29,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     /// Starts the program of a node from its disk.
-    pub(crate) fn boot(&mut self, node: usize, begins_run: bool) -> Step {
+    pub(crate) fn boot(&mut self, node: usize, begins_run: bool) -> StepResult {
         let Some(start) = self.world.load_disk(node, begins_run)? else { return Ok(()) };
         let id = start.id;
         let is_full = self.world.hosts[node].disk.faults.is_full;

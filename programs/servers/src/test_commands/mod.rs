@@ -275,7 +275,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         if let Some(limit) = ended.missed_limit {
             let violation =
-                ServerJudge::overdue_test(&self.situation(), node, (&command, kind), limit, output);
+                ServerJudge::overdue_test(&self.world_view(), node, (&command, kind), limit, output);
             return Err(
                 match self.world.declaration.unchecked.excuses(rule::CHECKS_END) && !kind.meets_faults() {
                     true => self.undecided(violation.detail),

@@ -256,7 +256,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     fn on_overdue_attempt(&mut self, node: NodeId, limit: Span, output: &str) -> Stop {
         let violation =
-            ServerJudge::overdue_test(&self.situation(), node, (SUITE, TestKind::Suite), limit, output);
+            ServerJudge::overdue_test(&self.world_view(), node, (SUITE, TestKind::Suite), limit, output);
         if self.world.declaration.unchecked.excuses(rule::DRIVERS_END) {
             return self.undecided(violation.detail);
         }
@@ -409,7 +409,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// For attempts that began at `began_at`: until when they may fail, and how soon the latest failure is retried.
     fn limit_and_pace(&mut self, began_at: Time) -> (Time, Pace) {
-        let usual_end = began_at + self.situation().time_to_recover();
+        let usual_end = began_at + self.world_view().time_to_recover();
         let Some(SuiteControl::LongerWait { wait, watch_from }) = self.world.declaration.suite_control else {
             return (usual_end, Pace::Usual);
         };

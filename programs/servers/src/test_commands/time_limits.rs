@@ -57,7 +57,7 @@ impl Repetition {
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn time_without_faults(&mut self) -> Span {
-        self.world.scenario.time_to_recover().max(TIME_LIMIT) + self.situation().time_of_restarts()
+        self.world.scenario.time_to_recover().max(TIME_LIMIT) + self.world_view().time_of_restarts()
     }
 
     /// Returns whether the running commands get more time, now that the time to recover is over. Kills those that are
@@ -73,7 +73,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let suite_length = self.tests().suite.usual_length.unwrap_or_default();
         let limit = match is_alone || is_killed {
             true => self.time_without_faults(),
-            false => self.situation().time_to_recover() + suite_length,
+            false => self.world_view().time_to_recover() + suite_length,
         };
         if self.tests().last_start + limit <= self.world.now {
             if is_killed {

@@ -6,7 +6,7 @@ use seaworthy_engine::base::history::{ClientId, Completion};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::{Answer, Command, Kind, Workload, Workloads};
 use seaworthy_engine::engine::workload::command_source::Sending;
-use seaworthy_engine::scenarios::random_operations::Dice;
+use seaworthy_engine::scenarios::random_operations::ClientRng;
 use std::num::NonZeroU32;
 
 pub(super) const CLIENTS: Clients = Clients {
@@ -45,11 +45,16 @@ impl Holders {
     }
 
     /// What a holder does next. Returns `None` if the client holds no lock, or abandons it as if it had crashed.
-    pub(super) fn next(&mut self, client: ClientId, can_renew: bool, dice: &mut Dice<'_>) -> Option<Command> {
+    pub(super) fn next(
+        &mut self,
+        client: ClientId,
+        can_renew: bool,
+        rng: &mut ClientRng<'_>,
+    ) -> Option<Command> {
         let (key, has_used) = self.first_of(client).map(|(key, grant)| (key.clone(), grant.has_used))?;
         // After a use, the holder abandons the lock 1 time in 16, renews it 6 times in 16 if it can, and otherwise
         // releases it.
-        match dice.below(16) {
+        match rng.below(16) {
             _ if !has_used => Some(Command::Use { key }),
             0 => self.grants.remove(&(client, key)).and(None),
             1..7 if can_renew => Some(Command::Renew { key, owner: None, token: None, lease_ms: None }),
@@ -65,11 +70,11 @@ impl Holders {
     /// The time until the next operation of a holder. Before using the resource, it may be paused until its lease is
     /// over. After that, it may work for much of its lease, so that earlier holders and faults meet a lock that is
     /// held.
-    pub(super) fn pause(&self, client: ClientId, dice: &mut Dice<'_>) -> Option<Span> {
+    pub(super) fn pause(&self, client: ClientId, rng: &mut ClientRng<'_>) -> Option<Span> {
         let (_, grant) = self.first_of(client)?;
-        let percent_of_lease = match (grant.has_used, dice.below(4)) {
-            (false, 0) => 110 + dice.below(60),
-            (true, 0 | 1) => dice.below(80),
+        let percent_of_lease = match (grant.has_used, rng.below(4)) {
+            (false, 0) => 110 + rng.below(60),
+            (true, 0 | 1) => rng.below(80),
             _ => 1,
         };
         Some(Span::micros(u64::from(grant.lease_ms.get()) * 10 * percent_of_lease))

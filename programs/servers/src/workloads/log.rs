@@ -5,7 +5,7 @@ use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::{ClientId, Completion};
 use seaworthy_engine::base::workloads::{Answer, Command, Start, Workload};
-use seaworthy_engine::scenarios::random_operations::{Dice, WAIT_MS};
+use seaworthy_engine::scenarios::random_operations::{ClientRng, WAIT_MS};
 use seaworthy_history::workloads::OperationType;
 
 pub(super) const CLIENTS: Clients = Clients {
@@ -48,7 +48,7 @@ impl Subscriptions {
         client: ClientId,
         from: Start,
         node: NodeId,
-        dice: &mut Dice<'_>,
+        rng: &mut ClientRng<'_>,
     ) -> Option<Start> {
         self.trimmed_at.remove(&client);
         self.open.remove(&client);
@@ -57,7 +57,7 @@ impl Subscriptions {
             Start::First => self.known?.0,
             Start::End(distance) => self.known?.1.saturating_add_signed(distance).max(self.known?.0),
         };
-        let answers_left = if client.0.is_multiple_of(2) { u64::MAX } else { 1 + dice.below(SHORT_LIFE) };
+        let answers_left = if client.0.is_multiple_of(2) { u64::MAX } else { 1 + rng.below(SHORT_LIFE) };
         self.open.insert(client, Subscription { node, from, answers_left, is_trusted: true });
         Some(Start::Position(from))
     }

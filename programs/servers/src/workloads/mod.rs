@@ -37,7 +37,7 @@ use seaworthy_engine::engine::workload::command_source::{
 use seaworthy_engine::engine::workload::retries::Backoff;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Operations;
-use seaworthy_engine::scenarios::random_operations::{Dice, RandomOperations};
+use seaworthy_engine::scenarios::random_operations::{ClientRng, RandomOperations};
 use seaworthy_history::workloads::{Checker, OperationType, Rule};
 use std::collections::BTreeMap;
 
@@ -201,7 +201,7 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         (self.carrier.pack_command)(self.state.next(
             client,
             wanted,
-            &mut Dice(random, Stream::Client(client.0)),
+            &mut ClientRng(random, Stream::Client(client.0)),
         ))
     }
 
@@ -232,7 +232,7 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
     }
 
     fn pause(&self, client: ClientId, random: &mut Randomness) -> Option<Span> {
-        self.state.holders.pause(client, &mut Dice(random, Stream::Client(client.0)))
+        self.state.holders.pause(client, &mut ClientRng(random, Stream::Client(client.0)))
     }
 
     fn has_doubt(&self) -> bool {
@@ -360,31 +360,31 @@ impl State {
 
     /// Chooses a client's next command. What the client holds comes first: a lock, a message, or a trimmed
     /// subscription.
-    fn next(&mut self, client: ClientId, wanted: Wanted, dice: &mut Dice<'_>) -> Command {
-        let workload = self.operations.any_workload(dice);
+    fn next(&mut self, client: ClientId, wanted: Wanted, rng: &mut ClientRng<'_>) -> Command {
+        let workload = self.operations.any_workload(rng);
         // A subscription or a take may get nothing, and so does not show that the cluster answers.
         let is_read_silent = workload.kind.row().delivers;
         match wanted {
-            Wanted::LastRead if !is_read_silent => return self.operations.read(&workload, dice),
-            Wanted::LastRead | Wanted::LastWrite => return self.operations.harmless_update(&workload, dice),
+            Wanted::LastRead if !is_read_silent => return self.operations.read(&workload, rng),
+            Wanted::LastRead | Wanted::LastWrite => return self.operations.harmless_update(&workload, rng),
             Wanted::Any | Wanted::Read => {}
         }
         let can_renew = self.workload(Kind::Lock).is_some_and(|lock| !lock.lacks("renew"));
-        if let Some(command) = self.holders.next(client, can_renew, dice) {
+        if let Some(command) = self.holders.next(client, can_renew, rng) {
             return command;
         }
-        if let Some(confirm) = self.consumers.next(client, dice) {
+        if let Some(confirm) = self.consumers.next(client, rng) {
             return confirm;
         }
         match self.subscriptions.after_trim(client) {
             Some(command) => command,
-            None if wanted == Wanted::Any && dice.below(20) < UPDATES_IN_20 => {
-                self.operations.update(&workload, dice)
+            None if wanted == Wanted::Any && rng.below(20) < UPDATES_IN_20 => {
+                self.operations.update(&workload, rng)
             }
             None if workload.kind == Kind::Log && self.subscriptions.goes_on(client) => {
-                RandomOperations::receive(dice)
+                RandomOperations::receive(rng)
             }
-            None => self.operations.read(&workload, dice),
+            None => self.operations.read(&workload, rng),
         }
     }
 
@@ -411,7 +411,7 @@ impl State {
     /// Decides how a command is sent. Subscriptions, takes and confirms go to one particular node, and only once.
     fn sending(&mut self, client: ClientId, command: Command, choices: Choices<'_>) -> Sending<Workloads> {
         let Choices { named, nodes, random } = choices;
-        let dice = &mut Dice(random, Stream::Client(client.0));
+        let rng = &mut ClientRng(random, Stream::Client(client.0));
         let wait = match command {
             Command::Subscribe { wait_ms, .. } | Command::Receive { wait_ms } | Command::Take { wait_ms } => {
                 wait_ms
@@ -421,15 +421,15 @@ impl State {
         let once = match command {
             Command::Subscribe { from, wait_ms } => {
                 let node =
-                    named.or(self.subscriptions.trimmed_at(client)).unwrap_or_else(|| *dice.any_of(nodes));
+                    named.or(self.subscriptions.trimmed_at(client)).unwrap_or_else(|| *rng.any_of(nodes));
                 self.subscriptions
-                    .begin(client, from, node, dice)
+                    .begin(client, from, node, rng)
                     .map(|from| (Command::Subscribe { from, wait_ms }, node))
             }
             Command::Receive { .. } => self.subscriptions.node_of(client).map(|node| (command, node)),
-            Command::Take { .. } => Some((command, named.unwrap_or_else(|| *dice.any_of(nodes)))),
+            Command::Take { .. } => Some((command, named.unwrap_or_else(|| *rng.any_of(nodes)))),
             Command::Confirm { value } => {
-                let confirm = self.consumers.begin_confirm(client, &value, nodes, dice);
+                let confirm = self.consumers.begin_confirm(client, &value, nodes, rng);
                 confirm.map(|(command, node)| (command, named.unwrap_or(node)))
             }
             Command::Settle {} => return Sending::Never(Completion::Ok(Answer::Done)),

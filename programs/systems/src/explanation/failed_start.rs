@@ -1,8 +1,8 @@
 //! Explains why a node fails after a restart, by saying what happened to its files when it went down. It names only
 //! faults that the control runs have shown to be necessary.
 
+use super::diagnosis::Diagnosis;
 use super::exit_loops::ExitLoop;
-use super::lead::Lead;
 use super::lines::{ending, file_call, is_loss_of_disk, is_lossy_crash, is_power_loss, time};
 use super::lost_files::telling_losses;
 use seaworthy_core::types::NodeId;
@@ -20,12 +20,12 @@ use std::ops::Range;
 const NAMED_MAX: usize = 3;
 
 /// The opening sentences for such a failure, or `None` if no fault explains it.
-pub(super) fn lead(
+pub(super) fn diagnosis(
     found: &FoundViolation,
     recording: &Recording,
     trace: &[TraceLine],
     loops: &[ExitLoop],
-) -> Option<Lead<'static>> {
+) -> Option<Diagnosis<'static>> {
     let is_cause = |node: NodeId| match found.property {
         Property::NoPanic => found.node == Some(node),
         property => property == Property::Liveness,
@@ -41,7 +41,7 @@ pub(super) fn lead(
     let start = starts.next()?;
     let earlier = starts.next()?;
     let before = Vec::from_iter((earlier..start).rev().filter(own));
-    let mut lead = Lead::default();
+    let mut diagnosis = Diagnosis::default();
     let needs = &ServerRecording::of(recording).needs;
     let mut faults = faults_of_files(trace, &before, needs, &found.detail);
     let has_lost_writes = faults.iter().any(|(line, _)| is_lossy_crash(trace, *line));
@@ -52,34 +52,35 @@ pub(super) fn lead(
     };
     // If the process's end harmed no file, it explains nothing about a node that has served clients since.
     if faults.is_empty() && needs_end && !has_served(recording, trace, node, start) {
-        faults.extend(last_call(trace, &before, node, &mut lead.lines));
+        faults.extend(last_call(trace, &before, node, &mut diagnosis.lines));
     }
     let old_failed_sync = failed_sync_of_earlier_process(trace, node, earlier..start)
         .filter(|(line, _)| needs.fault_at(trace[*line].at));
     if faults.is_empty() && old_failed_sync.is_none() {
         return None;
     }
-    lead.sentences.push(match failed_at - trace[start].at {
+    diagnosis.sentences.push(match failed_at - trace[start].at {
         Span::ZERO => format!("{node} failed while restarting."),
         time => format!("{node} failed {} after restarting.", rounded(time)),
     });
     for (position, (line, what)) in faults.into_iter().enumerate() {
         let when = if position == 0 { "Before that start, at" } else { "At" };
-        lead.sentences.push(format!("{when} {}, {what}.", time(&trace[line])));
-        lead.lines.push(line);
+        diagnosis.sentences.push(format!("{when} {}, {what}.", time(&trace[line])));
+        diagnosis.lines.push(line);
     }
     if let Some((line, what)) = old_failed_sync {
-        lead.sentences.push(format!("Earlier, at {}, {what}.", time(&trace[line])));
-        lead.sentences
+        diagnosis.sentences.push(format!("Earlier, at {}, {what}.", time(&trace[line])));
+        diagnosis
+            .sentences
             .push("Data from a failed sync can stay readable until the power fails, and then vanish.".into());
-        lead.lines.push(line);
+        diagnosis.lines.push(line);
     }
     if has_lost_writes && !recording.services.is_empty() {
         let advice =
             "If its files are only a cache, add `lost_writes` to the `unsupported_faults` of its role.";
-        lead.sentences.push(advice.into());
+        diagnosis.sentences.push(advice.into());
     }
-    Some(lead)
+    Some(diagnosis)
 }
 
 /// Describes the faults that harmed a node's files at these `lines`, which are in reverse order. Each clause comes with

@@ -1,7 +1,7 @@
 //! Detects answers that no node gave. A client that hides its errors can report such an answer, and the server would
 //! get the blame.
 
-use super::lead::Lead;
+use super::diagnosis::Diagnosis;
 use super::lines::ends_process;
 use super::operations::Operation;
 use seaworthy_engine::base::workloads::{Kind, KindExt};
@@ -16,11 +16,11 @@ const LENGTH_MAX: usize = 200;
 
 /// Describes the first of the `operations` whose client reported an answer without receiving anything. It also clears
 /// the `node` of all such operations.
-pub(super) fn lead(
+pub(super) fn diagnosis(
     found: &FoundViolation,
     recording: &Recording,
     operations: &mut [Operation],
-) -> Option<Lead<'static>> {
+) -> Option<Diagnosis<'static>> {
     let trace = &recording.trace;
     // If no client ever receives data, the clients get their answers in a way that the trace does not show.
     trace.iter().find(|line| brings_data(line))?;
@@ -60,7 +60,7 @@ fn is_silent(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -
 }
 
 /// Describes an operation that its client reported as successful. `during` are its lines in the trace.
-fn describe(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -> Option<Lead<'static>> {
+fn describe(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -> Option<Diagnosis<'static>> {
     let (asked, node) = operation.asked?;
     let client = operation.client.0;
     let starts =
@@ -91,5 +91,9 @@ fn describe(trace: &[TraceLine], operation: &Operation, during: Range<usize>) ->
     });
     sentences
         .push("If the client hides its errors, as a shell pipeline can, the server is not at fault.".into());
-    Some(Lead { sentences, lines: prints.iter().map(|(line, _)| *line).collect(), ..Lead::default() })
+    Some(Diagnosis {
+        sentences,
+        lines: prints.iter().map(|(line, _)| *line).collect(),
+        ..Diagnosis::default()
+    })
 }

@@ -1,7 +1,7 @@
 //! Explains the failure of a server, by choosing the trace lines that matter and writing the opening sentences.
 //!
 //! The report follows the data. `operations` finds the operations that contradict each other, and `trail` finds their
-//! values in packets and files. `lead` and `loss` say what became of those values, and `data_path` lists their path.
+//! values in packets and files. `diagnosis` and `loss` say what became of those values, and `data_path` lists their path.
 //! The report adds the faults, the stalls, and the rare lines from the server's `logs`. If the data reveals no cause,
 //! `narrative` describes the fault that the control runs found to be decisive.
 
@@ -13,7 +13,7 @@ mod lost_files;
 mod loss;
 mod disk_faults;
 mod duplicates;
-mod lead;
+mod diagnosis;
 mod hidden_errors;
 mod exit_loops;
 mod lasting_errors;
@@ -36,8 +36,8 @@ mod tests;
 pub(crate) use blame::Candidates;
 
 use actions::actions;
+use diagnosis::Diagnosis;
 use exit_loops::{ExitLoop, exit_loops};
-use lead::Lead;
 use lines::{file_call, is_lossy_crash, is_of_files, lines_until_failure, losses, nodes_in};
 use operations::{Operation, operations};
 use seaworthy_core::role::Role;
@@ -92,19 +92,21 @@ fn follow<'a>(
     report: &RunReport,
     recording: &'a Recording,
     subjects: &Subjects,
-) -> (Vec<Operation>, Option<Lead<'a>>) {
+) -> (Vec<Operation>, Option<Diagnosis<'a>>) {
     let mut operations =
         operations(recording, &subjects.operations[..subjects.operations.len().min(OPERATIONS_MAX)]);
-    let client_lead =
-        report.violation.as_ref().and_then(|found| hidden_errors::lead(found, recording, &mut operations));
-    let lead = client_lead.or_else(|| lead::lead(report, recording, &operations));
-    (operations, lead)
+    let client_lead = report
+        .violation
+        .as_ref()
+        .and_then(|found| hidden_errors::diagnosis(found, recording, &mut operations));
+    let diagnosis = client_lead.or_else(|| diagnosis::diagnosis(report, recording, &operations));
+    (operations, diagnosis)
 }
 
 /// Whether the recording alone shows which fault destroyed the update that an answer lacks.
 pub(crate) fn shows_destroying_fault(report: &RunReport, recording: &Recording) -> bool {
-    let (_, lead) = follow(report, recording, &subjects_of(report, recording));
-    lead.is_some_and(|lead| lead.shows_destroying_fault)
+    let (_, diagnosis) = follow(report, recording, &subjects_of(report, recording));
+    diagnosis.is_some_and(|diagnosis| diagnosis.shows_destroying_fault)
 }
 
 /// The line of the trace at which the failure first showed. A later fault did not cause it, unless shrinking has kept that fault.
@@ -130,12 +132,15 @@ pub(super) fn explain(
     let loops = story.loops.iter().rev().take(LOOPS_MAX).rev();
     notes.extend(loops.map(|each| with_names(&each.note(trace), names)));
     notes.extend(repeated_lines::notes(report.evidence(), trace, names));
-    let (operations, lead) = follow(report, recording, subjects);
-    let trails = lead.as_ref().map_or(&[][..], |lead| &lead.trails);
+    let (operations, diagnosis) = follow(report, recording, subjects);
+    let trails = diagnosis.as_ref().map_or(&[][..], |diagnosis| &diagnosis.trails);
     let (path, _) = data_path::data_path(&recording.trace, trails, &operations);
-    let failed_start_lead = || failed_start::lead(report.violation.as_ref()?, recording, trace, &story.loops);
-    let mut lead = lead.or_else(failed_start_lead).unwrap_or_default();
-    story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
+    let failed_start_lead =
+        || failed_start::diagnosis(report.violation.as_ref()?, recording, trace, &story.loops);
+    let mut diagnosis = diagnosis.or_else(failed_start_lead).unwrap_or_default();
+    story.add(
+        diagnosis.lines.iter().copied().chain(data_path::data_path(trace, &diagnosis.trails, &operations).1),
+    );
     story.add_operations(&operations);
     story.add_disagreement(recording);
     story.add_late_answer(report.evidence().late_answer_at);
@@ -143,25 +148,25 @@ pub(super) fn explain(
     notes.extend(failed_command.and_then(|(command, end)| advice_on_driver(command, &trace[..end])));
     let first = operations.iter().map(|operation| operation.began).min().unwrap_or(0);
     let needs = &ServerRecording::of(recording).needs;
-    lead.sentences.extend(stalls::cut_short(trace, needs).filter(|_| !lead.tells_loss));
-    notes.splice(..0, opening::notes(&lead.sentences, report, recording, trace));
+    diagnosis.sentences.extend(stalls::cut_short(trace, needs).filter(|_| !diagnosis.tells_loss));
+    notes.splice(..0, opening::notes(&diagnosis.sentences, report, recording, trace));
     // A fault before an update did not cause its loss, unless shrinking kept that fault or it harmed the disk.
-    let since = if lead.tells_loss && !recording.is_shrunk { trace[first].at } else { Time::ZERO };
+    let since = if diagnosis.tells_loss && !recording.is_shrunk { trace[first].at } else { Time::ZERO };
     let end = end_of_causes(report, recording).min(trace.len());
     story.last(end, FAULTS_MAX, &|line| since <= line.at && is_fault(line));
-    story.add_disk_faults(&lead, first);
-    story.add_scheduling(recording.is_shrunk, &lead, &operations);
+    story.add_disk_faults(&diagnosis, first);
+    story.add_scheduling(recording.is_shrunk, &diagnosis, &operations);
     story.last(trace.len(), LEADERS_MAX, &|line| {
         matches!(line.record, Some(Record::Became { role: Role::Leader, .. }))
     });
     if *needs != Needs::NoFault {
-        story.add_losses(&lead, report.violation.as_ref().map_or("", |found| &found.detail));
+        story.add_losses(&diagnosis, report.violation.as_ref().map_or("", |found| &found.detail));
     }
     let wrong = operations.first().and_then(Operation::answered);
-    if let Some((line, node)) = wrong.filter(|_| !lead.trails.is_empty()) {
+    if let Some((line, node)) = wrong.filter(|_| !diagnosis.trails.is_empty()) {
         story.add_changes_of_names(node, first..line);
     }
-    story.add_logs(recording, &lead, wrong.map(|(line, _)| first..line));
+    story.add_logs(recording, &diagnosis, wrong.map(|(line, _)| first..line));
     story.add_operations(&operations::operations(recording, report.evidence().unanswered.as_slice()));
     story.leave_out_setup(recording);
     if !names.is_empty() {
@@ -284,8 +289,8 @@ impl<'a> Story<'a> {
     }
 
     /// Adds the stalls and yields of threads. In a shrunk run, every one of them matters.
-    fn add_scheduling(&mut self, is_shrunk: bool, lead: &Lead, operations: &[Operation]) {
-        if is_shrunk || !lead.tells_loss {
+    fn add_scheduling(&mut self, is_shrunk: bool, diagnosis: &Diagnosis, operations: &[Operation]) {
+        if is_shrunk || !diagnosis.tells_loss {
             self.add_stalls(if is_shrunk || operations.is_empty() { STALLS_MAX } else { STALLS_MAX / 2 });
         }
         if is_shrunk {
@@ -321,11 +326,11 @@ impl<'a> Story<'a> {
 
     /// Adds what power losses destroyed, and the file calls before them, which show which sync was missing or late. If
     /// the loss of the update itself is known, other files are left out.
-    fn add_losses(&mut self, lead: &Lead, failure: &str) {
+    fn add_losses(&mut self, diagnosis: &Diagnosis, failure: &str) {
         let trace = self.trace;
         let is_crash = |line: &usize| is_lossy_crash(trace, *line);
-        if lead.tells_loss {
-            let lost_copies = lead
+        if diagnosis.tells_loss {
+            let lost_copies = diagnosis
                 .trails
                 .iter()
                 .flat_map(|trail| trail.nodes().into_iter().filter_map(|node| trail.loss_at(node)));
@@ -346,12 +351,13 @@ impl<'a> Story<'a> {
     }
 
     /// Adds the disk faults before line `first` that may have destroyed the update, and what became of each full disk that is shown.
-    fn add_disk_faults(&mut self, lead: &Lead, first: usize) {
+    fn add_disk_faults(&mut self, diagnosis: &Diagnosis, first: usize) {
         let trace = self.trace;
-        for node in self.nodes.clone().into_iter().filter(|_| lead.tells_loss) {
+        for node in self.nodes.clone().into_iter().filter(|_| diagnosis.tells_loss) {
             self.add(disk_faults::last_before(trace, node, first));
             self.add(
-                lead.trails
+                diagnosis
+                    .trails
                     .iter()
                     .filter_map(|it| disk_faults::earlier_power_loss(trace, it, node))
                     .flatten(),
@@ -373,7 +379,7 @@ impl<'a> Story<'a> {
 
     /// Adds the rare log lines up to the end of the `conflict`, which is a wrong answer. Without a conflict, it also
     /// adds the last lines of the clients and of the nodes that the failure is about.
-    fn add_logs(&mut self, recording: &Recording, lead: &Lead, conflict: Option<Range<usize>>) {
+    fn add_logs(&mut self, recording: &Recording, diagnosis: &Diagnosis, conflict: Option<Range<usize>>) {
         let trace = self.trace;
         let lines = conflict.clone().unwrap_or(0..self.trace.len());
         let texts = Vec::from_iter(trace[..lines.end].iter().enumerate().filter_map(|(position, line)| {
@@ -392,10 +398,14 @@ impl<'a> Story<'a> {
             .or(recording.end_of_setup)
             .map_or(0, |at| trace.partition_point(|line| line.at < at));
         let values = Vec::from_iter(
-            lead.trails.iter().filter(|trail| trail.value.is_some()).map(|trail| &trail.name[..]),
+            diagnosis.trails.iter().filter(|trail| trail.value.is_some()).map(|trail| &trail.name[..]),
         );
         let rare = logs::rare_lines(&recording.trace, &texts, [serving, lines.start], &self.nodes, &values);
-        self.add(rare.into_iter().take(if lead.tells_loss { RARE_LINES_MAX / 4 } else { RARE_LINES_MAX }));
+        self.add(rare.into_iter().take(if diagnosis.tells_loss {
+            RARE_LINES_MAX / 4
+        } else {
+            RARE_LINES_MAX
+        }));
         if conflict.is_some() {
             return;
         }

@@ -23,8 +23,8 @@ pub(super) fn notes(
         _ => None,
     };
     let mut notes = if !sentences.is_empty() {
-        let lead = format!("{LEAD}{}", with_names(&sentences.join(" "), &recording.services));
-        [lead].into_iter().chain(conclusion).collect()
+        let diagnosis = format!("{LEAD}{}", with_names(&sentences.join(" "), &recording.services));
+        [diagnosis].into_iter().chain(conclusion).collect()
     } else if let Some(steps) = steps() {
         vec![Vec::from_iter([LEAD.to_owned()].into_iter().chain(steps).chain(conclusion)).join("\n")]
     } else {

@@ -1,6 +1,6 @@
 //! Ends a run with reads that expose data that single nodes have lost, and that the other nodes would hide.
 
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use super::parts::load::Load;
 use super::parts::outages::{ENDINGS, ISOLATION, KILL, Outage, POWER_LOSS};
 use seaworthy_engine::scenarios::model::Action;
@@ -13,22 +13,22 @@ const SLOW_START_FACTOR: u64 = 4;
 
 /// Restarts one minimal quorum at a time from its disks, at most `max_quorums` times, and reads the data back from it.
 /// The first quorum excludes the original leader. A cluster that can't lose a node restarts once as a whole.
-pub(super) fn audit_quorums(run: &mut ServerRun<'_>, max_quorums: usize) {
-    let ending = run.any_allowed(&AUDIT_ENDINGS).or_else(|| run.any_allowed(&ENDINGS));
-    let mut nodes = run.shuffled(run.nodes_but(&[run.leader]));
-    nodes.insert(0, run.leader);
-    let minority = if run.tolerates_node_loss() { (nodes.len() - 1) / 2 } else { 0 };
+pub(super) fn audit_quorums(builder: &mut ScenarioBuilder<'_>, max_quorums: usize) {
+    let ending = builder.any_allowed(&AUDIT_ENDINGS).or_else(|| builder.any_allowed(&ENDINGS));
+    let mut nodes = builder.shuffled(builder.nodes_but(&[builder.leader]));
+    nodes.insert(0, builder.leader);
+    let minority = if builder.tolerates_node_loss() { (nodes.len() - 1) / 2 } else { 0 };
     let quorums = if minority == 0 { 1 } else { max_quorums.min(nodes.len().div_ceil(minority)) };
     for turn in 0..quorums {
         let (absent, quorum) = nodes.split_at(minority);
-        let restarts = turn == 0 || !run.survey.calibration.starts_slowly();
-        run.during(ending.unwrap_or(&ISOLATION), absent, |run| {
+        let restarts = turn == 0 || !builder.survey.calibration.starts_slowly();
+        builder.during(ending.unwrap_or(&ISOLATION), absent, |builder| {
             if let Some(ending) = ending.filter(|_| restarts) {
-                run.during(ending, quorum, |_| {});
+                builder.during(ending, quorum, |_| {});
             }
-            run.wait(run.time_to_return());
-            run.load(Load::reads(6).at(quorum).over(run.updates(6)));
-            run.wait(run.updates(2));
+            builder.wait(builder.time_to_return());
+            builder.load(Load::reads(6).at(quorum).over(builder.updates(6)));
+            builder.wait(builder.updates(2));
         });
         nodes.rotate_left(minority);
     }
@@ -36,14 +36,14 @@ pub(super) fn audit_quorums(run: &mut ServerRun<'_>, max_quorums: usize) {
 
 /// In one run out of `odds`, writes more data and audits again. Damage from one recovery often shows only at the next
 /// recovery, after further writes.
-pub(super) fn write_and_restart_sometimes(run: &mut ServerRun<'_>, odds: u64) {
-    let factor = if run.survey.calibration.starts_slowly() { SLOW_START_FACTOR } else { 1 };
-    if !run.draw.one_in(odds * factor) {
+pub(super) fn write_and_restart_sometimes(builder: &mut ScenarioBuilder<'_>, odds: u64) {
+    let factor = if builder.survey.calibration.starts_slowly() { SLOW_START_FACTOR } else { 1 };
+    if !builder.draw.one_in(odds * factor) {
         return;
     }
-    run.act(Action::Restart(vec![Target::All]));
-    run.wait(run.time_to_return());
-    run.load(Load::writes(10).over(run.updates(16)));
-    run.wait(run.updates(4));
-    audit_quorums(run, 1);
+    builder.act(Action::Restart(vec![Target::All]));
+    builder.wait(builder.time_to_return());
+    builder.load(Load::writes(10).over(builder.updates(16)));
+    builder.wait(builder.updates(4));
+    audit_quorums(builder, 1);
 }

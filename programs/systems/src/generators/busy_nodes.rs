@@ -4,7 +4,7 @@
 //! while threads, disks or links are slow, or while the operator gives a command. Then the nodes go down, return, and
 //! receive reads.
 
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use super::parts::load::Load;
 use super::parts::outages::*;
 use seaworthy_engine::base::time::Span;
@@ -27,64 +27,64 @@ const UNUSUAL_LINKS_ODDS: u64 = 4;
 const COMMAND_ODDS: u64 = 3;
 
 /// Sends a burst of requests, and then begins an `outage` of one node or of all.
-pub(super) fn outage_of_busy_nodes(run: &mut ServerRun<'_>, outage: &'static Outage) {
+pub(super) fn outage_of_busy_nodes(builder: &mut ScenarioBuilder<'_>, outage: &'static Outage) {
     let ends = outage.process == Process::Ends;
-    let random_node = run.any_node();
+    let random_node = builder.any_node();
     let node = if ends {
-        run.draw.any_of(&[Target::All, Target::Leader, random_node])
+        builder.draw.any_of(&[Target::All, Target::Leader, random_node])
     } else {
-        run.draw.of(&[(Target::Leader, LEADER_WEIGHT), (random_node, 1)])
+        builder.draw.of(&[(Target::Leader, LEADER_WEIGHT), (random_node, 1)])
     };
-    burst_with_delays(run, node, ends);
-    let is_unusual = run.draw.one_in(UNUSUAL_LENGTH_ODDS);
+    burst_with_delays(builder, node, ends);
+    let is_unusual = builder.draw.one_in(UNUSUAL_LENGTH_ODDS);
     let is_long = if ends { is_unusual } else { !is_unusual };
     let length = match is_long {
-        true => run.time_to_elect() + run.any_span(Span::ZERO, run.election_timeouts(1)),
-        false => run.fraction_of_election(),
+        true => builder.time_to_elect() + builder.any_span(Span::ZERO, builder.election_timeouts(1)),
+        false => builder.fraction_of_election(),
     };
-    run.during(outage, &[node], |run| {
-        let last_part = (run.election_timeouts(1) / 10).min(length);
-        run.wait(length - last_part);
-        run.load(Load::writes(if is_long { 3 } else { 0 }).at(&[Target::Leader]));
-        run.wait(last_part);
+    builder.during(outage, &[node], |builder| {
+        let last_part = (builder.election_timeouts(1) / 10).min(length);
+        builder.wait(length - last_part);
+        builder.load(Load::writes(if is_long { 3 } else { 0 }).at(&[Target::Leader]));
+        builder.wait(last_part);
     });
-    run.read_on_return(&[]);
-    run.read_on_return(&[]);
-    if ends && run.draw.one_in(SECOND_OUTAGE_ODDS) {
+    builder.read_on_return(&[]);
+    builder.read_on_return(&[]);
+    if ends && builder.draw.one_in(SECOND_OUTAGE_ODDS) {
         // The second outage comes during the restart, or just after it.
-        let start = run.fraction_of_election();
-        run.wait_between(Span::ZERO, start);
-        run.during(outage, &[node], |run| run.wait(start));
+        let start = builder.fraction_of_election();
+        builder.wait_between(Span::ZERO, start);
+        builder.during(outage, &[node], |builder| builder.wait(start));
     }
 }
 
 /// Sends a burst of requests while something is slow. If the coming outage `ends` the process, stalls and slow disks
 /// are likelier. Otherwise slow links are.
-fn burst_with_delays(run: &mut ServerRun<'_>, node: Target, ends: bool) {
+fn burst_with_delays(builder: &mut ScenarioBuilder<'_>, node: Target, ends: bool) {
     let odds = if ends { STALL_ODDS_BEFORE_ENDING } else { STALL_ODDS_OTHERWISE };
-    let has_stalls = run.draw.one_in(odds);
-    let mut length = run.fraction_of_election();
+    let has_stalls = builder.draw.one_in(odds);
+    let mut length = builder.fraction_of_election();
     // A target such as "the leader" may mean another node by the end of the burst, so all nodes are slowed instead.
     let nodes = [number_of(node).map_or(Target::All, Target::Node)];
     if has_stalls {
         // A stalled thread does most harm if the periodic tasks of its process run before the fault.
-        length = length.max(run.scenario.cluster.election_timeout_min / 3);
-        run.begin_for(&STALLS, &nodes, length);
+        length = length.max(builder.scenario.cluster.election_timeout_min / 3);
+        builder.begin_for(&STALLS, &nodes, length);
     }
     // Repairing a slow disk completes its pending sync, so the repair must come after the fault.
-    if run.draw.one_in(odds + 1) {
-        run.begin_for(&SLOW_DISK, &nodes, length + Span::millis(1));
+    if builder.draw.one_in(odds + 1) {
+        builder.begin_for(&SLOW_DISK, &nodes, length + Span::millis(1));
     }
-    let is_unusual = run.draw.one_in(UNUSUAL_LINKS_ODDS);
+    let is_unusual = builder.draw.one_in(UNUSUAL_LINKS_ODDS);
     let has_slow_links = if ends { is_unusual } else { !is_unusual };
     if has_slow_links {
-        run.begin_for(&SLOW_LINKS, &nodes, length);
+        builder.begin_for(&SLOW_LINKS, &nodes, length);
     }
-    if run.draw.one_in(COMMAND_ODDS) {
-        let time = run.schedule.now + run.any_span(Span::ZERO, length);
-        run.starting_at(time, |run| {
-            run.give_any_command(&[if node == Target::All { Target::Any } else { node }])
+    if builder.draw.one_in(COMMAND_ODDS) {
+        let time = builder.schedule.now + builder.any_span(Span::ZERO, length);
+        builder.starting_at(time, |builder| {
+            builder.give_any_command(&[if node == Target::All { Target::Any } else { node }])
         });
     }
-    run.load(Load::burst(15).over(length));
+    builder.load(Load::burst(15).over(length));
 }

@@ -1,6 +1,6 @@
 //! Chooses the clients that work throughout a run, the operations that they issue, and the checks after the faults.
 
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::Kind;
@@ -33,48 +33,49 @@ const LARGE: u64 = 500;
 const RECOVERY_MIN: Span = Span::seconds(60);
 
 /// Makes the faults wait for the server's first answer, and sets the time that it gets to recover from them.
-pub(super) fn await_start_and_recovery(run: &mut ServerRun<'_>) {
-    run.scenario.liveness.within = Some(run.election_timeouts(20).max(RECOVERY_MIN));
-    run.scenario.faults_after_first_answer = run.system.declaration.has_clients;
+pub(super) fn await_start_and_recovery(builder: &mut ScenarioBuilder<'_>) {
+    builder.scenario.liveness.within = Some(builder.election_timeouts(20).max(RECOVERY_MIN));
+    builder.scenario.faults_after_first_answer = builder.system.declaration.has_clients;
 }
 
 /// In one run out of `odds`, leaves only a quorum up after the faults. Any node may serve a client, so a stuck node is
 /// noticed only if the quorum needs it.
-pub(super) fn leave_only_a_quorum(run: &mut ServerRun<'_>, odds: u64) {
-    run.scenario.liveness.surviving_quorum =
-        run.draw.one_in(odds) && run.scenario.liveness.check && run.system.has(Feature::MinorityDown);
+pub(super) fn leave_only_a_quorum(builder: &mut ScenarioBuilder<'_>, odds: u64) {
+    builder.scenario.liveness.surviving_quorum = builder.draw.one_in(odds)
+        && builder.scenario.liveness.check
+        && builder.system.has(Feature::MinorityDown);
 }
 
 /// Adds clients that would issue a few hundred operations in a run without faults.
-pub(super) fn add_busy_clients(run: &mut ServerRun<'_>) {
-    let clients = run.draw.between(2, 4);
-    let operations = run.draw.between(200, 450);
-    let operations = run.affordable(operations);
-    let timeout = run.election_timeouts(1);
-    let pause = (run.scenario.duration - timeout) * (2 * clients) / operations;
-    run.scenario.workload = Some(Workload {
+pub(super) fn add_busy_clients(builder: &mut ScenarioBuilder<'_>) {
+    let clients = builder.draw.between(2, 4);
+    let operations = builder.draw.between(200, 450);
+    let operations = builder.affordable(operations);
+    let timeout = builder.election_timeouts(1);
+    let pause = (builder.scenario.duration - timeout) * (2 * clients) / operations;
+    builder.scenario.workload = Some(Workload {
         clients: clients as u32,
         think_time: Distribution::Uniform { min: Span::ZERO, max: whole_micros(pause) },
-        attempt_timeout: whole_micros(timeout / 4 * run.draw.of(&ATTEMPT_TIMEOUT_WEIGHTS)),
+        attempt_timeout: whole_micros(timeout / 4 * builder.draw.of(&ATTEMPT_TIMEOUT_WEIGHTS)),
         operation_timeout: timeout * 3,
-        keys: run.draw.any_of(&[1, 2, 4, 8]),
-        misdirected: Ppm::new(run.draw.any_of(&MISDIRECTED_PPM_CHOICES)),
-        sticky_readers: run.draw.any_of(&[0, 1]),
-        sticky_writers: run.draw.any_of(&[0, 0, 1]),
+        keys: builder.draw.any_of(&[1, 2, 4, 8]),
+        misdirected: Ppm::new(builder.draw.any_of(&MISDIRECTED_PPM_CHOICES)),
+        sticky_readers: builder.draw.any_of(&[0, 1]),
+        sticky_writers: builder.draw.any_of(&[0, 0, 1]),
         ..Workload::default()
     });
 }
 
 /// Adds a few clients with long pauses, so that most of a short run's requests come from its own load.
-pub(super) fn add_background_clients(run: &mut ServerRun<'_>) {
-    run.scenario.operations.skips_backlog = !run.system.declaration.workloads().is_empty();
-    let timeout = run.election_timeouts(1);
-    let (clients, pause) = if has_holding_clients(run) { (3, timeout / 5) } else { (2, timeout / 2) };
-    run.scenario.workload = Some(Workload {
+pub(super) fn add_background_clients(builder: &mut ScenarioBuilder<'_>) {
+    builder.scenario.operations.skips_backlog = !builder.system.declaration.workloads().is_empty();
+    let timeout = builder.election_timeouts(1);
+    let (clients, pause) = if has_holding_clients(builder) { (3, timeout / 5) } else { (2, timeout / 2) };
+    builder.scenario.workload = Some(Workload {
         clients,
         think_time: Distribution::Uniform { min: Span::ZERO, max: whole_micros(pause) },
         // The seeds cycle through three timeouts. With the longest, an update waits for the end of an election.
-        attempt_timeout: whole_micros(timeout / [2, 4, 1][run.seed as usize % 3]),
+        attempt_timeout: whole_micros(timeout / [2, 4, 1][builder.seed as usize % 3]),
         operation_timeout: timeout * 2,
         misdirected: Ppm::new(300_000),
         keys: 2,
@@ -83,15 +84,15 @@ pub(super) fn add_background_clients(run: &mut ServerRun<'_>) {
 }
 
 /// Whether clients hold something, such as a lock, between operations. Only background clients continue such a session.
-pub(super) fn has_holding_clients(run: &ServerRun<'_>) -> bool {
-    run.system.declaration.workloads().iter().any(|workload| workload.kind().row().has_sessions)
+pub(super) fn has_holding_clients(builder: &ScenarioBuilder<'_>) -> bool {
+    builder.system.declaration.workloads().iter().any(|workload| workload.kind().row().has_sessions)
 }
 
 /// Chooses the workloads, keys and value sizes. Most runs have one workload, so that its operations often conflict.
 /// Some have all, because workloads share the server's storage.
-pub(super) fn choose_operations(run: &mut ServerRun<'_>) {
-    let system = &run.system.declaration;
-    let draw = &mut run.draw;
+pub(super) fn choose_operations(builder: &mut ScenarioBuilder<'_>) {
+    let system = &builder.system.declaration;
+    let draw = &mut builder.draw;
     let Some(server) = &system.server else { return };
     if system.workloads().is_empty() {
         return;
@@ -101,18 +102,18 @@ pub(super) fn choose_operations(run: &mut ServerRun<'_>) {
         Vec::from_iter(server.workloads.iter().map(|workload| (workload.kind(), weight(workload.kind()))));
     // An empty list means all workloads.
     let workloads = if draw.one_in(ALL_WORKLOADS_ODDS) { Vec::new() } else { vec![draw.of(&kinds)] };
-    let has_large_values = draw.one_in(LARGE_VALUES_ODDS) && run.scenario.cluster.nodes <= 3;
+    let has_large_values = draw.one_in(LARGE_VALUES_ODDS) && builder.scenario.cluster.nodes <= 3;
     let size =
         if draw.one_in(LARGEST_VALUES_ODDS) { server.max_value_size } else { LARGE * draw.any_magnitude(5) };
     // A queue that does not redeliver may lose a message in an unanswered take, so every second seed only puts
     // messages.
     let may_swallow = server.workloads.iter().any(|workload| workload.may_swallow_messages());
-    run.scenario.operations = Operations {
-        only_puts: may_swallow && run.seed % 2 == 1,
+    builder.scenario.operations = Operations {
+        only_puts: may_swallow && builder.seed % 2 == 1,
         workloads,
         letter_keys: true,
         // Only a long run knows its end in advance, and its bursts are meant to queue up.
-        skips_backlog: run.schedule.end.is_none(),
+        skips_backlog: builder.schedule.end.is_none(),
         keys: draw.any_of(&[1, 2, 3, 3, 6]),
         fresh_keys: Ppm::new(draw.of(&FRESH_KEYS_PPM_WEIGHTS)),
         value_size: if has_large_values { size.min(server.max_value_size) } else { 0 },
@@ -121,9 +122,9 @@ pub(super) fn choose_operations(run: &mut ServerRun<'_>) {
 
 /// Enables the final reads, the limit on nodes that are down, and the hosts' shortcuts. Call it after deciding whether
 /// the run checks recovery.
-pub(super) fn choose_final_checks(run: &mut ServerRun<'_>) {
-    let system = &run.system.declaration;
-    let scenario = &mut run.scenario;
+pub(super) fn choose_final_checks(builder: &mut ScenarioBuilder<'_>) {
+    let system = &builder.system.declaration;
+    let scenario = &mut builder.scenario;
     let reads_back = system.allows_final_reads(scenario.liveness.check);
     scenario.read_back = reads_back.then_some(true);
     scenario.last_updates = (reads_back && scenario.liveness.check).then_some(true);

@@ -1,6 +1,6 @@
 //! Chooses the size, the network and the disks of a server's cluster.
 
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use super::settings::draw_settings;
 use crate::scenarios::suite::{SuiteScenarios, as_on_one_machine};
 use seaworthy_engine::base::declarations::capabilities::Feature;
@@ -28,16 +28,16 @@ const USUAL_TIMEOUTS: Timeouts =
     Timeouts { heartbeat: Span::millis(100), election_min: Span::seconds(1), election_max: Span::seconds(2) };
 
 /// Sets up a cluster of any size that the server allows.
-pub(crate) fn choose_cluster(run: &mut ServerRun<'_>) {
-    let nodes = run.draw.of(&cluster_sizes(run));
-    choose_cluster_of(run, nodes);
+pub(crate) fn choose_cluster(builder: &mut ScenarioBuilder<'_>) {
+    let nodes = builder.draw.of(&cluster_sizes(builder));
+    choose_cluster_of(builder, nodes);
 }
 
 /// Sets up a cluster of `nodes` in one data center, with the server's timeouts.
-pub(super) fn choose_cluster_of(run: &mut ServerRun<'_>, nodes: u64) {
-    let system = &run.system.declaration;
-    let scenario = &mut run.scenario;
-    let suite = (system.has_services() && !system.has_clients).then(|| run.system.suite()).flatten();
+pub(super) fn choose_cluster_of(builder: &mut ScenarioBuilder<'_>, nodes: u64) {
+    let system = &builder.system.declaration;
+    let scenario = &mut builder.scenario;
+    let suite = (system.has_services() && !system.has_clients).then(|| builder.system.suite()).flatten();
     let has_ordinary_suite =
         suite.is_some_and(|it| !it.select("", |kind| kind == TestKind::Suite).is_empty());
     let Timeouts { heartbeat, election_min, election_max } = system.design.timeouts.unwrap_or(USUAL_TIMEOUTS);
@@ -49,30 +49,30 @@ pub(super) fn choose_cluster_of(run: &mut ServerRun<'_>, nodes: u64) {
     system.design.shape(cluster);
     // Even the slowest choices leave most of a heartbeat interval, so that a healed cluster keeps its leader.
     let up_to = |millis| up_to(Span::millis(millis).min(heartbeat / 5));
-    scenario.network.latency = up_to(run.draw.of(&LATENCY_MILLIS_WEIGHTS));
+    scenario.network.latency = up_to(builder.draw.of(&LATENCY_MILLIS_WEIGHTS));
     scenario.network.client_latency = up_to(1);
     // A transaction that is held up between two statements sees others begin and end.
     let has_transactions = system.workloads().iter().any(|workload| workload.kind() == Kind::Transactions);
-    if has_transactions && !run.draw.one_in(STEADY_CLIENT_LATENCY_ODDS) {
+    if has_transactions && !builder.draw.one_in(STEADY_CLIENT_LATENCY_ODDS) {
         let min = Span::micros(100);
         let max = Span::millis(1);
         let tail = Span::millis(40).min(heartbeat / 2);
         scenario.network.client_latency =
             Distribution::HeavyTail { min, max, tail: tail.max(max), probability: Ppm::new(100_000) };
     }
-    scenario.disk.sync = up_to(run.draw.any_of(&SYNC_MILLIS_CHOICES));
+    scenario.disk.sync = up_to(builder.draw.any_of(&SYNC_MILLIS_CHOICES));
     if has_ordinary_suite {
         as_on_one_machine(scenario);
     }
     scenario.disk.files = system.server.is_some() || system.capabilities.has(Feature::Files);
     if let Some(server) = &system.server {
-        scenario.settings = draw_settings(&server.settings, run.seed);
+        scenario.settings = draw_settings(&server.settings, builder.seed);
     }
 }
 
 /// Each cluster size with its weight. The first is the usual size, which is the supported one nearest to three.
-pub(super) fn cluster_sizes(run: &ServerRun<'_>) -> Vec<(u64, u32)> {
-    let system = &run.system.declaration;
+pub(super) fn cluster_sizes(builder: &ScenarioBuilder<'_>) -> Vec<(u64, u32)> {
+    let system = &builder.system.declaration;
     let declared = &system.design.cluster_sizes[..];
     let others = if declared.is_empty() { &[1, 5] } else { declared };
     let mut sizes = vec![(system.voters_near(3), USUAL_SIZE_WEIGHT)];

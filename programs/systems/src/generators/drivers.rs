@@ -1,7 +1,7 @@
 //! Adds test commands to a run whose faults are already chosen. Each start of a driver costs a process, so most starts
 //! are placed close to a fault or a repair.
 
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use super::parts::survey_results::{Pace, ReadySuite};
 use super::survey::suites::{BURST, WATCHED_TIMEOUTS, end_of_setup};
 use crate::scenarios::suite::TestCommand;
@@ -45,24 +45,24 @@ const NO_LAST_COMMAND_ODDS: u64 = 5;
 type Driver = (TestCommand, Pace);
 
 /// Schedules the drivers, the checks that run beside them, and the last command.
-pub(super) fn add_test_commands(run: &mut ServerRun<'_>) {
-    let Some(ready) = run.survey.start.suite.clone() else { return };
+pub(super) fn add_test_commands(builder: &mut ScenarioBuilder<'_>) {
+    let Some(ready) = builder.survey.start.suite.clone() else { return };
     // A test may need every service.
-    run.scenario.liveness.surviving_quorum = false;
+    builder.scenario.liveness.surviving_quorum = false;
     let (suite, others): (Vec<_>, Vec<_>) = ready
         .drivers
         .iter()
-        .filter(|_| !run.starts_own_drivers)
+        .filter(|_| !builder.starts_own_drivers)
         .partition(|(it, _)| it.kind == TestKind::Suite);
-    let drivers = if others.is_empty() { others } else { choose_drivers(run, others) };
-    let last = choose_last_command(run, &ready, &drivers)
+    let drivers = if others.is_empty() { others } else { choose_drivers(builder, others) };
+    let last = choose_last_command(builder, &ready, &drivers)
         .filter(|_| !ready.drivers.is_empty() || !ready.first.is_empty());
-    let mut starts = if drivers.is_empty() { Vec::new() } else { times_of_starts(run, &drivers) };
-    starts.extend(suite.into_iter().flat_map(|suite| times_of_suite(run, suite)));
+    let mut starts = if drivers.is_empty() { Vec::new() } else { times_of_starts(builder, &drivers) };
+    starts.extend(suite.into_iter().flat_map(|suite| times_of_suite(builder, suite)));
     starts.sort_shared_by_key(|(at, _)| *at);
     let mut checks = ready.suite.select(&ready.template, |kind| kind == TestKind::Anytime);
     // A check that never ends would keep the `finally_` command from starting.
-    if last.is_some_and(|it| it.kind == TestKind::Finally) && run.draw.one_in(NO_CHECKS_ODDS) {
+    if last.is_some_and(|it| it.kind == TestKind::Finally) && builder.draw.one_in(NO_CHECKS_ODDS) {
         checks.clear();
     }
     // The times at which the drivers that have started are expected to end.
@@ -73,84 +73,88 @@ pub(super) fn add_test_commands(run: &mut ServerRun<'_>) {
         let is_singleton = command.kind == TestKind::SingletonDriver;
         let busy_max = if is_singleton { 1 } else { BUSY_MAX };
         if command.kind == TestKind::Suite || ends.len() < busy_max {
-            let length = pace.length.unwrap_or(run.election_timeouts(WATCHED_TIMEOUTS));
-            ends.push(if is_singleton { run.scenario.duration } else { at + length });
-            start_test(run, command, at);
+            let length = pace.length.unwrap_or(builder.election_timeouts(WATCHED_TIMEOUTS));
+            ends.push(if is_singleton { builder.scenario.duration } else { at + length });
+            start_test(builder, command, at);
         }
-        if !checks.is_empty() && command.kind.is_driver() && next_check <= at && run.draw.one_in(CHECK_ODDS) {
-            let check = run.draw.any_of(&checks);
-            let delay = busy_moment(run, pace, None);
-            start_test(run, check, at + delay);
-            next_check = Span(at.0 + run.election_timeouts(1).0 / 4);
+        if !checks.is_empty()
+            && command.kind.is_driver()
+            && next_check <= at
+            && builder.draw.one_in(CHECK_ODDS)
+        {
+            let check = builder.draw.any_of(&checks);
+            let delay = busy_moment(builder, pace, None);
+            start_test(builder, check, at + delay);
+            next_check = Span(at.0 + builder.election_timeouts(1).0 / 4);
         }
     }
     if let Some(command) = last {
-        start_test(run, command, run.scenario.duration - Span::micros(1));
+        start_test(builder, command, builder.scenario.duration - Span::micros(1));
     }
 }
 
 /// Chooses one singleton driver, or a subset of the other drivers. A driver that is left out can't undo the work of the
 /// rest.
-fn choose_drivers<'r>(run: &mut ServerRun<'_>, mut all: Vec<&'r Driver>) -> Vec<&'r Driver> {
-    let (chosen, _) = run.draw.any_of(&all);
-    let takes_all = run.draw.one_in(ALL_DRIVERS_ODDS);
+fn choose_drivers<'r>(builder: &mut ScenarioBuilder<'_>, mut all: Vec<&'r Driver>) -> Vec<&'r Driver> {
+    let (chosen, _) = builder.draw.any_of(&all);
+    let takes_all = builder.draw.one_in(ALL_DRIVERS_ODDS);
     all.retain(|(driver, _)| {
         let may_join = ![driver.kind, chosen.kind].contains(&TestKind::SingletonDriver);
-        driver.name == chosen.name || may_join && (takes_all || run.draw.one_in(EACH_DRIVER_ODDS))
+        driver.name == chosen.name || may_join && (takes_all || builder.draw.one_in(EACH_DRIVER_ODDS))
     });
     all
 }
 
 /// Places a burst of starts before each fault or repair, one start just after it, and a few more across the run.
-fn times_of_starts<'r>(run: &mut ServerRun<'_>, drivers: &[&'r Driver]) -> Vec<(Span, &'r Driver)> {
-    let begin = end_of_setup(run);
+fn times_of_starts<'r>(builder: &mut ScenarioBuilder<'_>, drivers: &[&'r Driver]) -> Vec<(Span, &'r Driver)> {
+    let begin = end_of_setup(builder);
     let mut starts = Vec::new();
-    let moments = moments_of_faults(run);
-    if run.is_idle {
+    let moments = moments_of_faults(builder);
+    if builder.is_idle {
         // An idle run only shows that the system works before its faults and after them.
         let last_repair = moments.last().map_or(begin, |(at, _)| *at);
-        return [begin, last_repair].map(|at| (at, run.draw.any_of(drivers))).into();
+        return [begin, last_repair].map(|at| (at, builder.draw.any_of(drivers))).into();
     }
     for (at, node) in moments {
-        let driver = run.draw.any_of(drivers);
-        let before = (at - busy_moment(run, &driver.1, node)).max(begin);
+        let driver = builder.draw.any_of(drivers);
+        let before = (at - busy_moment(builder, &driver.1, node)).max(begin);
         starts.push((before, driver));
-        starts.extend((1..BURST).map(|_| (before, run.draw.any_of(drivers))));
-        let soon = run.election_timeouts(1).0 / run.draw.any_of(&FOLLOW_UP_DIVISORS);
-        starts.push((whole_micros(Span(at.0 + run.draw.below(soon))), run.draw.any_of(drivers)));
+        starts.extend((1..BURST).map(|_| (before, builder.draw.any_of(drivers))));
+        let soon = builder.election_timeouts(1).0 / builder.draw.any_of(&FOLLOW_UP_DIVISORS);
+        starts.push((whole_micros(Span(at.0 + builder.draw.below(soon))), builder.draw.any_of(drivers)));
     }
     // A singleton has one start, which must not be spent long before the first fault.
     let first =
         starts.iter().map(|(at, _)| *at).min().filter(|_| drivers[0].0.kind == TestKind::SingletonDriver);
     let begin = first.unwrap_or(begin);
-    let length = run.scenario.duration.0.saturating_sub(begin.0);
-    let count = (length / run.election_timeouts(1).0).clamp(2, STEADY_STARTS_MAX);
+    let length = builder.scenario.duration.0.saturating_sub(begin.0);
+    let count = (length / builder.election_timeouts(1).0).clamp(2, STEADY_STARTS_MAX);
     for number in 0..count {
-        let at = whole_micros(Span(begin.0 + (number * length + run.draw.between(0, length)) / count));
-        let copies = if run.scenario.nemesis.is_empty() { 1 } else { BURST };
-        starts.extend((0..copies).map(|_| (at, run.draw.any_of(drivers))));
+        let at = whole_micros(Span(begin.0 + (number * length + builder.draw.between(0, length)) / count));
+        let copies = if builder.scenario.nemesis.is_empty() { 1 } else { BURST };
+        starts.extend((0..copies).map(|_| (at, builder.draw.any_of(drivers))));
     }
     starts
 }
 
 /// An ordinary suite is costly, so it runs only during the first fault and at one other moment.
-fn times_of_suite<'r>(run: &mut ServerRun<'_>, suite: &'r Driver) -> Vec<(Span, &'r Driver)> {
-    let begin = end_of_setup(run);
-    let mut moments = moments_of_faults(run);
-    if run.is_idle {
+fn times_of_suite<'r>(builder: &mut ScenarioBuilder<'_>, suite: &'r Driver) -> Vec<(Span, &'r Driver)> {
+    let begin = end_of_setup(builder);
+    let mut moments = moments_of_faults(builder);
+    if builder.is_idle {
         return Vec::new();
     } else if moments.is_empty() {
-        moments.push((run.any_span(begin, run.scenario.duration.max(begin)), None));
+        moments.push((builder.any_span(begin, builder.scenario.duration.max(begin)), None));
     }
-    let moments = [moments[0], run.draw.any_of(&moments)];
-    let [first, second] = moments.map(|(at, node)| (at - busy_moment(run, &suite.1, node)).max(begin));
+    let moments = [moments[0], builder.draw.any_of(&moments)];
+    let [first, second] = moments.map(|(at, node)| (at - busy_moment(builder, &suite.1, node)).max(begin));
     let is_apart = first + suite.1.length.unwrap_or_default() < second;
     [(first, suite)].into_iter().chain(is_apart.then_some((second, suite))).collect()
 }
 
 /// The times of faults and repairs, each with the first node that it names by number.
-fn moments_of_faults(run: &mut ServerRun<'_>) -> Vec<(Span, Option<u64>)> {
-    let mut moments = Vec::from_iter(run.schedule.faults_and_repairs().map(|event| {
+fn moments_of_faults(builder: &mut ScenarioBuilder<'_>) -> Vec<(Span, Option<u64>)> {
+    let mut moments = Vec::from_iter(builder.schedule.faults_and_repairs().map(|event| {
         let mut first = None;
         event.action.map_targets(&mut |target| {
             if target.is_fixed() {
@@ -163,15 +167,15 @@ fn moments_of_faults(run: &mut ServerRun<'_>) -> Vec<(Span, Option<u64>)> {
     moments.sort_shared_by_key(|(at, _)| *at);
     moments.dedup_by_key(|(at, _)| *at);
     while MOMENTS_MAX < moments.len() {
-        moments.remove(run.draw.below(moments.len() as u64) as usize);
+        moments.remove(builder.draw.below(moments.len() as u64) as usize);
     }
     moments
 }
 
 /// Draws a delay after a driver's start at which `node`'s service is probably working for that driver. With `None`, any
 /// service counts.
-fn busy_moment(run: &mut ServerRun<'_>, pace: &Pace, node: Option<u64>) -> Span {
-    let roles = run.system.declaration.roles.with_numbers(run.scenario.cluster.nodes);
+fn busy_moment(builder: &mut ScenarioBuilder<'_>, pace: &Pace, node: Option<u64>) -> Span {
+    let roles = builder.system.declaration.roles.with_numbers(builder.scenario.cluster.nodes);
     let service = roles
         .map(|(_, nodes)| nodes)
         .find(|nodes| node.is_some_and(|it| nodes.contains(&it)))
@@ -181,33 +185,35 @@ fn busy_moment(run: &mut ServerRun<'_>, pace: &Pace, node: Option<u64>) -> Span 
         .iter()
         .filter(|(_, ends)| service.is_empty() || ends.iter().any(|end| service.contains(end)));
     let times = Vec::from_iter(service_packets.map(|(at, _)| *at));
-    whole_micros(match times.is_empty() || run.draw.one_in(ANY_MOMENT_ODDS) {
-        true => Span(run.draw.between(0, pace.length.unwrap_or(run.election_timeouts(WATCHED_TIMEOUTS)).0)),
-        false => run.draw.any_of(&times),
+    whole_micros(match times.is_empty() || builder.draw.one_in(ANY_MOMENT_ODDS) {
+        true => Span(
+            builder.draw.between(0, pace.length.unwrap_or(builder.election_timeouts(WATCHED_TIMEOUTS)).0),
+        ),
+        false => builder.draw.any_of(&times),
     })
 }
 
 /// Chooses the `eventually_` or `finally_` command. An `eventually_` kills the drivers, so slow drivers also need runs
 /// without one.
 fn choose_last_command<'r>(
-    run: &mut ServerRun<'_>,
+    builder: &mut ScenarioBuilder<'_>,
     ready: &'r ReadySuite,
     drivers: &[&Driver],
 ) -> Option<&'r TestCommand> {
     let has_slow_driver = drivers.iter().any(|(_, pace)| pace.length.is_none());
     let is_repeated = |(it, pace): &&Driver| pace.length.is_some() && it.kind != TestKind::SingletonDriver;
-    let waits_long = has_slow_driver && run.seed % SLOW_DRIVER_ODDS == 1;
+    let waits_long = has_slow_driver && builder.seed % SLOW_DRIVER_ODDS == 1;
     if waits_long {
-        run.scenario.change_time_to_recover(|time| time.max(SLOW_DRIVER_TIMEOUT));
+        builder.scenario.change_time_to_recover(|time| time.max(SLOW_DRIVER_TIMEOUT));
     }
     let is_wanted = |kind: TestKind| if waits_long { kind == TestKind::Finally } else { kind.is_last() };
     let commands = ready.suite.select(&ready.template, is_wanted);
-    let is_left_out = run.seed % NO_LAST_COMMAND_ODDS == 3 && drivers.iter().any(is_repeated);
-    (!commands.is_empty() && !is_left_out).then(|| run.draw.any_of(&commands))
+    let is_left_out = builder.seed % NO_LAST_COMMAND_ODDS == 3 && drivers.iter().any(is_repeated);
+    (!commands.is_empty() && !is_left_out).then(|| builder.draw.any_of(&commands))
 }
 
-fn start_test(run: &mut ServerRun<'_>, command: &TestCommand, at: Span) {
-    let node = (1 < command.nodes.len()).then(|| run.draw.any_of(&command.nodes));
-    run.schedule.now = at;
-    run.schedule.act(command.start(at, node).action);
+fn start_test(builder: &mut ScenarioBuilder<'_>, command: &TestCommand, at: Span) {
+    let node = (1 < command.nodes.len()).then(|| builder.draw.any_of(&command.nodes));
+    builder.schedule.now = at;
+    builder.schedule.act(command.start(at, node).action);
 }

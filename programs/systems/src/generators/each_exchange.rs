@@ -1,6 +1,6 @@
 //! Writes the runs of `sweep --exchanges`. Each run interrupts one exchange in one way, and has no other fault.
 
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use super::short_runs::{short_run, start_of_short_runs};
 use super::starts::after_start;
 use super::survey::suites::openings;
@@ -17,7 +17,7 @@ pub(crate) fn write(script: &mut Script<'_>) {
     );
     let chosen = all.get(script.seed as usize % all.len().max(1)).cloned();
     let (start, interruption) = chosen.unwrap_or((&starts[0], None));
-    ServerRun::continuing(script, |run| {
+    ScenarioBuilder::continuing(script, |run| {
         after_start(run, start, true, |run| short_run(run, |run| one_exchange(run, interruption)));
     });
 }
@@ -55,7 +55,7 @@ pub fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
 }
 
 /// Returns one start for each way in which the tests can begin.
-fn starts(system: &SystemDescription) -> Vec<ServerRun<'_>> {
+fn starts(system: &SystemDescription) -> Vec<ScenarioBuilder<'_>> {
     let count = system.suite().map_or(0, |suite| openings(&suite).len()).max(1);
     (0..count as u64).map(|seed| start_of_short_runs(system, seed)).collect()
 }

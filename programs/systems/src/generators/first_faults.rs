@@ -5,7 +5,7 @@
 mod everyday;
 
 use super::clients::{await_start_and_recovery, choose_final_checks};
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use super::parts::aimed_faults::{AimedFault, share_starts};
 use super::parts::outages::POWER_LOSS;
 use super::parts::survey_results::{ExchangePoint, Moment, Pace, ReadySuite, Urgency};
@@ -81,7 +81,7 @@ pub(crate) fn write(script: &mut Script<'_>) {
     let (topic, number, runs) = order[(script.seed % order.len() as u64) as usize];
     // The position of this run among all runs of its topic, over all turns.
     let place = turn.saturating_mul(runs as u64).saturating_add(number as u64);
-    ServerRun::continuing(script, |run| {
+    ScenarioBuilder::continuing(script, |run| {
         let list = match topic {
             Topic::Writes => return interrupt_writes(run, &start, turn, number, runs),
             Topic::FirstStart => {
@@ -117,14 +117,22 @@ fn order_of_runs(counts: [(Topic, usize); 5]) -> Vec<(Topic, usize, usize)> {
     order
 }
 
-fn start_drivers(run: &mut ServerRun<'_>, start: &ServerRun<'_>, starts: Starts) {
+fn start_drivers(builder: &mut ScenarioBuilder<'_>, start: &ScenarioBuilder<'_>, starts: Starts) {
     let rest = start.election_timeouts(REST_TIMEOUTS);
-    after_start(run, start, true, |run| short_run(run, |run| run.start_drivers_with(starts, rest)));
+    after_start(builder, start, true, |builder| {
+        short_run(builder, |builder| builder.start_drivers_with(starts, rest))
+    });
 }
 
 /// Writes the run with this `number` among the `runs` that share the writes. In every second turn, services lose power instead of
 /// being killed.
-fn interrupt_writes(run: &mut ServerRun<'_>, start: &ServerRun<'_>, turn: u64, number: usize, runs: usize) {
+fn interrupt_writes(
+    builder: &mut ScenarioBuilder<'_>,
+    start: &ScenarioBuilder<'_>,
+    turn: u64,
+    number: usize,
+    runs: usize,
+) {
     let ready = start.survey.start.suite.as_ref().expect("the faults come from its survey");
     let all = faults_of_writes(start, ready, turn);
     let share = all.len().div_ceil(runs);
@@ -132,15 +140,15 @@ fn interrupt_writes(run: &mut ServerRun<'_>, start: &ServerRun<'_>, turn: u64, n
     // The run ends with one more driver, after whose work all services lose power.
     let repeatable =
         ready.drivers.iter().enumerate().filter(|(_, (it, _))| it.kind != TestKind::SingletonDriver);
-    let last = repeatable.cycle().nth((run.seed % ready.drivers.len() as u64) as usize);
+    let last = repeatable.cycle().nth((builder.seed % ready.drivers.len() as u64) as usize);
     let last = last.filter(|_| start.allows(&POWER_LOSS) || starts.is_empty());
     starts.extend(last.map(|(driver, _)| (driver, vec![AimedFault::PowerLossAfterwards])));
-    start_drivers(run, start, starts);
+    start_drivers(builder, start, starts);
 }
 
 /// Lists the faults that interrupt writes, each with its driver's index. Kills and power losses come last, because a
 /// later repetition of a job could hide a lost one.
-fn faults_of_writes(start: &ServerRun<'_>, ready: &ReadySuite, turn: u64) -> Vec<(usize, AimedFault)> {
+fn faults_of_writes(start: &ScenarioBuilder<'_>, ready: &ReadySuite, turn: u64) -> Vec<(usize, AimedFault)> {
     let mut exchange_faults = interruptions(start);
     exchange_faults
         .retain(|(point, fault)| is_obvious(point, *fault) && !start.has_test_commands_at(point.callers[0]));
@@ -177,7 +185,7 @@ fn moments_of_turn(moments: &[Moment], turn: u64) -> impl Iterator<Item = &Momen
 }
 
 /// The fault that ends a service at `moment`, or `None` if the service may neither be killed nor lose power there.
-fn end_at(start: &ServerRun<'_>, moment: &Moment, preferred: FileFault) -> Option<AimedFault> {
+fn end_at(start: &ScenarioBuilder<'_>, moment: &Moment, preferred: FileFault) -> Option<AimedFault> {
     let is_allowed = |fault: &FileFault| {
         let kind = match (moment.file_operation, fault) {
             (Some(_), _) => fault.kind(),
@@ -208,7 +216,7 @@ fn most_suite_starts(pace: &Pace, fault: &AimedFault) -> usize {
 
 /// Lists the faults of each run that interrupts a first start. One run covers several statements, because a service
 /// that is killed at one statement restarts and reaches the next.
-fn faults_of_first_start(start: &ServerRun<'_>, ready: &ReadySuite) -> Vec<Vec<AimedFault>> {
+fn faults_of_first_start(start: &ScenarioBuilder<'_>, ready: &ReadySuite) -> Vec<Vec<AimedFault>> {
     let is_allowed = |node, kind| start.system.supports(kind) && !start.is_exempt(node, kind);
     let may_interrupt =
         |node| is_allowed(node, FaultKind::InterruptStart) && !start.has_test_commands_at(node);
@@ -227,27 +235,31 @@ fn faults_of_first_start(start: &ServerRun<'_>, ready: &ReadySuite) -> Vec<Vec<A
 }
 
 /// Injects `faults` into the first start. The tests begin afterwards, and show whether the application came up intact.
-fn interrupt_first_start(run: &mut ServerRun<'_>, start: &ServerRun<'_>, faults: Vec<AimedFault>) {
+fn interrupt_first_start(
+    builder: &mut ScenarioBuilder<'_>,
+    start: &ScenarioBuilder<'_>,
+    faults: Vec<AimedFault>,
+) {
     let ready = start.survey.start.suite.as_ref().expect("the faults come from its survey");
-    run.scenario = start_until(start, ready.end);
-    run.scenario.shared_start = None;
-    run.scenario.liveness.check = true;
-    run.scenario.timeline.clear();
-    run.scenario.faults_during_setup = true;
-    let length = whole_micros(ready.first_start.length) + run.election_timeouts(1);
+    builder.scenario = start_until(start, ready.end);
+    builder.scenario.shared_start = None;
+    builder.scenario.liveness.check = true;
+    builder.scenario.timeline.clear();
+    builder.scenario.faults_during_setup = true;
+    let length = whole_micros(ready.first_start.length) + builder.election_timeouts(1);
     let end = (length * (faults.len() as u64 + 1)).max(ready.suite.earliest + length);
     for fault in faults {
-        run.schedule.now = Span::ZERO;
-        run.aim(fault, Span::ZERO);
+        builder.schedule.now = Span::ZERO;
+        builder.aim(fault, Span::ZERO);
     }
-    run.schedule.now = end;
+    builder.schedule.now = end;
     let checks = ready.suite.select(&ready.template, TestKind::is_last);
     for command in ready.drivers.iter().map(|(it, _)| it).take(1).chain(checks.into_iter().take(1)) {
-        run.act(command.start(end, None).action);
+        builder.act(command.start(end, None).action);
     }
-    run.end_at(end + Span::millis(1));
-    await_start_and_recovery(run);
-    choose_final_checks(run);
+    builder.end_at(end + Span::millis(1));
+    await_start_and_recovery(builder);
+    choose_final_checks(builder);
 }
 
 #[cfg(test)]

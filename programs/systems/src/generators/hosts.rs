@@ -1,6 +1,6 @@
 //! Chooses the faults that last for a whole run: host faults, drifting clocks, a failed read, and fault points.
 
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use super::parts::outages::FAILED_READ;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::fault::host_fault::HostFault;
@@ -34,12 +34,12 @@ const STALL_PPM_CHOICES: [u32; 4] = [200, 1_000, 3_000, 10_000];
 /// The most by which NTP corrects the rate of a clock in Linux.
 const DRIFT_PPM: u64 = 500;
 
-pub(super) fn choose_host_faults(run: &mut ServerRun<'_>) {
+pub(super) fn choose_host_faults(builder: &mut ScenarioBuilder<'_>) {
     // Faults of the machine use their own random stream, so that ruling one out leaves the rest of each scenario
     // unchanged.
-    let mut machine_draw = Draw::seeded(!run.seed);
+    let mut machine_draw = Draw::seeded(!builder.seed);
     // Each fault is off in some runs, so that a server's first bug does not hide the others.
-    for fault in HostFault::ALL.iter().filter(|fault| run.system.supports(fault.kind())) {
+    for fault in HostFault::ALL.iter().filter(|fault| builder.system.supports(fault.kind())) {
         let is_on = if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() {
             true
         } else if *fault == HostFault::InterruptedCalls {
@@ -47,47 +47,50 @@ pub(super) fn choose_host_faults(run: &mut ServerRun<'_>) {
         } else if fault.needs_machine() {
             !machine_draw.one_in(NO_MACHINE_FAULT_ODDS)
         } else {
-            run.draw.one_in(HOST_FAULT_ODDS)
+            builder.draw.one_in(HOST_FAULT_ODDS)
         };
         if is_on {
-            run.scenario.host_faults.push(*fault);
+            builder.scenario.host_faults.push(*fault);
         }
     }
-    if run.system.supports(FaultKind::ClockDrift)
-        && 1 < run.scenario.cluster.nodes
-        && run.draw.one_in(CLOCK_DRIFT_ODDS)
+    if builder.system.supports(FaultKind::ClockDrift)
+        && 1 < builder.scenario.cluster.nodes
+        && builder.draw.one_in(CLOCK_DRIFT_ODDS)
     {
-        for node in 1..=run.scenario.cluster.nodes {
-            let drift_ppm = run.draw.between(0, 2 * DRIFT_PPM).cast_signed() - DRIFT_PPM.cast_signed();
-            run.scenario.clocks.push(Clock { node, offset: Span::ZERO, drift_ppm });
+        for node in 1..=builder.scenario.cluster.nodes {
+            let drift_ppm = builder.draw.between(0, 2 * DRIFT_PPM).cast_signed() - DRIFT_PPM.cast_signed();
+            builder.scenario.clocks.push(Clock { node, offset: Span::ZERO, drift_ppm });
         }
     }
 }
 
 /// In some runs, arms a failed read for as long as the faults last, because the survey can't see when a server reads
 /// its files. These runs come at regular seeds, so that a short sweep has some.
-pub(super) fn choose_failed_read(run: &mut ServerRun<'_>) {
-    let period = if run.has_peers() { FAILED_READ_PERIOD_IN_CLUSTER } else { FAILED_READ_PERIOD_ALONE };
-    if run.seed % period == 2 && run.allows(&FAILED_READ) {
-        let possible = run.nodes_for(&FAILED_READ);
-        let nodes = if run.draw.one_in(SINGLE_FAILED_READ_ODDS) {
-            vec![run.draw.any_of(&possible)]
+pub(super) fn choose_failed_read(builder: &mut ScenarioBuilder<'_>) {
+    let period = if builder.has_peers() { FAILED_READ_PERIOD_IN_CLUSTER } else { FAILED_READ_PERIOD_ALONE };
+    if builder.seed % period == 2 && builder.allows(&FAILED_READ) {
+        let possible = builder.nodes_for(&FAILED_READ);
+        let nodes = if builder.draw.one_in(SINGLE_FAILED_READ_ODDS) {
+            vec![builder.draw.any_of(&possible)]
         } else {
             possible
         };
-        run.begin(&FAILED_READ, &nodes);
+        builder.begin(&FAILED_READ, &nodes);
     }
 }
 
 /// Enables each fault point in half of the runs. Short stalls are left out, because they cost too much for a whole run.
-pub(super) fn choose_fault_points(run: &mut ServerRun<'_>) {
-    for name in
-        run.system.fault_points.iter().filter(|name| run.system.draws_fault_points && **name != SHORT_STALL)
+pub(super) fn choose_fault_points(builder: &mut ScenarioBuilder<'_>) {
+    for name in builder
+        .system
+        .fault_points
+        .iter()
+        .filter(|name| builder.system.draws_fault_points && **name != SHORT_STALL)
     {
-        let Some(mut rule) = FaultPointRule::random(name, run.draw.below(u64::MAX)) else { continue };
+        let Some(mut rule) = FaultPointRule::random(name, builder.draw.below(u64::MAX)) else { continue };
         if *name == STALL {
-            rule.probability = Some(Ppm::new(run.draw.any_of(&STALL_PPM_CHOICES)));
+            rule.probability = Some(Ppm::new(builder.draw.any_of(&STALL_PPM_CHOICES)));
         }
-        run.scenario.fault_points.push(rule);
+        builder.scenario.fault_points.push(rule);
     }
 }

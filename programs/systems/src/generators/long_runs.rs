@@ -7,7 +7,7 @@ use super::clients::{
 use super::cluster::{choose_cluster, up_to};
 use super::hosts::{choose_fault_points, choose_host_faults};
 use super::parts::outages::*;
-use super::parts::{START, ServerRun};
+use super::parts::{START, ScenarioBuilder};
 use super::self_tests::stalls_without_clients;
 use super::starts::{after_start, can_share_start};
 use super::survey::survey_start;
@@ -119,8 +119,8 @@ pub(crate) fn write_returns(script: &mut Script<'_>) {
 
 /// Chooses the cluster of a long run, and its start. The shared starts do not depend on the `faults`, so all generators of long runs
 /// have the same ones.
-fn write(script: &mut Script<'_>, faults: fn(&mut ServerRun<'_>)) {
-    ServerRun::continuing(script, |run| {
+fn write(script: &mut Script<'_>, faults: fn(&mut ScenarioBuilder<'_>)) {
+    ScenarioBuilder::continuing(script, |run| {
         let start = start_of_long_run(run.system, run.seed, None);
         if can_share_start(&start) {
             let is_shared = !run.draw.one_in(OWN_START_ODDS);
@@ -132,9 +132,13 @@ fn write(script: &mut Script<'_>, faults: fn(&mut ServerRun<'_>)) {
     });
 }
 
-fn start_of_long_run(system: &SystemDescription, seed: u64, old_nodes: Option<Target>) -> ServerRun<'_> {
+fn start_of_long_run(
+    system: &SystemDescription,
+    seed: u64,
+    old_nodes: Option<Target>,
+) -> ScenarioBuilder<'_> {
     let seed = seed / SEEDS_PER_SERIES * STARTS_PER_SERIES + (seed % SEEDS_PER_SERIES / 2).isqrt();
-    let mut start = ServerRun::new(seed, system);
+    let mut start = ScenarioBuilder::new(seed, system);
     choose_cluster(&mut start);
     let timeouts = START + start.draw.between(9, 15);
     start.end_at(start.election_timeouts(timeouts));
@@ -145,113 +149,119 @@ fn start_of_long_run(system: &SystemDescription, seed: u64, old_nodes: Option<Ta
 }
 
 /// Postpones an upgrade and its faults until the old version is ready.
-pub(crate) fn await_old_version(run: &mut ServerRun<'_>) {
-    let delay = start_of_long_run(run.system, run.seed, Some(Target::All)).survey.start.delay;
-    run.survey.start.delay = delay;
-    run.scenario.shared_start = (Span::ZERO < delay).then_some(SharedStart { seed: run.seed, until: delay });
+pub(crate) fn await_old_version(builder: &mut ScenarioBuilder<'_>) {
+    let delay = start_of_long_run(builder.system, builder.seed, Some(Target::All)).survey.start.delay;
+    builder.survey.start.delay = delay;
+    builder.scenario.shared_start =
+        (Span::ZERO < delay).then_some(SharedStart { seed: builder.seed, until: delay });
 }
 
 /// Adds the clients, the fault points and the faults of hosts to a run whose end is set.
-pub(crate) fn serve_until_the_end(run: &mut ServerRun<'_>) {
-    await_start_and_recovery(run);
-    if run.system.declaration.has_clients {
-        add_busy_clients(run);
+pub(crate) fn serve_until_the_end(builder: &mut ScenarioBuilder<'_>) {
+    await_start_and_recovery(builder);
+    if builder.system.declaration.has_clients {
+        add_busy_clients(builder);
     }
-    choose_operations(run);
-    choose_final_checks(run);
-    choose_fault_points(run);
-    if run.system.declaration.server.is_some() {
-        choose_host_faults(run);
-        let end = run.scenario.duration;
-        let clock_changes = if run.draw.one_in(WALL_CLOCK_ODDS) { run.draw.between(1, 4) } else { 0 };
+    choose_operations(builder);
+    choose_final_checks(builder);
+    choose_fault_points(builder);
+    if builder.system.declaration.server.is_some() {
+        choose_host_faults(builder);
+        let end = builder.scenario.duration;
+        let clock_changes = if builder.draw.one_in(WALL_CLOCK_ODDS) { builder.draw.between(1, 4) } else { 0 };
         for _ in 0..clock_changes {
-            let time = run.any_span(run.election_timeouts(START).min(end), end);
-            let node = run.any_node();
-            run.starting_at(time, |run| run.set_wall_clock(node));
+            let time = builder.any_span(builder.election_timeouts(START).min(end), end);
+            let node = builder.any_node();
+            builder.starting_at(time, |builder| builder.set_wall_clock(node));
         }
-        stalls_without_clients(run);
+        stalls_without_clients(builder);
     }
 }
 
 /// Usually repeats one pattern of faults throughout the run, and adds up to three nemeses.
-fn mixed_faults(run: &mut ServerRun<'_>) {
-    let timeouts = START + run.draw.between(9, 15);
-    let start = run.election_timeouts(START);
-    let pause = run.draw.one_in(LONG_PAUSE_ODDS).then(|| run.any_span(run.long_time(), run.long_time() * 2));
-    run.end_at(run.election_timeouts(timeouts) + pause.unwrap_or_default());
-    serve_until_the_end(run);
+fn mixed_faults(builder: &mut ScenarioBuilder<'_>) {
+    let timeouts = START + builder.draw.between(9, 15);
+    let start = builder.election_timeouts(START);
+    let pause = builder
+        .draw
+        .one_in(LONG_PAUSE_ODDS)
+        .then(|| builder.any_span(builder.long_time(), builder.long_time() * 2));
+    builder.end_at(builder.election_timeouts(timeouts) + pause.unwrap_or_default());
+    serve_until_the_end(builder);
     if let Some(pause) = pause {
-        let time = run.any_span(start, start * 2);
-        let node = run.draw.any_of(&[Target::Leader, Target::Any]);
-        run.starting_at(time, |run| run.begin_for(&PAUSE, &[node], pause));
+        let time = builder.any_span(start, start * 2);
+        let node = builder.draw.any_of(&[Target::Leader, Target::Any]);
+        builder.starting_at(time, |builder| builder.begin_for(&PAUSE, &[node], pause));
     }
-    let outage = run.any_allowed(&BUSY_OUTAGES);
-    let mut nemeses = run.draw.of(&NEMESIS_COUNT_WEIGHTS);
+    let outage = builder.any_allowed(&BUSY_OUTAGES);
+    let mut nemeses = builder.draw.of(&NEMESIS_COUNT_WEIGHTS);
     // Out of 12 runs, 3 have only nemeses, 2 damage a disk, 1 loses unsynced data, 4 hit busy nodes, and 2 repeat a
     // walk. A pattern that the system rules out passes its share on to the last two.
-    match (run.draw.below(12), outage) {
+    match (builder.draw.below(12), outage) {
         (0..3, _) => nemeses = nemeses.max(1),
-        (3..5, _) if disks::may_damage_a_disk(run) => run.repeat(disks::damaged_disk),
-        (5, _) if run.allows(&KILL_AT_FILE) && run.allows(&POWER_LOSS_AT_FILE) => {
-            run.repeat(disks::unsynced_data)
+        (3..5, _) if disks::may_damage_a_disk(builder) => builder.repeat(disks::damaged_disk),
+        (5, _) if builder.allows(&KILL_AT_FILE) && builder.allows(&POWER_LOSS_AT_FILE) => {
+            builder.repeat(disks::unsynced_data)
         }
-        (3..10, Some(outage)) => run.repeat(|run| outage_of_busy_nodes(run, outage)),
-        _ => run.repeat(|run| walk::make_rounds(run, 4)),
+        (3..10, Some(outage)) => builder.repeat(|builder| outage_of_busy_nodes(builder, outage)),
+        _ => builder.repeat(|builder| walk::make_rounds(builder, 4)),
     }
-    add_nemeses(run, nemeses);
-    choose_final_checks(run);
-    leave_only_a_quorum(run, BARE_QUORUM_ODDS);
-    run.starting_at(start, |run| contention::add_bursts(run, run.scenario.duration - start));
-    if let Some(command) = run.any_command().filter(|_| run.draw.one_in(REPEATED_COMMAND_ODDS)) {
-        run.starting_at(run.election_timeouts(1), |run| repeat_command(run, command));
+    add_nemeses(builder, nemeses);
+    choose_final_checks(builder);
+    leave_only_a_quorum(builder, BARE_QUORUM_ODDS);
+    builder.starting_at(start, |builder| contention::add_bursts(builder, builder.scenario.duration - start));
+    if let Some(command) = builder.any_command().filter(|_| builder.draw.one_in(REPEATED_COMMAND_ODDS)) {
+        builder.starting_at(builder.election_timeouts(1), |builder| repeat_command(builder, command));
     }
-    if run.can_change_members() && run.draw.one_in(MEMBERSHIP_CHANGE_ODDS) {
-        run.starting_at(start, ServerRun::change_members);
+    if builder.can_change_members() && builder.draw.one_in(MEMBERSHIP_CHANGE_ODDS) {
+        builder.starting_at(start, ScenarioBuilder::change_members);
     }
 }
 
 /// Repeats an operator's command until the faults end. Its races with clients show only if it runs often.
-fn repeat_command(run: &mut ServerRun<'_>, command: usize) {
-    let longest = run.election_timeouts(1) / run.draw.any_of(&[1, 2, 4]);
-    while run.schedule.now < run.scenario.duration {
-        run.wait_between(longest / 10, longest);
-        run.give_command(command, &[Target::Any]);
+fn repeat_command(builder: &mut ScenarioBuilder<'_>, command: usize) {
+    let longest = builder.election_timeouts(1) / builder.draw.any_of(&[1, 2, 4]);
+    while builder.schedule.now < builder.scenario.duration {
+        builder.wait_between(longest / 10, longest);
+        builder.give_command(command, &[Target::Any]);
     }
 }
 
-fn add_nemeses(run: &mut ServerRun<'_>, count: u64) {
+fn add_nemeses(builder: &mut ScenarioBuilder<'_>, count: u64) {
     let possible =
-        |faults: &[Fault]| Vec::from_iter(faults.iter().copied().filter(|it| allows_nemesis(run, *it)));
+        |faults: &[Fault]| Vec::from_iter(faults.iter().copied().filter(|it| allows_nemesis(builder, *it)));
     let mut classes = Vec::from(NEMESES.map(|(faults, timing, weight)| (possible(faults), timing, weight)));
     classes.retain(|(faults, ..)| !faults.is_empty());
-    let timeout = run.election_timeouts(1);
+    let timeout = builder.election_timeouts(1);
     for _ in 0..classes.len().min(count as usize) {
         let weights = Vec::from_iter(classes.iter().map(|(.., weight)| *weight).enumerate());
-        let (faults, timing, _) = classes.remove(run.draw.of(&weights));
+        let (faults, timing, _) = classes.remove(builder.draw.of(&weights));
         // The more classes a run has, the rarer each one is, so that the server can answer for most of the time.
         let rarely = Distribution::Uniform { min: timeout, max: timeout * (3 + count) };
         let (every, duration) = match timing {
-            Short => (rarely, up_to(timeout / 10 * run.draw.any_of(&[1, 10, 20]))),
+            Short => (rarely, up_to(timeout / 10 * builder.draw.any_of(&[1, 10, 20]))),
             Long => (rarely, Distribution::Uniform { min: whole_micros(timeout / 4), max: timeout * 3 }),
-            Instant => (up_to(timeout * run.draw.any_of(&[1, 3])), Distribution::Constant(Span::ZERO)),
+            Instant => (up_to(timeout * builder.draw.any_of(&[1, 3])), Distribution::Constant(Span::ZERO)),
         };
-        run.scenario.nemesis.push(Nemesis { fault: run.draw.any_of(&faults), every, duration });
+        builder.scenario.nemesis.push(Nemesis { fault: builder.draw.any_of(&faults), every, duration });
     }
 }
 
 /// Whether the system supports a nemesis, and can notice it.
-fn allows_nemesis(run: &ServerRun<'_>, fault: Fault) -> bool {
-    let system = &run.system.declaration;
+fn allows_nemesis(builder: &ScenarioBuilder<'_>, fault: Fault) -> bool {
+    let system = &builder.system.declaration;
     let is_noticed = match fault {
-        LossBurst => run.allows(&LOST_PACKETS),
-        DuplicateBurst => run.allows(&DUPLICATES),
+        LossBurst => builder.allows(&LOST_PACKETS),
+        DuplicateBurst => builder.allows(&DUPLICATES),
         // A monotonic clock never jumps.
         JumpClock => !system.has_wall_clock(),
-        FailSync | SlowDisk | SlowLeaderDisk => !run.survey.start.lacks_syncs,
+        FailSync | SlowDisk | SlowLeaderDisk => !builder.survey.start.lacks_syncs,
         Partition | IsolateLeader | IsolateAny | OneWay | Sever | Bridge | Clog | LatencyBurst => {
-            !run.survey.start.lacks_packets
+            !builder.survey.start.lacks_packets
         }
         _ => true,
     };
-    is_noticed && system.supports_nemesis(fault) && fault.properties().min_nodes <= run.scenario.cluster.nodes
+    is_noticed
+        && system.supports_nemesis(fault)
+        && fault.properties().min_nodes <= builder.scenario.cluster.nodes
 }

@@ -5,7 +5,7 @@
 //! process young again, so most of these walks use their first restart to look for lost data.
 
 use super::audit::audit_quorums;
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use super::parts::load::Load;
 use super::parts::load::Request::{Delete, Write, WriteNewKey};
 use super::parts::outages::*;
@@ -36,7 +36,7 @@ pub(super) enum OldWalk {
 
 /// Adds idle time to `start` if the walk with this `number` in its round is one of the old ones, and returns what that
 /// walk does.
-pub(super) fn grow_old(start: &mut ServerRun<'_>, round: u64, number: u64) -> Option<OldWalk> {
+pub(super) fn grow_old(start: &mut ScenarioBuilder<'_>, round: u64, number: u64) -> Option<OldWalk> {
     let system = start.system;
     let surveyor = system.surveyor.as_ref().filter(|_| number < CHEAP_RUNS && can_share_start(start))?;
     let aging = survey_aging(start, surveyor, round);
@@ -59,37 +59,37 @@ pub(super) fn grow_old(start: &mut ServerRun<'_>, round: u64, number: u64) -> Op
     Some(if number.is_multiple_of(4) { OldWalk::Restart } else { OldWalk::Ordinary })
 }
 
-pub(super) fn write(run: &mut ServerRun<'_>, old: &OldWalk) {
+pub(super) fn write(builder: &mut ScenarioBuilder<'_>, old: &OldWalk) {
     match old {
-        OldWalk::Ordinary => return walk::write(run),
+        OldWalk::Ordinary => return walk::write(builder),
         OldWalk::Restart => {
-            update_everything(run);
+            update_everything(builder);
             // Drivers start about once per election timeout, and some must have ended before the restart.
-            run.wait(run.election_timeouts(if run.survey.start.suite.is_some() { 3 } else { 0 }));
+            builder.wait(builder.election_timeouts(if builder.survey.start.suite.is_some() { 3 } else { 0 }));
         }
-        OldWalk::MeetChore(chore, turn) => meet_chore(run, chore, *turn),
+        OldWalk::MeetChore(chore, turn) => meet_chore(builder, chore, *turn),
     }
-    if run.system.declaration.has_clients {
-        audit_quorums(run, usize::MAX);
-    } else if let Some(ending) = run.any_allowed(&super::audit::AUDIT_ENDINGS) {
-        run.during(ending, &run.nodes_for(ending), |_| {});
-        run.wait(run.time_to_return());
+    if builder.system.declaration.has_clients {
+        audit_quorums(builder, usize::MAX);
+    } else if let Some(ending) = builder.any_allowed(&super::audit::AUDIT_ENDINGS) {
+        builder.during(ending, &builder.nodes_for(ending), |_| {});
+        builder.wait(builder.time_to_return());
     }
 }
 
 /// Updates data through all workloads, because each may store its data in a different way.
-fn update_everything(run: &mut ServerRun<'_>) {
-    run.scenario.operations.workloads.clear();
-    run.load(Load::of(&[WriteNewKey, Write, WriteNewKey, Delete], 8).over(run.updates(4)));
-    run.wait(run.updates(4));
+fn update_everything(builder: &mut ScenarioBuilder<'_>) {
+    builder.scenario.operations.workloads.clear();
+    builder.load(Load::of(&[WriteNewKey, Write, WriteNewKey, Delete], 8).over(builder.updates(4)));
+    builder.wait(builder.updates(4));
 }
 
 /// Runs updates, and usually a fault at a file operation, during a chore that begins one election timeout from now.
-fn meet_chore(run: &mut ServerRun<'_>, chore: &Chore, turn: u64) {
-    let begin = run.schedule.now + run.election_timeouts(1);
-    update_everything(run);
-    run.schedule.now = begin - run.updates(2);
-    let length = chore.length + run.updates(6);
+fn meet_chore(builder: &mut ScenarioBuilder<'_>, chore: &Chore, turn: u64) {
+    let begin = builder.schedule.now + builder.election_timeouts(1);
+    update_everything(builder);
+    builder.schedule.now = begin - builder.updates(2);
+    let length = chore.length + builder.updates(6);
     // Each choice has the fault at a file, the outage that follows it, and how many operations it can aim at.
     let mut faults = vec![
         ((FileFault::Crash, &POWER_LOSS, chore.operations), POWER_LOSS_WEIGHT),
@@ -97,22 +97,22 @@ fn meet_chore(run: &mut ServerRun<'_>, chore: &Chore, turn: u64) {
         ((FileFault::FailSync, &POWER_LOSS, chore.syncs), 1),
     ];
     faults.retain(|((fault, ending, operations), _)| {
-        run.system.supports(fault.kind()) && run.allows(ending) && 0 < *operations
+        builder.system.supports(fault.kind()) && builder.allows(ending) && 0 < *operations
     });
     if turn % 3 == 1 || faults.is_empty() {
         // An update may slip in between two steps of the chore.
-        run.begin_for(&SLOW_DISK, &chore.nodes, length);
-        run.load(Load::of(&[WriteNewKey], 16).over(length));
-        return run.wait(run.election_timeouts(1));
+        builder.begin_for(&SLOW_DISK, &chore.nodes, length);
+        builder.load(Load::of(&[WriteNewKey], 16).over(length));
+        return builder.wait(builder.election_timeouts(1));
     }
-    let (fault, ending, operations) = run.draw.of(&faults);
-    let mut nodes = run.nodes_for(ending);
-    nodes.retain(|node| chore.nodes.contains(node) && !run.is_exempt(*node, fault.kind()));
-    let nth = run.draw.between(1, operations.into()) as u32;
+    let (fault, ending, operations) = builder.draw.of(&faults);
+    let mut nodes = builder.nodes_for(ending);
+    nodes.retain(|node| chore.nodes.contains(node) && !builder.is_exempt(*node, fault.kind()));
+    let nth = builder.draw.between(1, operations.into()) as u32;
     for node in &nodes {
-        run.act(Action::FileFault { node: *node, fault, nth, counts_all: false, after_growth: false });
+        builder.act(Action::FileFault { node: *node, fault, nth, counts_all: false, after_growth: false });
     }
-    run.wait(length + run.election_timeouts(1) / 4);
-    run.during(ending, &nodes, |_| {});
-    run.wait(run.time_to_return());
+    builder.wait(length + builder.election_timeouts(1) / 4);
+    builder.during(ending, &nodes, |_| {});
+    builder.wait(builder.time_to_return());
 }

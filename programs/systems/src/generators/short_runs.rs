@@ -10,7 +10,7 @@ use super::clients::{
 use super::cluster::{choose_cluster_of, cluster_sizes};
 use super::hosts::{choose_failed_read, choose_fault_points, choose_host_faults};
 use super::old_age::{self, OldWalk, grow_old};
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use super::self_tests::many_stalls_without_clients;
 use super::settings::{START_ORDER, start_for_early_run};
 use super::starts::after_start;
@@ -83,7 +83,7 @@ pub(crate) fn write_situations(script: &mut Script<'_>) {
 }
 
 /// The first start of a round, which has the usual cluster.
-fn calibrated_start(system: &SystemDescription, round: u64) -> ServerRun<'_> {
+fn calibrated_start(system: &SystemDescription, round: u64) -> ScenarioBuilder<'_> {
     let mut start = start_of_short_runs(system, round * STARTS_PER_ROUND);
     start.survey.calibration = calibrate(&start);
     start
@@ -114,23 +114,27 @@ pub(crate) fn has_window(system: &SystemDescription, window: &Window) -> bool {
 }
 
 /// The window of this seed, and how many runs it has had before. The runs of each window are evenly spread.
-fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
-    let is_cluster = run.system.is_file() && situations::is_cluster(run.system);
+fn window_in_turn(builder: &ScenarioBuilder<'_>) -> (&'static Window, u64) {
+    let is_cluster = builder.system.is_file() && situations::is_cluster(builder.system);
     let weight = |window: &Window| if is_cluster { window.cluster_weight } else { window.weight };
-    let windows = WINDOWS.iter().filter(|window| (window.needs)(run));
+    let windows = WINDOWS.iter().filter(|window| (window.needs)(builder));
     let mut order =
         Vec::from_iter(windows.flat_map(|window| (0..weight(window)).map(move |number| (window, number))));
     order.sort_shared_by_key(|(window, number)| (4 * number + 1) * 1_000 / weight(window));
-    let passes = run.seed / order.len() as u64;
-    let place = run.seed % order.len() as u64;
+    let passes = builder.seed / order.len() as u64;
+    let place = builder.seed % order.len() as u64;
     let (window, number) = order[place as usize];
     (window, passes * weight(window) + number)
 }
 
 /// Picks the shared start for this seed, and lets `faults` continue it.
-fn write(script: &mut Script<'_>, starts: Starts, faults: impl FnOnce(&mut ServerRun<'_>, Option<OldWalk>)) {
+fn write(
+    script: &mut Script<'_>,
+    starts: Starts,
+    faults: impl FnOnce(&mut ScenarioBuilder<'_>, Option<OldWalk>),
+) {
     let runs_per_round = script.runs_per_round;
-    ServerRun::continuing(script, |run| {
+    ScenarioBuilder::continuing(script, |run| {
         let round = run.seed / runs_per_round;
         let place = run.seed % runs_per_round;
         let first_start = round * STARTS_PER_ROUND;
@@ -157,7 +161,7 @@ fn write(script: &mut Script<'_>, starts: Starts, faults: impl FnOnce(&mut Serve
 }
 
 /// Estimates how long an update spends in links and disks, whose speeds differ from start to start.
-fn time_in_transit(start: &ServerRun<'_>) -> Span {
+fn time_in_transit(start: &ScenarioBuilder<'_>) -> Span {
     let most =
         |time: &Distribution| if let Distribution::Uniform { max, .. } = time { *max } else { Span::ZERO };
     let scenario = &start.scenario;
@@ -165,8 +169,8 @@ fn time_in_transit(start: &ServerRun<'_>) -> Span {
 }
 
 /// Chooses and surveys the cluster of the shared start with this seed.
-pub(super) fn start_of_short_runs(system: &SystemDescription, seed: u64) -> ServerRun<'_> {
-    let mut start = ServerRun::new(seed, system);
+pub(super) fn start_of_short_runs(system: &SystemDescription, seed: u64) -> ScenarioBuilder<'_> {
+    let mut start = ScenarioBuilder::new(seed, system);
     let mut sizes = cluster_sizes(&start);
     let usual = sizes[0].0;
     sizes.retain(|(size, _)| *size != usual && UNUSUAL_STARTS.contains(&(seed % STARTS_PER_ROUND)));
@@ -181,44 +185,49 @@ pub(super) fn start_of_short_runs(system: &SystemDescription, seed: u64) -> Serv
 }
 
 /// Surrounds the `faults` with what every short run has: fault points, host faults, operations and final checks.
-pub(super) fn short_run(run: &mut ServerRun<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
-    await_start_and_recovery(run);
-    choose_fault_points(run);
-    run.scenario.fault_points.retain(|rule| rule.name != STALL);
-    choose_host_faults(run);
-    choose_operations(run);
-    let start = time_of_first_fault(run);
-    run.wait(start);
-    faults(run);
+pub(super) fn short_run(builder: &mut ScenarioBuilder<'_>, faults: impl FnOnce(&mut ScenarioBuilder<'_>)) {
+    await_start_and_recovery(builder);
+    choose_fault_points(builder);
+    builder.scenario.fault_points.retain(|rule| rule.name != STALL);
+    choose_host_faults(builder);
+    choose_operations(builder);
+    let start = time_of_first_fault(builder);
+    builder.wait(start);
+    faults(builder);
     // The writes of background clients take time, and can hide a loss.
-    let has_own_load = run.window.is_none() || run.is_leaderless() || run.draw.one_in(QUIET_WINDOW_ODDS);
-    let age = run.survey.start.age;
-    if run.is_idle || Span::ZERO < age || has_own_load && !has_holding_clients(run) {
-        run.scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(start - age));
+    let has_own_load =
+        builder.window.is_none() || builder.is_leaderless() || builder.draw.one_in(QUIET_WINDOW_ODDS);
+    let age = builder.survey.start.age;
+    if builder.is_idle || Span::ZERO < age || has_own_load && !has_holding_clients(builder) {
+        builder.scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(start - age));
     }
-    run.end_at(run.last_time() + run.updates(4));
-    many_stalls_without_clients(run);
-    choose_final_checks(run);
-    leave_only_a_quorum(run, BARE_QUORUM_ODDS);
+    builder.end_at(builder.last_time() + builder.updates(4));
+    many_stalls_without_clients(builder);
+    choose_final_checks(builder);
+    leave_only_a_quorum(builder, BARE_QUORUM_ODDS);
 }
 
 /// Chooses the nodes that the faults treat as the leader and a follower, and decides how far to trust the calibration.
-fn choose_leader_and_follower(run: &mut ServerRun<'_>) {
-    let mut ranking = Vec::from_iter(run.survey.start.ranking.iter().copied().map(Target::Node));
+fn choose_leader_and_follower(builder: &mut ScenarioBuilder<'_>) {
+    let mut ranking = Vec::from_iter(builder.survey.start.ranking.iter().copied().map(Target::Node));
     if ranking.is_empty() {
-        ranking = run.all_nodes();
+        ranking = builder.all_nodes();
     }
     // The busiest node need not be the leader, and the calibration may then have missed the election.
-    let doubt_odds = if run.is_leaderless() { DOUBT_ODDS_IF_LEADERLESS } else { DOUBT_ODDS };
-    let is_doubted = !run.survey.start.has_leader && run.draw.one_in(doubt_odds);
+    let doubt_odds = if builder.is_leaderless() { DOUBT_ODDS_IF_LEADERLESS } else { DOUBT_ODDS };
+    let is_doubted = !builder.survey.start.has_leader && builder.draw.one_in(doubt_odds);
     if is_doubted {
-        ranking.swap(0, run.draw.below(run.scenario.cluster.nodes) as usize);
+        ranking.swap(0, builder.draw.below(builder.scenario.cluster.nodes) as usize);
     }
-    if is_doubted || run.survey.start.has_leader {
-        run.survey.calibration.failover = run.survey.calibration.failover.max(Some(run.election_timeouts(1)));
+    if is_doubted || builder.survey.start.has_leader {
+        builder.survey.calibration.failover =
+            builder.survey.calibration.failover.max(Some(builder.election_timeouts(1)));
     }
     let followers = &ranking[1.min(ranking.len() - 1)..];
-    run.leader = ranking[0];
-    run.follower =
-        if run.draw.one_in(BUSIEST_FOLLOWER_ODDS) { followers[0] } else { run.draw.any_of(followers) };
+    builder.leader = ranking[0];
+    builder.follower = if builder.draw.one_in(BUSIEST_FOLLOWER_ODDS) {
+        followers[0]
+    } else {
+        builder.draw.any_of(followers)
+    };
 }

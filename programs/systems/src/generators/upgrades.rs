@@ -3,7 +3,7 @@
 
 use super::cluster::choose_cluster;
 use super::long_runs::{await_old_version, serve_until_the_end};
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use seaworthy_engine::base::time::Span;
 use seaworthy_search::generators::language::script::Script;
 use seaworthy_search::generators::upgrades::write_rollout;
@@ -19,7 +19,7 @@ pub(super) fn write(script: &mut Script<'_>) {
 
 /// Chooses the cluster. Returns the rollout's unit of time, which is an election timeout.
 fn servers_to_upgrade(script: &mut Script<'_>) -> Span {
-    let unit = ServerRun::continuing(script, |run| {
+    let unit = ScenarioBuilder::continuing(script, |run| {
         choose_cluster(run);
         run.election_timeouts(1)
     });
@@ -33,7 +33,7 @@ fn servers_to_upgrade(script: &mut Script<'_>) -> Span {
 }
 
 fn clients_of_servers(script: &mut Script<'_>) {
-    ServerRun::continuing(script, |run| {
+    ScenarioBuilder::continuing(script, |run| {
         serve_until_the_end(run);
         await_old_version(run);
     });

@@ -13,7 +13,7 @@ use super::audit::audit_quorums;
 use super::parts::load::Load;
 use super::parts::load::Request::{self, *};
 use super::parts::outages::*;
-use super::parts::{PeriodId, ServerRun};
+use super::parts::{PeriodId, ScenarioBuilder};
 use Move::*;
 use odds::WalkOdds;
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
@@ -102,315 +102,322 @@ struct Walk {
 }
 
 /// Writes the moves of a short run.
-pub(super) fn write(run: &mut ServerRun<'_>) {
-    let has_clients = run.system.declaration.has_clients;
-    let is_slow = run.survey.calibration.starts_slowly();
-    let odds = WalkOdds::of(run);
-    run.scenario.operations.fresh_keys = Ppm::ZERO;
+pub(super) fn write(builder: &mut ScenarioBuilder<'_>) {
+    let has_clients = builder.system.declaration.has_clients;
+    let is_slow = builder.survey.calibration.starts_slowly();
+    let odds = WalkOdds::of(builder);
+    builder.scenario.operations.fresh_keys = Ppm::ZERO;
     // One run in 6 has a growing state, 3 use a single key, and 2 keep the keys that they drew.
-    match run.draw.below(6) {
-        0 => run.use_growing_state(),
-        1..4 => run.use_one_key(),
+    match builder.draw.below(6) {
+        0 => builder.use_growing_state(),
+        1..4 => builder.use_one_key(),
         _ => {}
     }
     // A power loss can tear a long value. The longer size includes a page that no later update writes again.
-    if run.scenario.operations.value_size == 0 && run.draw.happens(odds.long_values) {
-        let bytes = run.draw.any_of(&odds::LONG_VALUE_BYTES);
-        run.use_values_of(bytes);
+    if builder.scenario.operations.value_size == 0 && builder.draw.happens(odds.long_values) {
+        let bytes = builder.draw.any_of(&odds::LONG_VALUE_BYTES);
+        builder.use_values_of(bytes);
     }
     let runs_per_idle_one = if has_clients { 16 } else { 2 };
-    if run.seed % runs_per_idle_one == runs_per_idle_one - 1 {
-        run.draw.take_turn(run.seed / runs_per_idle_one);
-        return long_outage_of_idle_system(run);
+    if builder.seed % runs_per_idle_one == runs_per_idle_one - 1 {
+        builder.draw.take_turn(builder.seed / runs_per_idle_one);
+        return long_outage_of_idle_system(builder);
     }
     // The cost of a round grows with the cluster, and a round without an election is cheap.
-    let rounds_for_size = if run.is_leaderless() { 60 } else { 36 } / run.scenario.cluster.nodes.clamp(3, 9);
+    let rounds_for_size =
+        if builder.is_leaderless() { 60 } else { 36 } / builder.scenario.cluster.nodes.clamp(3, 9);
     let rounds_with_clients = if is_slow { 5 } else { rounds_for_size };
     let most = if has_clients { rounds_with_clients } else { 3 };
-    let start = run.schedule.now;
-    let rounds = run.draw.between(most / 2, most);
-    make_rounds(run, rounds);
-    if run.can_change_members() && run.draw.happens(odds.changes_members) {
-        run.starting_at(start, ServerRun::change_members);
-    } else if has_clients && run.draw.happens(odds.audit) {
-        audit_quorums(run, usize::MAX);
+    let start = builder.schedule.now;
+    let rounds = builder.draw.between(most / 2, most);
+    make_rounds(builder, rounds);
+    if builder.can_change_members() && builder.draw.happens(odds.changes_members) {
+        builder.starting_at(start, ScenarioBuilder::change_members);
+    } else if has_clients && builder.draw.happens(odds.audit) {
+        audit_quorums(builder, usize::MAX);
     }
 }
 
 /// Gives the system some work, and then leaves it idle while a node or a service is out, often together with one more
 /// node. Successive idle runs cycle through the nodes and the kinds of outage.
-fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
-    let odds = WalkOdds::of(run);
-    run.is_idle = true;
-    run.load(Load::writes(4).over(run.updates(4)));
-    run.wait_between(Span::ZERO, run.election_timeouts(2));
-    let absences = run.allowed(&[&KILL, &STOP, &ISOLATION, &POWER_LOSS, &PAUSE]);
+fn long_outage_of_idle_system(builder: &mut ScenarioBuilder<'_>) {
+    let odds = WalkOdds::of(builder);
+    builder.is_idle = true;
+    builder.load(Load::writes(4).over(builder.updates(4)));
+    builder.wait_between(Span::ZERO, builder.election_timeouts(2));
+    let absences = builder.allowed(&[&KILL, &STOP, &ISOLATION, &POWER_LOSS, &PAUSE]);
     if absences.is_empty() {
         return;
     }
-    let mut nodes = run.all_nodes();
-    nodes.retain(|node| !run.has_test_commands_at(*node) || run.services().len() == 1);
-    let node = if nodes.is_empty() { run.leader } else { run.draw.in_turn(&nodes) };
-    let absence = run.draw.in_turn(&absences);
-    let length = run.long_length();
-    let mut out = if run.draw.happens(odds.idle_service_out) { run.service_of(node) } else { vec![node] };
+    let mut nodes = builder.all_nodes();
+    nodes.retain(|node| !builder.has_test_commands_at(*node) || builder.services().len() == 1);
+    let node = if nodes.is_empty() { builder.leader } else { builder.draw.in_turn(&nodes) };
+    let absence = builder.draw.in_turn(&absences);
+    let length = builder.long_length();
+    let mut out =
+        if builder.draw.happens(odds.idle_service_out) { builder.service_of(node) } else { vec![node] };
     nodes.retain(|other| !out.contains(other));
-    if run.draw.in_turn(&[false, true]) && !nodes.is_empty() {
-        out.push(run.draw.any_of(&nodes));
+    if builder.draw.in_turn(&[false, true]) && !nodes.is_empty() {
+        out.push(builder.draw.any_of(&nodes));
     }
-    run.during(absence, &out, |run| run.wait(length));
-    run.wait(run.time_to_return());
-    run.load(Load::mixed(6).over(run.updates(6)));
+    builder.during(absence, &out, |builder| builder.wait(length));
+    builder.wait(builder.time_to_return());
+    builder.load(Load::mixed(6).over(builder.updates(6)));
 }
 
 /// Draws the kinds of moves, makes the given number of rounds, and ends all their outages.
-pub(super) fn make_rounds(run: &mut ServerRun<'_>, rounds: u64) {
-    let mut walk = Walk::new(run, rounds);
-    run.load(Load::of(walk.updates, 3).over(run.updates(3)));
-    walk.change_quorum(run);
+pub(super) fn make_rounds(builder: &mut ScenarioBuilder<'_>, rounds: u64) {
+    let mut walk = Walk::new(builder, rounds);
+    builder.load(Load::of(walk.updates, 3).over(builder.updates(3)));
+    walk.change_quorum(builder);
     let mut conditions = Vec::new();
     for (outage, runs) in CONDITIONS {
-        if run.allows(outage) && run.draw.one_in(runs) {
-            conditions.push((outage, run.draw.between(rounds.div_ceil(2), rounds)));
+        if builder.allows(outage) && builder.draw.one_in(runs) {
+            conditions.push((outage, builder.draw.between(rounds.div_ceil(2), rounds)));
         }
     }
     let mut periods = Vec::new();
     while 0 < walk.rounds_left {
         for (outage, _) in conditions.iter().filter(|(_, rounds)| *rounds == walk.rounds_left) {
-            periods.push(run.begin(outage, &run.nodes_for(outage)));
+            periods.push(builder.begin(outage, &builder.nodes_for(outage)));
         }
-        walk.round(run);
+        walk.round(builder);
         walk.rounds_left -= 1;
     }
-    periods.into_iter().chain(walk.minority).for_each(|period| run.end(period));
+    periods.into_iter().chain(walk.minority).for_each(|period| builder.end(period));
 }
 
-fn choose_kinds(run: &mut ServerRun<'_>) -> Vec<(Move, u32)> {
-    let mut rest = Vec::from_iter(MOVES.into_iter().filter(|(kind, _)| allows(run, *kind)));
-    let count = rest.len().min(run.draw.between(3, 7) as usize);
+fn choose_kinds(builder: &mut ScenarioBuilder<'_>) -> Vec<(Move, u32)> {
+    let mut rest = Vec::from_iter(MOVES.into_iter().filter(|(kind, _)| allows(builder, *kind)));
+    let count = rest.len().min(builder.draw.between(3, 7) as usize);
     let choose = |number| {
         let weights = Vec::from_iter(rest.iter().map(|(_, weight)| *weight).enumerate());
         // The seed decides the first kind, so that even a short sweep tries every kind.
-        rest.remove(if number == 0 { run.seed as usize % rest.len() } else { run.draw.of(&weights) })
+        rest.remove(if number == 0 { builder.seed as usize % rest.len() } else { builder.draw.of(&weights) })
     };
     (0..count).map(choose).collect()
 }
 
-fn allows(run: &ServerRun<'_>, kind: Move) -> bool {
-    let system = &run.system.declaration;
+fn allows(builder: &ScenarioBuilder<'_>, kind: Move) -> bool {
+    let system = &builder.system.declaration;
     match kind {
-        Out(outage) => run.allows(outage),
+        Out(outage) => builder.allows(outage),
         Command => system.supports(FaultKind::Operate),
         Backlog => system.has_clients,
         WallClock => system.supports(FaultKind::WallClockBack),
-        LostDisk => run.can_lose_disk(),
+        LostDisk => builder.can_lose_disk(),
     }
 }
 
 impl Walk {
-    fn new(run: &mut ServerRun<'_>, rounds: u64) -> Self {
-        let odds = WalkOdds::of(run);
-        let restarts = run.draw.happens(odds.restarts);
-        let has_minority = 2 < run.replicas().len() && run.draw.happens(odds.minority_out);
+    fn new(builder: &mut ScenarioBuilder<'_>, rounds: u64) -> Self {
+        let odds = WalkOdds::of(builder);
+        let restarts = builder.draw.happens(odds.restarts);
+        let has_minority = 2 < builder.replicas().len() && builder.draw.happens(odds.minority_out);
         Self {
             odds,
-            kinds: choose_kinds(run),
-            endings: (0..if restarts { 2 } else { 0 }).filter_map(|_| run.any_allowed(&ENDINGS)).collect(),
-            absence: run.any_allowed(&MINORITIES).filter(|_| has_minority),
-            updates: run.draw.any_of(&UPDATES),
+            kinds: choose_kinds(builder),
+            endings: (0..if restarts { 2 } else { 0 })
+                .filter_map(|_| builder.any_allowed(&ENDINGS))
+                .collect(),
+            absence: builder.any_allowed(&MINORITIES).filter(|_| has_minority),
+            updates: builder.draw.any_of(&UPDATES),
             updates_made: 0,
-            focus: run.leader,
-            quorum: run.all_nodes(),
+            focus: builder.leader,
+            quorum: builder.all_nodes(),
             minority: None,
             rounds_left: rounds,
-            awaits_long_outage: run.draw.happens(odds.long_outage),
+            awaits_long_outage: builder.draw.happens(odds.long_outage),
         }
     }
 
     /// Makes up to two moves, often restarts the focus, often changes the quorum, and then reads.
-    fn round(&mut self, run: &mut ServerRun<'_>) {
-        if run.draw.happens(self.odds.new_focus) {
-            self.focus = run.draw.any_of(&self.quorum);
+    fn round(&mut self, builder: &mut ScenarioBuilder<'_>) {
+        if builder.draw.happens(self.odds.new_focus) {
+            self.focus = builder.draw.any_of(&self.quorum);
         }
-        let moves = run.draw.of(&odds::MOVES_PER_ROUND).min(self.kinds.len());
+        let moves = builder.draw.of(&odds::MOVES_PER_ROUND).min(self.kinds.len());
         for _ in 0..moves {
-            let kind = run.draw.of(&self.kinds);
-            self.make(run, kind);
-            if run.draw.happens(self.odds.rejoins_between_moves) {
-                run.wait(run.time_to_rejoin());
+            let kind = builder.draw.of(&self.kinds);
+            self.make(builder, kind);
+            if builder.draw.happens(self.odds.rejoins_between_moves) {
+                builder.wait(builder.time_to_rejoin());
             }
             let new_focus = if kind == Command {
                 self.odds.new_focus_after_command
             } else {
                 self.odds.new_focus_after_move
             };
-            if run.draw.happens(new_focus) {
-                self.focus = run.any_node();
+            if builder.draw.happens(new_focus) {
+                self.focus = builder.any_node();
             }
         }
-        if !self.endings.is_empty() && run.draw.happens(self.odds.round_restarts) {
-            let ending = run.draw.any_of(&self.endings);
-            self.make(run, Out(ending));
+        if !self.endings.is_empty() && builder.draw.happens(self.odds.round_restarts) {
+            let ending = builder.draw.any_of(&self.endings);
+            self.make(builder, Out(ending));
         }
-        if run.draw.happens(self.odds.reads_focus) {
-            run.wait(run.time_to_rejoin());
-            Self::read(run, &[self.focus], 1);
+        if builder.draw.happens(self.odds.reads_focus) {
+            builder.wait(builder.time_to_rejoin());
+            Self::read(builder, &[self.focus], 1);
         }
-        if run.draw.happens(self.odds.changes_quorum) {
-            self.change_quorum(run);
+        if builder.draw.happens(self.odds.changes_quorum) {
+            self.change_quorum(builder);
         }
         // Without the wait below, the next round begins during the election or the recovery.
-        if run.draw.happens(self.odds.skips_recovery) {
-            return run.wait(run.survey.calibration.restart);
+        if builder.draw.happens(self.odds.skips_recovery) {
+            return builder.wait(builder.survey.calibration.restart);
         }
         // A read during an election is retried, and so is among the first that a new leader gets.
-        let count = if run.is_leaderless() { 0 } else { run.draw.below(3) };
-        let length = run.failover() + run.survey.calibration.restart;
-        run.load(Load::reads(count).at(&self.quorum).over(length));
-        Self::read(run, &self.quorum, 2);
-        self.update(run, &self.quorum.clone(), 1, run.update_time());
+        let count = if builder.is_leaderless() { 0 } else { builder.draw.below(3) };
+        let length = builder.failover() + builder.survey.calibration.restart;
+        builder.load(Load::reads(count).at(&self.quorum).over(length));
+        Self::read(builder, &self.quorum, 2);
+        self.update(builder, &self.quorum.clone(), 1, builder.update_time());
     }
 
     /// Makes one move of this kind, after a few updates.
-    fn make(&mut self, run: &mut ServerRun<'_>, kind: Move) {
+    fn make(&mut self, builder: &mut ScenarioBuilder<'_>, kind: Move) {
         // Updates are in progress when the move comes, or have just ended.
-        let count = run.draw.of(&odds::UPDATES_BEFORE_MOVE);
-        let moment = run.moment();
+        let count = builder.draw.of(&odds::UPDATES_BEFORE_MOVE);
+        let moment = builder.moment();
         let [at_focus, at_quorum, anywhere] = odds::UPDATE_TARGET_WEIGHTS;
-        let nodes = run
+        let nodes = builder
             .draw
             .of(&[(&[self.focus][..], at_focus), (&self.quorum, at_quorum), (&[], anywhere)])
             .to_vec();
-        self.update(run, &nodes, count, moment / 4);
-        run.wait(moment);
-        let has_restarts = !self.endings.is_empty() && run.allows(&POWER_LOSS);
+        self.update(builder, &nodes, count, moment / 4);
+        builder.wait(moment);
+        let has_restarts = !self.endings.is_empty() && builder.allows(&POWER_LOSS);
         match kind {
             Out(outage)
                 if has_restarts
                     && UNSYNCED.contains(&outage)
-                    && run.draw.happens(self.odds.power_loss_after_bad_sync) =>
+                    && builder.draw.happens(self.odds.power_loss_after_bad_sync) =>
             {
-                self.lose_unsynced_updates(run, outage)
+                self.lose_unsynced_updates(builder, outage)
             }
             Out(outage) => {
-                let nodes = self.nodes_for(run, outage);
-                self.take_out(run, outage, &nodes);
+                let nodes = self.nodes_for(builder, outage);
+                self.take_out(builder, outage, &nodes);
             }
             Command => {
-                let running = run.nodes_but(&run.nodes_with(&ENDINGS));
+                let running = builder.nodes_but(&builder.nodes_with(&ENDINGS));
                 let one = [if running.contains(&self.focus) { self.focus } else { Target::Any }];
                 let [at_one, at_leader, at_all] = odds::COMMAND_TARGET_WEIGHTS;
-                let nodes =
-                    run.draw.of(&[(&one[..], at_one), (&[Target::Leader], at_leader), (&running, at_all)]);
-                run.give_any_command(nodes);
+                let nodes = builder.draw.of(&[
+                    (&one[..], at_one),
+                    (&[Target::Leader], at_leader),
+                    (&running, at_all),
+                ]);
+                builder.give_any_command(nodes);
             }
             Backlog => {
-                let count = run.draw.any_magnitude(3) * 4;
-                let count = run.affordable(count);
-                let clients = run.draw.any_of(&odds::BACKLOG_CLIENTS);
-                let length = run.updates(count) / run.draw.any_of(&odds::BACKLOG_SPEEDS);
+                let count = builder.draw.any_magnitude(3) * 4;
+                let count = builder.affordable(count);
+                let clients = builder.draw.any_of(&odds::BACKLOG_CLIENTS);
+                let length = builder.updates(count) / builder.draw.any_of(&odds::BACKLOG_SPEEDS);
                 for (updates, count) in [(self.updates, count / 4), (&[Write], count - count / 4)] {
-                    run.load(
+                    builder.load(
                         Load::of(updates, count).at(&[Target::Leader]).by_clients(clients).over(length / 2),
                     );
                 }
             }
-            WallClock => run.set_wall_clock(self.focus),
+            WallClock => builder.set_wall_clock(self.focus),
             LostDisk => {
-                self.focus = run.node_with_bad_disk();
-                run.act(Action::Wipe(self.focus));
+                self.focus = builder.node_with_bad_disk();
+                builder.act(Action::Wipe(self.focus));
             }
         }
     }
 
     /// Makes an update during the `outage`, and cuts the power before the outage ends.
-    fn lose_unsynced_updates(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage) {
-        let node = [self.node_for(run, &POWER_LOSS)];
-        let update = run.update_time();
-        run.begin_for(outage, &node, update * 4);
-        self.update(run, &self.quorum.clone(), 1, Span::ZERO);
-        run.wait(update * 3);
-        run.during(&POWER_LOSS, &node, |run| run.wait(update));
+    fn lose_unsynced_updates(&mut self, builder: &mut ScenarioBuilder<'_>, outage: &'static Outage) {
+        let node = [self.node_for(builder, &POWER_LOSS)];
+        let update = builder.update_time();
+        builder.begin_for(outage, &node, update * 4);
+        self.update(builder, &self.quorum.clone(), 1, Span::ZERO);
+        builder.wait(update * 3);
+        builder.during(&POWER_LOSS, &node, |builder| builder.wait(update));
     }
 
     /// Begins an outage of `nodes`. Unless it overlaps with the next move, the quorum gets updates while it lasts.
-    fn take_out(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage, nodes: &[Target]) {
-        let has_clients = run.system.declaration.has_clients;
-        let is_long = self.awaits_long_outage && outage != &RESET && run.draw.one_in(self.rounds_left);
+    fn take_out(&mut self, builder: &mut ScenarioBuilder<'_>, outage: &'static Outage, nodes: &[Target]) {
+        let has_clients = builder.system.declaration.has_clients;
+        let is_long = self.awaits_long_outage && outage != &RESET && builder.draw.one_in(self.rounds_left);
         let outlasts_failover = match outage.process {
             Process::Ends => self.odds.ending_outlasts_failover,
             Process::GoesOn | Process::MayEnd => self.odds.outage_outlasts_failover,
         };
         let length = if is_long {
-            run.long_length()
+            builder.long_length()
         } else if outage.process == Process::MayEnd && has_clients {
             // The fault has no effect unless some updates happen meanwhile.
-            run.update_time() * 4
-        } else if run.draw.happens(outlasts_failover) {
-            run.failover()
+            builder.update_time() * 4
+        } else if builder.draw.happens(outlasts_failover) {
+            builder.failover()
         } else {
-            run.moment()
+            builder.moment()
         };
         self.awaits_long_outage &= !is_long;
-        run.begin_for(outage, nodes, length);
+        builder.begin_for(outage, nodes, length);
         let overlaps = nodes.len() == 1
             && outage.process != Process::MayEnd
-            && run.draw.happens(self.odds.outages_overlap);
+            && builder.draw.happens(self.odds.outages_overlap);
         if is_long || !overlaps {
-            let count = if length < run.update_time() * 3 { 0 } else { run.draw.between(1, 3) };
-            self.update(run, &self.quorum.clone(), count, length / 2);
-            run.wait(length / 2);
-            if run.time_to_elect() <= length {
-                run.read_on_return(nodes);
+            let count = if length < builder.update_time() * 3 { 0 } else { builder.draw.between(1, 3) };
+            self.update(builder, &self.quorum.clone(), count, length / 2);
+            builder.wait(length / 2);
+            if builder.time_to_elect() <= length {
+                builder.read_on_return(nodes);
             }
         }
     }
 
     /// The minority that is out returns, and another one leaves at the same moment.
-    fn change_quorum(&mut self, run: &mut ServerRun<'_>) {
+    fn change_quorum(&mut self, builder: &mut ScenarioBuilder<'_>) {
         let Some(absence) = self.absence else { return };
-        let was_out = run.nodes_but(&self.quorum);
+        let was_out = builder.nodes_but(&self.quorum);
         if let Some(period) = self.minority.take() {
-            run.end(period);
+            builder.end(period);
         }
         // TCP would wait for about as long as the link was cut.
-        if run.survey.start.lacks_datagrams
+        if builder.survey.start.lacks_datagrams
             && absence == &PARTITION
-            && run.draw.happens(self.odds.resets_on_return)
+            && builder.draw.happens(self.odds.resets_on_return)
         {
-            was_out.iter().for_each(|node| run.act(Action::ResetConnections(*node)));
+            was_out.iter().for_each(|node| builder.act(Action::ResetConnections(*node)));
         }
-        let mut nodes = run.shuffled(run.replicas());
+        let mut nodes = builder.shuffled(builder.replicas());
         if absence == &BRIDGE {
             self.focus = nodes[0];
-            self.minority = Some(run.begin(absence, &nodes[..1]));
+            self.minority = Some(builder.begin(absence, &nodes[..1]));
             return;
         }
-        let stays = run.draw.happens(self.odds.focus_stays_in_quorum).then_some(self.focus);
+        let stays = builder.draw.happens(self.odds.focus_stays_in_quorum).then_some(self.focus);
         nodes.sort_shared_by_key(|node| (was_out.contains(node), Some(*node) == stays));
-        nodes.truncate(if run.draw.happens(self.odds.all_together) { 0 } else { (nodes.len() - 1) / 2 });
-        self.quorum = run.nodes_but(&nodes);
-        self.minority = Some(run.begin(absence, &nodes));
+        nodes.truncate(if builder.draw.happens(self.odds.all_together) { 0 } else { (nodes.len() - 1) / 2 });
+        self.quorum = builder.nodes_but(&nodes);
+        self.minority = Some(builder.begin(absence, &nodes));
         // A node that has left takes updates which reach no quorum.
-        if !nodes.is_empty() && run.draw.happens(self.odds.updates_outside_quorum) {
-            let is_one = run.is_leaderless() || run.survey.calibration.starts_slowly();
-            let count = if is_one { 1 } else { run.draw.any_of(&odds::UPDATES_OUTSIDE_QUORUM) };
-            run.load(Load::of(&[Write], count.into()).at(&nodes[..1]).by_clients(count));
+        if !nodes.is_empty() && builder.draw.happens(self.odds.updates_outside_quorum) {
+            let is_one = builder.is_leaderless() || builder.survey.calibration.starts_slowly();
+            let count = if is_one { 1 } else { builder.draw.any_of(&odds::UPDATES_OUTSIDE_QUORUM) };
+            builder.load(Load::of(&[Write], count.into()).at(&nodes[..1]).by_clients(count));
         }
         // The next round often targets a node that is catching up.
-        self.focus = run.draw.any_of(if was_out.is_empty() { &self.quorum } else { &was_out });
+        self.focus = builder.draw.any_of(if was_out.is_empty() { &self.quorum } else { &was_out });
     }
 
     /// Draws the nodes of an outage. That is usually one node, and otherwise two, a whole service, or all. If a
     /// minority is already out, the larger choices are three times rarer.
-    fn nodes_for(&mut self, run: &mut ServerRun<'_>, outage: &Outage) -> Vec<Target> {
-        let node = self.node_for(run, outage);
-        let possible = run.nodes_for(outage);
+    fn nodes_for(&mut self, builder: &mut ScenarioBuilder<'_>, outage: &Outage) -> Vec<Target> {
+        let node = self.node_for(builder, outage);
+        let possible = builder.nodes_for(outage);
         let can_follow_leader = outage.process == Process::Ends || outage == &PAUSE || outage == &HUNG_SYNC;
-        let mut nodes = match run.draw.below(if self.absence.is_some() { 24 } else { 8 }) {
-            0 if can_follow_leader && run.survey.start.has_leader => return vec![Target::Leader],
-            1 | 2 => vec![node, run.draw.any_of(&possible)],
-            3 => run.service_of(node),
+        let mut nodes = match builder.draw.below(if self.absence.is_some() { 24 } else { 8 }) {
+            0 if can_follow_leader && builder.survey.start.has_leader => return vec![Target::Leader],
+            1 | 2 => vec![node, builder.draw.any_of(&possible)],
+            3 => builder.service_of(node),
             4 if outage.process != Process::GoesOn => possible,
             _ => vec![node],
         };
@@ -420,29 +427,29 @@ impl Walk {
 
     /// Returns the focus, after redrawing it if it is exempt from the outage. The node that runs the tests is not under
     /// test itself, so it is seldom chosen.
-    fn node_for(&mut self, run: &mut ServerRun<'_>, outage: &Outage) -> Target {
-        let possible = run.nodes_for(outage);
-        if !possible.contains(&self.focus) || run.has_test_commands_at(self.focus) {
-            self.focus = run.draw.any_of(&possible);
+    fn node_for(&mut self, builder: &mut ScenarioBuilder<'_>, outage: &Outage) -> Target {
+        let possible = builder.nodes_for(outage);
+        if !possible.contains(&self.focus) || builder.has_test_commands_at(self.focus) {
+            self.focus = builder.draw.any_of(&possible);
         }
         self.focus
     }
 
-    fn read(run: &mut ServerRun<'_>, nodes: &[Target], count: u64) {
-        run.load(Load::reads(count).at(nodes).over(run.update_time() / 2));
-        run.wait(run.update_time() * 2);
+    fn read(builder: &mut ScenarioBuilder<'_>, nodes: &[Target], count: u64) {
+        builder.load(Load::reads(count).at(nodes).over(builder.update_time() / 2));
+        builder.wait(builder.update_time() * 2);
     }
 
     /// Lets `length` pass, during which `count` updates begin.
-    fn update(&mut self, run: &mut ServerRun<'_>, nodes: &[Target], count: u64, length: Span) {
+    fn update(&mut self, builder: &mut ScenarioBuilder<'_>, nodes: &[Target], count: u64, length: Span) {
         for _ in 0..count {
             let updates = if self.updates_made < EARLY_UPDATES { self.updates } else { &[Write] };
             let place = self.updates_made % updates.len();
-            run.starting_at(run.schedule.now, |run| {
-                run.load(Load::of(&updates[place..], 1).at(nodes).over(length))
+            builder.starting_at(builder.schedule.now, |builder| {
+                builder.load(Load::of(&updates[place..], 1).at(nodes).over(length))
             });
             self.updates_made += 1;
         }
-        run.wait(length);
+        builder.wait(length);
     }
 }

@@ -3,9 +3,9 @@
 
 use super::ServerRuns;
 use super::second_run::{Interrupted, first_or_second};
-use crate::scenarios::calm::CalmScenarios;
+use crate::scenarios::fault_free::FaultFreeScenarios;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::control_runs::served_requests::{CalmCluster, ONE_SHOT_TIME};
+use seaworthy_engine::base::control_runs::served_requests::{FaultFreeCluster, ONE_SHOT_TIME};
 use seaworthy_engine::base::property::rule;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::base::time::Span;
@@ -30,10 +30,10 @@ impl ServerRuns<'_> {
             return run();
         }
         let is_blame_wrong = |first: &RunReport| {
-            let known = &settings.declaration.calm_ends;
+            let known = &settings.declaration.fault_free_ends;
             let mut first_demanded = None;
             for node in &first.reached.doubted_ends {
-                let question = (scenario.calm_cluster(), *node);
+                let question = (scenario.fault_free_cluster(), *node);
                 let ends = known.of(&question).map_or_else(|| self.is_meant_to_end(&question), Ok)?;
                 known.note(question, ends);
                 first_demanded = first_demanded.or((!ends).then_some(*node));
@@ -47,9 +47,9 @@ impl ServerRuns<'_> {
 
     fn is_meant_to_end(
         &self,
-        ((nodes, injected), node): &(CalmCluster, NodeId),
+        ((nodes, injected), node): &(FaultFreeCluster, NodeId),
     ) -> Result<bool, Interrupted> {
-        let mut scenario = self.system.calm_scenario(*nodes);
+        let mut scenario = self.system.fault_free_scenario(*nodes);
         scenario.workload = None;
         scenario.read_back = Some(false);
         scenario.last_updates = Some(false);

@@ -8,8 +8,8 @@
 use super::ServerRuns;
 use super::second_run::{Interrupted, first_or_second};
 use super::skipped_starts::with_skipped_starts;
-use crate::scenarios::calm::CalmScenarios;
-use seaworthy_engine::base::control_runs::served_requests::{CalmCluster, Service};
+use crate::scenarios::fault_free::FaultFreeScenarios;
+use seaworthy_engine::base::control_runs::served_requests::{FaultFreeCluster, Service};
 use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::engine::report::RunReport;
@@ -28,17 +28,17 @@ impl ServerRuns<'_> {
     ) -> (RunReport, Recording) {
         let run =
             || with_skipped_starts(settings, &|settings| self.simulator.run_once(scenario, random, settings));
-        let known = &settings.declaration.calm_services;
-        if !scenario.has_final_reads() || known.of(&scenario.calm_cluster()).is_some() {
+        let known = &settings.declaration.fault_free_services;
+        if !scenario.has_final_reads() || known.of(&scenario.fault_free_cluster()).is_some() {
             return run();
         }
         let is_answer_demanded = |first: &RunReport| {
             let doubted = &first.reached.final_answers.doubted;
-            let cluster = scenario.calm_cluster();
+            let cluster = scenario.fault_free_cluster();
             if doubted.is_empty() {
                 return Ok(false);
             }
-            let services = known.of(&cluster).map_or_else(|| self.calm_services(&cluster), Ok)?;
+            let services = known.of(&cluster).map_or_else(|| self.fault_free_services(&cluster), Ok)?;
             let is_demanded = doubted.iter().any(|service| services.contains(service));
             known.note(cluster, services);
             Ok(is_demanded)
@@ -59,8 +59,8 @@ impl ServerRuns<'_> {
     }
 
     /// The kinds of requests that every node answers in a run without faults.
-    fn calm_services(&self, (nodes, injected): &CalmCluster) -> Result<Vec<Service>, Interrupted> {
-        let scenario = Scenario { injected: injected.clone(), ..self.system.calm_scenario(*nodes) };
+    fn fault_free_services(&self, (nodes, injected): &FaultFreeCluster) -> Result<Vec<Service>, Interrupted> {
+        let scenario = Scenario { injected: injected.clone(), ..self.system.fault_free_scenario(*nodes) };
         let report = self.run_unchecked(&scenario, &self.system.demanding_every_service(&scenario))?;
         let final_answers = &report.reached.final_answers;
         let is_everywhere =

@@ -1,5 +1,5 @@
 //! The scenarios without faults that show how a server behaves on its own, and which tests it includes.
 
-pub(crate) mod calm;
+pub(crate) mod fault_free;
 pub(crate) mod main_process;
 pub(crate) mod suite;

@@ -1,7 +1,7 @@
 //! Discovers the tests that a system includes. That takes a run, because a node finds its test commands in its own
 //! files, and nothing declares in advance that a program will say `ready`.
 
-use super::calm::CalmScenarios;
+use super::fault_free::FaultFreeScenarios;
 use super::main_process::periods_of_work;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
@@ -54,7 +54,7 @@ pub(crate) impl SystemDescription {
                 .map(|sign| latest_first_occurrence(&events, |kind| *kind == sign));
             let ready = signs.into_iter().fold(earliest, Span::max);
             let begins_late = || {
-                let timeout = self.calm_scenario(3).cluster.election_timeout_max;
+                let timeout = self.fault_free_scenario(3).cluster.election_timeout_max;
                 let is_application = self.declaration.has_services() && !self.declaration.has_clients;
                 is_application
                     && periods_of_work(&events, Span::ZERO, timeout)
@@ -85,7 +85,7 @@ pub(crate) impl SystemDescription {
             workload: None,
             read_back: Some(false),
             last_updates: Some(false),
-            ..self.calm_scenario(3)
+            ..self.fault_free_scenario(3)
         }
     }
 }

@@ -8,7 +8,7 @@ use seaworthy_engine::base::history::{CommandText, Completion, HistoryEvent, Ope
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{Recording, TraceEvent};
-use seaworthy_engine::scenarios::model::{Action, Lasting, Scenario, TimelineEvent};
+use seaworthy_engine::scenarios::model::{Action, OngoingFault, Scenario, TimelineEvent};
 use seaworthy_search::output::explanation::Explanation;
 use std::collections::VecDeque;
 
@@ -126,7 +126,7 @@ impl Timeline {
     fn with_repairs(mut self, scenario: &Scenario) -> Self {
         for position in 0..self.0.len() {
             let begun = self.0[position].event.action.begins(scenario);
-            let ends = |fault: Lasting| {
+            let ends = |fault: OngoingFault| {
                 (position + 1..self.0.len())
                     .find(|later| fault.is_ended_by(&self.0[*later].event.action, scenario))
             };
@@ -154,12 +154,14 @@ impl Timeline {
     /// The `chosen` events, and the repairs that they need. Nodes that crashed together may be restarted one by one.
     pub(super) fn only(&self, chosen: &[usize], scenario: &Scenario) -> Vec<TimelineEvent> {
         let mut events = Vec::new();
-        let mut in_force = Vec::<Lasting<'_>>::new();
+        let mut in_force = Vec::<OngoingFault<'_>>::new();
         for (position, Entry { event, .. }) in self.0.iter().enumerate() {
             let ended = in_force.extract_if(.., |fault| fault.is_ended_by(&event.action, scenario)).count();
             if chosen.contains(&position) {
                 match event.action.begins(scenario) {
-                    Some(Lasting::Down(nodes)) => in_force.extend(nodes.chunks(1).map(Lasting::Down)),
+                    Some(OngoingFault::Down(nodes)) => {
+                        in_force.extend(nodes.chunks(1).map(OngoingFault::Down))
+                    }
                     other => in_force.extend(other),
                 }
             } else if ended == 0 {

@@ -149,9 +149,9 @@ excuses! {
 }
 
 impl Excuse {
-    /// Returns the excuse for a checker that had nothing to check, unless `was_fed` is true.
-    pub fn unless_fed(was_fed: bool) -> Result<(), Self> {
-        if was_fed { Ok(()) } else { Err(Self::NoOccasion) }
+    /// Returns the excuse for a checker that had nothing to check, unless `was_exercised` is true.
+    pub fn unless_exercised(was_exercised: bool) -> Result<(), Self> {
+        if was_exercised { Ok(()) } else { Err(Self::NoOccasion) }
     }
 }
 

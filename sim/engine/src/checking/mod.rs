@@ -241,7 +241,9 @@ impl Checkers {
                 self.observed.environment.told_to_transfer = Some((term, node));
             }
             Observation::Graded { at, grades } => self.on_grades(at, grades),
-            Observation::Mishap { mishap, at, until } => self.on_mishap(mishap, at, until),
+            Observation::TransientFault { transient_fault, at, until } => {
+                self.on_transient_fault(transient_fault, at, until)
+            }
             _ => {
                 if let Err(violation) = self.check_fact(observation) {
                     return self.go_on_with(observation, violation);

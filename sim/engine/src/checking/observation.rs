@@ -1,7 +1,7 @@
 //! The facts that the checkers receive, in the order in which they became true.
 
 use super::{ClientRequest, Delivery, Handover};
-use crate::base::health::{Grades, Mishap};
+use crate::base::health::{Grades, TransientFault};
 use crate::base::observation::{
     CarriedEntries, HardStateFact, LogFacts, Promise, RequestKind, SnapshotFact, View,
 };
@@ -206,5 +206,5 @@ pub enum Observation<'a> {
     /// The hosts and links have these grades from `at` on.
     Graded { at: Time, grades: &'a Grades },
     /// A short fault begins `at` this time, and lasts `until` the other.
-    Mishap { mishap: Mishap, at: Time, until: Time },
+    TransientFault { transient_fault: TransientFault, at: Time, until: Time },
 }

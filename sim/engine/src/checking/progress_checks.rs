@@ -8,7 +8,7 @@ use super::progress::{
 use crate::base::declarations::capabilities::Shows;
 use crate::base::declarations::declaration::Declaration;
 use crate::base::excuse::Excuse;
-use crate::base::health::{FaultTimes, Grades, Mishap};
+use crate::base::health::{FaultTimes, Grades, TransientFault};
 use crate::base::property::{Property, Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::Observation;
@@ -75,18 +75,18 @@ impl Checkers {
         }
     }
 
-    pub(super) fn on_mishap(&mut self, mishap: Mishap, at: Time, until: Time) {
-        self.observed.environment.health.note(mishap, until);
+    pub(super) fn on_transient_fault(&mut self, transient_fault: TransientFault, at: Time, until: Time) {
+        self.observed.environment.health.note(transient_fault, until);
         if !self.progress.is_healed {
-            self.progress.fault_times.on_mishap(mishap, at, until);
+            self.progress.fault_times.on_transient_fault(transient_fault, at, until);
         }
-        if mishap.hosts().is_some()
+        if transient_fault.hosts().is_some()
             && let Some(checker) = self.progress.answer_rate()
         {
-            checker.on_change(until, mishap.excuse());
+            checker.on_change(until, transient_fault.excuse());
         }
         if let Some(checker) = &mut self.progress.requests_answered {
-            checker.on_mishap(mishap, until);
+            checker.on_transient_fault(transient_fault, until);
         }
     }
 

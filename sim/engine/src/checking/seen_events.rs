@@ -160,7 +160,7 @@ impl Checkers {
             _ => return Err(Excuse::NoOccasion),
         };
         if let Some(event) = needed_event {
-            Excuse::unless_fed(self.seen_events.has(event))?;
+            Excuse::unless_exercised(self.seen_events.has(event))?;
         }
         progress.unwrap_or(Ok(()))
     }

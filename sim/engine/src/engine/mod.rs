@@ -3,7 +3,7 @@
 
 pub mod event_queue;
 pub mod event;
-pub mod agenda;
+pub mod pending_events;
 pub mod world;
 pub mod judging;
 pub mod counts;

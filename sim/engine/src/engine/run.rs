@@ -115,8 +115,8 @@ pub fn run_world<R: Replica>(
     settings: Settings<'_>,
 ) -> (RunReport, Recording) {
     run_to_verdict(scenario, random, settings, &mut |scenario, random, settings| {
-        let blueprint = settings.blueprint(replica_type, context, specification, scenario, random);
-        let world = World::from_blueprint(blueprint).observed(settings);
+        let world_config = settings.world_config(replica_type, context, specification, scenario, random);
+        let world = World::from_config(world_config).observed(settings);
         match settings.driver {
             Some(driver) => world.run_driven(driver),
             None => world.run(),

@@ -63,9 +63,9 @@ const RING_SIZES: [u64; 3] = [2, 2, 3];
 const KEYS_PER_LOCK: u32 = 3;
 
 /// The random numbers of one client.
-pub struct Dice<'a>(pub &'a mut Randomness, pub Stream);
+pub struct ClientRng<'a>(pub &'a mut Randomness, pub Stream);
 
-impl Dice<'_> {
+impl ClientRng<'_> {
     pub fn below(&mut self, bound: u64) -> u64 {
         self.0.below(self.1, bound)
     }
@@ -134,35 +134,33 @@ impl RandomOperations {
     fn fill_timeline(mut self, timeline: &mut [TimelineEvent], seed: u64) {
         self.bytes_left = BYTES_OF_TIMELINE_MAX;
         let mut random = Randomness::seeded(!seed);
-        let dice = &mut Dice(&mut random, Stream::Timeline);
+        let rng = &mut ClientRng(&mut random, Stream::Timeline);
         let mut subscribers = BTreeSet::new();
         // A read for each key that was updated. The read to use next is at the end.
         let mut recent: Vec<Command> = Vec::new();
         for event in timeline {
             let Action::Invoke { client, command, .. } = &mut event.action else { continue };
             let Ok(store_command) = kv::Command::parse(command) else { continue };
-            let workload = self.any_workload(dice);
+            let workload = self.any_workload(rng);
             let has_cold_key = || store_command.key().starts_with(COLD_KEY.as_bytes());
             let drawn = if matches!(store_command, kv::Command::Del { .. }) {
-                self.deletion(&workload, dice)
+                self.deletion(&workload, rng)
             } else if !store_command.is_read() {
                 // Other workloads need no cold keys: counters and lists hide no update, and a transaction needs rivals.
                 if has_cold_key() && matches!(workload.kind, Kind::Register | Kind::Log) {
-                    self.harmless_update(&workload, dice)
+                    self.harmless_update(&workload, rng)
                 } else {
-                    self.update(&workload, dice)
+                    self.update(&workload, rng)
                 }
-            } else if workload.kind == Kind::Log
-                && !subscribers.insert(*client)
-                && dice.one_in(RECEIVE_ONE_IN)
+            } else if workload.kind == Kind::Log && !subscribers.insert(*client) && rng.one_in(RECEIVE_ONE_IN)
             {
-                Self::receive(dice)
+                Self::receive(rng)
             } else if has_cold_key() && !recent.is_empty() {
                 let first = recent.len().saturating_sub(RECENT_KEYS);
                 recent[first..].rotate_right(1);
                 recent[first].clone()
             } else {
-                self.read(&workload, dice)
+                self.read(&workload, rng)
             };
             if let Some(read) = read_of_update(&drawn) {
                 recent.retain(|other| *other != read);
@@ -178,63 +176,63 @@ impl RandomOperations {
         self.settings = changed.settings;
     }
 
-    pub fn any_workload(&mut self, dice: &mut Dice<'_>) -> Workload {
+    pub fn any_workload(&mut self, rng: &mut ClientRng<'_>) -> Workload {
         self.count += 1;
-        dice.any_of(&self.workloads).clone()
+        rng.any_of(&self.workloads).clone()
     }
 
     /// An operation that reads data, or an update if the workload has no such operation.
-    pub fn read(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
+    pub fn read(&mut self, workload: &Workload, rng: &mut ClientRng<'_>) -> Command {
         match workload.kind {
-            Kind::Register => Command::Read { key: self.old_key(Kind::Register, dice) },
-            Kind::Counter => Command::ReadCounter { key: self.current("counter", dice) },
+            Kind::Register => Command::Read { key: self.old_key(Kind::Register, rng) },
+            Kind::Counter => Command::ReadCounter { key: self.current("counter", rng) },
             Kind::Transactions => {
-                let length = 1 + dice.below(READS_PER_TRANSACTION_MAX);
-                let accesses = (0..length).map(|_| Access::Read { key: self.current("list", dice) });
+                let length = 1 + rng.below(READS_PER_TRANSACTION_MAX);
+                let accesses = (0..length).map(|_| Access::Read { key: self.current("list", rng) });
                 Command::Transaction { accesses: accesses.collect() }
             }
             Kind::Log => {
                 // Most subscriptions start at the beginning. The others start at, before or beyond the end.
-                let from = match dice.below(if workload.options.starts_ahead { 6 } else { 5 }) {
+                let from = match rng.below(if workload.options.starts_ahead { 6 } else { 5 }) {
                     0..3 => Start::First,
                     3 => Start::End(0),
-                    4 => Start::End(-1 - dice.below(5).cast_signed()),
-                    _ => Start::End(1 + dice.below(20).cast_signed()),
+                    4 => Start::End(-1 - rng.below(5).cast_signed()),
+                    _ => Start::End(1 + rng.below(20).cast_signed()),
                 };
                 Command::Subscribe { from, wait_ms: WAIT_MS }
             }
-            Kind::Queue if self.settings.only_puts => self.update(workload, dice),
+            Kind::Queue if self.settings.only_puts => self.update(workload, rng),
             Kind::Queue => Command::Take { wait_ms: WAIT_MS },
-            Kind::Lock => self.update(workload, dice),
+            Kind::Lock => self.update(workload, rng),
         }
     }
 
     /// The next part of a subscription.
-    pub fn receive(dice: &mut Dice<'_>) -> Command {
-        Command::Receive { wait_ms: *dice.any_of(&[1, 1, WAIT_MS]) }
+    pub fn receive(rng: &mut ClientRng<'_>) -> Command {
+        Command::Receive { wait_ms: *rng.any_of(&[1, 1, WAIT_MS]) }
     }
 
     /// An operation that changes data.
-    pub fn update(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
+    pub fn update(&mut self, workload: &Workload, rng: &mut ClientRng<'_>) -> Command {
         match workload.kind {
-            Kind::Register => self.update_register(workload, dice),
+            Kind::Register => self.update_register(workload, rng),
             Kind::Counter => {
-                let key = self.current("counter", dice);
-                Command::Add { key, value: 1 + dice.below(INCREMENT_MAX).cast_signed() }
+                let key = self.current("counter", rng);
+                Command::Add { key, value: 1 + rng.below(INCREMENT_MAX).cast_signed() }
             }
-            Kind::Transactions if !self.planned.is_empty() || self.wants_fresh_key(dice) => {
+            Kind::Transactions if !self.planned.is_empty() || self.wants_fresh_key(rng) => {
                 if self.planned.is_empty() {
-                    self.planned = self.ring(dice);
+                    self.planned = self.ring(rng);
                 }
                 Command::Transaction { accesses: self.planned.remove(0) }
             }
             Kind::Transactions => {
-                let length = 1 + dice.below(ACCESSES_PER_TRANSACTION_MAX);
-                let certain_append = dice.below(length);
+                let length = 1 + rng.below(ACCESSES_PER_TRANSACTION_MAX);
+                let certain_append = rng.below(length);
                 let access = |position| {
-                    let key = self.current("list", dice);
-                    if position == certain_append || dice.one_in(EXTRA_APPEND_ONE_IN) {
-                        Access::Append { key, value: self.number(dice).to_string() }
+                    let key = self.current("list", rng);
+                    if position == certain_append || rng.one_in(EXTRA_APPEND_ONE_IN) {
+                        Access::Append { key, value: self.number(rng).to_string() }
                     } else {
                         Access::Read { key }
                     }
@@ -242,20 +240,20 @@ impl RandomOperations {
                 Command::Transaction { accesses: (0..length).map(access).collect() }
             }
             Kind::Log => {
-                let key = self.old_key(Kind::Log, dice);
+                let key = self.old_key(Kind::Log, rng);
                 if workload.options.tombstones
-                    && dice.one_in(TOMBSTONE_ONE_IN)
+                    && rng.one_in(TOMBSTONE_ONE_IN)
                     && self.latest.remove(&key).is_some()
                 {
                     return Command::Tombstone { key };
                 }
-                let (key, value) = self.write(Kind::Log, dice);
+                let (key, value) = self.write(Kind::Log, rng);
                 Command::Append { key, value }
             }
-            Kind::Queue => Command::Put { value: self.value(dice) },
+            Kind::Queue => Command::Put { value: self.value(rng) },
             Kind::Lock => {
                 let locks = self.settings.keys.div_ceil(KEYS_PER_LOCK);
-                workload.acquire(format!("lock{}", 1 + dice.below(locks.into())))
+                workload.acquire(format!("lock{}", 1 + rng.below(locks.into())))
             }
         }
     }
@@ -263,28 +261,28 @@ impl RandomOperations {
     /// Plans a ring of transactions on new lists, each of which reads one list and appends to the next. If they overlap, their
     /// dependencies can form a cycle, which random accesses rarely do. One or two more transactions then only append, and so
     /// replace what the ring depends on.
-    fn ring(&mut self, dice: &mut Dice<'_>) -> Vec<Vec<Access>> {
-        let size = *dice.any_of(&RING_SIZES);
-        let lists = Vec::from_iter((0..size).map(|_| format!("list{}", self.number(dice))));
-        let mut append = |key: &String, dice: &mut Dice<'_>| Access::Append {
+    fn ring(&mut self, rng: &mut ClientRng<'_>) -> Vec<Vec<Access>> {
+        let size = *rng.any_of(&RING_SIZES);
+        let lists = Vec::from_iter((0..size).map(|_| format!("list{}", self.number(rng))));
+        let mut append = |key: &String, rng: &mut ClientRng<'_>| Access::Append {
             key: key.clone(),
-            value: self.number(dice).to_string(),
+            value: self.number(rng).to_string(),
         };
         let mut transactions = Vec::new();
         for (read, next) in lists.iter().zip(lists.iter().cycle().skip(1)) {
-            let mut accesses = vec![Access::Read { key: read.clone() }, append(next, dice)];
-            accesses.rotate_left(dice.below(2) as usize);
+            let mut accesses = vec![Access::Read { key: read.clone() }, append(next, rng)];
+            accesses.rotate_left(rng.below(2) as usize);
             transactions.push(accesses);
         }
-        for _ in 0..=dice.below(2) {
-            transactions.push(vec![append(dice.any_of(&lists), dice)]);
+        for _ in 0..=rng.below(2) {
+            transactions.push(vec![append(rng.any_of(&lists), rng)]);
         }
         transactions
     }
 
     /// An update of a new key, which hides no earlier one.
-    pub fn harmless_update(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
-        let value = self.number(dice).to_string();
+    pub fn harmless_update(&mut self, workload: &Workload, rng: &mut ClientRng<'_>) -> Command {
+        let value = self.number(rng).to_string();
         match workload.kind {
             Kind::Register => Command::Write { key: self.fresh_key(Kind::Register, &value), value },
             Kind::Counter => Command::Add { key: self.key_for("counter", &value), value: 1 },
@@ -298,27 +296,27 @@ impl RandomOperations {
     }
 
     /// Deletes the oldest write-once key. If there is none, or the workload can't delete, this returns any update.
-    pub(crate) fn deletion(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
+    pub(crate) fn deletion(&mut self, workload: &Workload, rng: &mut ClientRng<'_>) -> Command {
         let mut keys = self.fresh.get(&workload.kind).into_iter().flatten();
         match (workload.kind, keys.find(|key| self.latest.remove(*key).is_some()).cloned()) {
             (Kind::Register, Some(key)) if !workload.lacks("delete") => Command::Delete { key },
             (Kind::Log, Some(key)) if workload.options.tombstones => Command::Tombstone { key },
-            _ => self.update(workload, dice),
+            _ => self.update(workload, rng),
         }
     }
 
-    fn update_register(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
+    fn update_register(&mut self, workload: &Workload, rng: &mut ClientRng<'_>) -> Command {
         // One update in six is a deletion, and one is a compare-and-set, if the workload has them.
-        match dice.below(6) {
+        match rng.below(6) {
             4 if !workload.lacks("delete") => {
-                let key = self.old_key(Kind::Register, dice);
+                let key = self.old_key(Kind::Register, rng);
                 self.latest.remove(&key);
                 Command::Delete { key }
             }
             5 if !workload.lacks("cas") => {
-                let key = self.shared_key(Kind::Register, dice);
-                let to = self.value(dice);
-                let from = if dice.one_in(COMPETING_CAS_ONE_IN) {
+                let key = self.shared_key(Kind::Register, rng);
+                let to = self.value(rng);
+                let from = if rng.one_in(COMPETING_CAS_ONE_IN) {
                     self.latest.get(&key).cloned()
                 } else {
                     self.latest.insert(key.clone(), to.clone())
@@ -326,25 +324,25 @@ impl RandomOperations {
                 Command::Cas { key, from, to }
             }
             _ => {
-                let (key, value) = self.write(Kind::Register, dice);
+                let (key, value) = self.write(Kind::Register, rng);
                 Command::Write { key, value }
             }
         }
     }
 
     /// A key and its new value.
-    fn write(&mut self, kind: Kind, dice: &mut Dice<'_>) -> (String, String) {
-        let value = self.value(dice);
-        if self.wants_fresh_key(dice) {
+    fn write(&mut self, kind: Kind, rng: &mut ClientRng<'_>) -> (String, String) {
+        let value = self.value(rng);
+        if self.wants_fresh_key(rng) {
             return (self.fresh_key(kind, &value), value);
         }
-        let key = self.shared_key(kind, dice);
+        let key = self.shared_key(kind, rng);
         self.latest.insert(key.clone(), value.clone());
         (key, value)
     }
 
-    fn wants_fresh_key(&self, dice: &mut Dice<'_>) -> bool {
-        dice.0.chance(dice.1, self.settings.fresh_keys.get())
+    fn wants_fresh_key(&self, rng: &mut ClientRng<'_>) -> bool {
+        rng.0.chance(rng.1, self.settings.fresh_keys.get())
     }
 
     /// Creates and remembers a write-once key for this value.
@@ -362,40 +360,40 @@ impl RandomOperations {
         word.chars().chain(digits.map(|digit| char::from(digit + shift))).collect()
     }
 
-    fn shared_key(&self, kind: Kind, dice: &mut Dice<'_>) -> String {
-        format!("{}{}", prefix(kind), char::from(b'a' + dice.below(self.settings.keys.into()) as u8))
+    fn shared_key(&self, kind: Kind, rng: &mut ClientRng<'_>) -> String {
+        format!("{}{}", prefix(kind), char::from(b'a' + rng.below(self.settings.keys.into()) as u8))
     }
 
     /// A key that may already have a value.
-    fn old_key(&self, kind: Kind, dice: &mut Dice<'_>) -> String {
-        match self.fresh.get(&kind).filter(|_| self.wants_fresh_key(dice)) {
-            Some(keys) => dice.any_of(keys).clone(),
-            None => self.shared_key(kind, dice),
+    fn old_key(&self, kind: Kind, rng: &mut ClientRng<'_>) -> String {
+        match self.fresh.get(&kind).filter(|_| self.wants_fresh_key(rng)) {
+            Some(keys) => rng.any_of(keys).clone(),
+            None => self.shared_key(kind, rng),
         }
     }
 
     /// The name of a counter or a list of the current generation.
-    fn current(&self, word: &str, dice: &mut Dice<'_>) -> String {
+    fn current(&self, word: &str, rng: &mut ClientRng<'_>) -> String {
         let keys = u64::from(self.settings.keys);
-        format!("{word}{}", self.count / GENERATION * keys + dice.below(keys) + 1)
+        format!("{word}{}", self.count / GENERATION * keys + rng.below(keys) + 1)
     }
 
     /// A number that no other operation has used.
-    fn number(&mut self, dice: &mut Dice<'_>) -> u64 {
-        let mut number = self.values.start + dice.below(self.values.end - self.values.start);
+    fn number(&mut self, rng: &mut ClientRng<'_>) -> u64 {
+        let mut number = self.values.start + rng.below(self.values.end - self.values.start);
         while !self.used_values.insert(number) {
             number += 1;
         }
         number
     }
 
-    fn value(&mut self, dice: &mut Dice<'_>) -> String {
-        let number = self.number(dice);
+    fn value(&mut self, rng: &mut ClientRng<'_>) -> String {
+        let number = self.number(rng);
         let size_max = self.settings.value_size.min(self.bytes_left);
-        if size_max < SIZE_MIN || dice.one_in(SMALL_VALUE_ONE_IN) {
+        if size_max < SIZE_MIN || rng.one_in(SMALL_VALUE_ONE_IN) {
             return number.to_string();
         }
-        let size = (size_max - dice.below(size_max / 2)).max(SIZE_MIN);
+        let size = (size_max - rng.below(size_max / 2)).max(SIZE_MIN);
         self.bytes_left -= size;
         with_size(number, size)
     }

@@ -14,7 +14,7 @@ use super::language::settings::Setting::*;
 use super::language::timed_runs::Operations;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::MessageKind;
-use seaworthy_engine::scenarios::model::{Action, Distribution, Lasting, Rule, Verdict};
+use seaworthy_engine::scenarios::model::{Action, Distribution, OngoingFault, Rule, Verdict};
 use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
@@ -246,7 +246,7 @@ impl Script<'_> {
 
     /// Adds a fault, and at a later moment its repair, if it has one.
     fn fault_for_a_while(&mut self, moments: &mut Moments, fault: Action) {
-        let repair = fault.facts().begins.and_then(Lasting::repair);
+        let repair = fault.facts().begins.and_then(OngoingFault::repair);
         self.schedule.act(fault);
         if let Some(repair) = repair {
             let end = self.any_moment(moments).max(millis(self.schedule.now));

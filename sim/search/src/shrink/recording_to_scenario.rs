@@ -10,7 +10,7 @@ use seaworthy_engine::engine::network::{LossCause, Owner};
 use seaworthy_engine::engine::trace::{AppliedAction, Detail, MessageLabel, Record, Recording};
 use seaworthy_engine::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_engine::scenarios::model::{
-    Action, Lasting, ReadModeName, Rule, Scenario, TimelineEvent, Verdict,
+    Action, OngoingFault, ReadModeName, Rule, Scenario, TimelineEvent, Verdict,
 };
 use seaworthy_engine::scenarios::scalar::Target;
 
@@ -25,10 +25,10 @@ pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Ve
         let at = applied.at - Time::ZERO;
         events.push(TimelineEvent { at, action: applied.action.clone() });
         let repaired = match applied.action {
-            Action::Heal {} => Lasting::Cut,
-            Action::Unclog {} => Lasting::Clogged,
+            Action::Heal {} => OngoingFault::Cut,
+            Action::Unclog {} => OngoingFault::Clogged,
             _ => {
-                if matches!(applied.action.facts().begins, Some(Lasting::Cut | Lasting::Clogged)) {
+                if matches!(applied.action.facts().begins, Some(OngoingFault::Cut | OngoingFault::Clogged)) {
                     in_force.push(applied);
                 }
                 continue;
@@ -51,13 +51,16 @@ pub(super) fn healing(recording: &Recording) -> Vec<TimelineEvent> {
     let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
     let Some(at) = healed.map(|line| line.at - Time::ZERO) else { return Vec::new() };
     let begun = recording.applied.iter().filter_map(|applied| applied.action.facts().begins);
-    let needs_own_repair = |fault: &Lasting| {
+    let needs_own_repair = |fault: &OngoingFault| {
         matches!(
             fault,
-            Lasting::Paused(_) | Lasting::FullDisk(_) | Lasting::HeldMessages | Lasting::HeldSyncs(_)
+            OngoingFault::Paused(_)
+                | OngoingFault::FullDisk(_)
+                | OngoingFault::HeldMessages
+                | OngoingFault::HeldSyncs(_)
         )
     };
-    let repairs = begun.filter(needs_own_repair).filter_map(Lasting::repair);
+    let repairs = begun.filter(needs_own_repair).filter_map(OngoingFault::repair);
     let mut actions: Vec<Action> = Vec::new();
     for action in repairs.chain([Action::Heal {}, Action::Unclog {}, Action::Restart(vec![Target::All])]) {
         if !actions.contains(&action) {

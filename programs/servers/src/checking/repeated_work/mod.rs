@@ -6,7 +6,7 @@
 mod chunks;
 mod tally;
 
-use super::ServerSituation;
+use super::ServerWorldView;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::sorted_map::SortedSet;
@@ -80,7 +80,7 @@ impl WorkLog {
     }
 
     /// Whether the nodes' output matters at this moment, which is before the first fault or after the last one.
-    pub(crate) fn watches<R: Replica>(&mut self, run: &ServerSituation<'_, R>) -> bool {
+    pub(crate) fn watches<R: Replica>(&mut self, run: &ServerWorldView<'_, R>) -> bool {
         if run.is_healed {
             return true;
         }
@@ -94,7 +94,7 @@ impl WorkLog {
     /// Notes that a node sends data to another running node, on the stream with the number `flow`.
     pub(crate) fn on_send<R: Replica>(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         [from, to]: [NodeId; 2],
         flow: u64,
         data: &[u8],
@@ -105,7 +105,7 @@ impl WorkLog {
 
     pub(crate) fn on_write<R: Replica>(
         &mut self,
-        run: &ServerSituation<'_, R>,
+        run: &ServerWorldView<'_, R>,
         node: NodeId,
         (file, path): (u64, &str),
         offset: u64,
@@ -125,7 +125,7 @@ impl WorkLog {
     }
 
     /// The work that nodes are repeating now, transfers first.
-    pub(super) fn repeated<R: Replica>(&self, run: &ServerSituation<'_, R>) -> Vec<RepeatedWork> {
+    pub(super) fn repeated<R: Replica>(&self, run: &ServerWorldView<'_, R>) -> Vec<RepeatedWork> {
         let current =
             self.after_faults.iter().filter_map(|(at, tally)| Some((*at, tally.repetition(run.now)?)));
         let current = BTreeMap::from_iter(current);
@@ -236,7 +236,7 @@ impl RepeatedWork {
     }
 
     /// Describes the work, such as `n1 sent n3 the same 264 KiB 593 times in 12.4s`.
-    pub(super) fn text<R: Replica>(&self, run: &ServerSituation<'_, R>) -> String {
+    pub(super) fn text<R: Replica>(&self, run: &ServerWorldView<'_, R>) -> String {
         let name = |node: NodeId| run.name_of(node.into());
         let data = format!("the same {} KiB", grouped((self.repetition.bytes + 512) >> 10));
         let duration = Span::millis(self.duration().0 / Span::millis(1).0);

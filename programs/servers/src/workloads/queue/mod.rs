@@ -13,7 +13,7 @@ use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::history::ClientId;
 use seaworthy_engine::base::workloads::{Command, Workload};
-use seaworthy_engine::scenarios::random_operations::{Dice, WAIT_MS};
+use seaworthy_engine::scenarios::random_operations::{ClientRng, WAIT_MS};
 
 pub(super) const CLIENTS: Clients = Clients {
     // The check takes instead of putting, because no consumer would follow a put.
@@ -64,19 +64,19 @@ impl Consumers {
 
     /// The confirm that a client sends next, if any. Clients with even numbers hold one message at a time. The others mostly confirm
     /// their newest one, so that some grow old.
-    pub(super) fn next(&mut self, client: ClientId, dice: &mut Dice<'_>) -> Option<Command> {
+    pub(super) fn next(&mut self, client: ClientId, rng: &mut ClientRng<'_>) -> Option<Command> {
         let queue = self.queue.as_ref()?;
         let held = self.held.get_mut(&client)?;
         let mut place = held.len().checked_sub(1)?;
         if 1 < queue.held_messages() && !client.0.is_multiple_of(2) {
-            if held.len() < queue.held_messages() && dice.below(EARLY_CONFIRM_ODDS) != 0 {
+            if held.len() < queue.held_messages() && rng.below(EARLY_CONFIRM_ODDS) != 0 {
                 return None;
-            } else if dice.below(ANY_MESSAGE_ODDS) == 0 {
-                place = dice.below(held.len() as u64) as usize;
+            } else if rng.below(ANY_MESSAGE_ODDS) == 0 {
+                place = rng.below(held.len() as u64) as usize;
             }
         }
         let confirm = held[place].confirm(queue)?;
-        if queue.options.redelivers && dice.below(DROP_ODDS) == 0 {
+        if queue.options.redelivers && rng.below(DROP_ODDS) == 0 {
             held.remove(place);
             return None;
         }
@@ -95,14 +95,14 @@ impl Consumers {
         client: ClientId,
         value: &str,
         nodes: &[NodeId],
-        dice: &mut Dice<'_>,
+        rng: &mut ClientRng<'_>,
     ) -> Option<(Command, NodeId)> {
         let held = self.held.get_mut(&client)?;
         let place =
             held.iter().position(|it| if value.is_empty() { it.is_last } else { it.value == value })?;
         let Message { value, node, .. } = held.remove(place);
-        let moves = self.queue.as_ref()?.options.confirms_anywhere && dice.below(ANY_NODE_ODDS) == 0;
-        Some((Command::Confirm { value }, if moves { *dice.any_of(nodes) } else { node }))
+        let moves = self.queue.as_ref()?.options.confirms_anywhere && rng.below(ANY_NODE_ODDS) == 0;
+        Some((Command::Confirm { value }, if moves { *rng.any_of(nodes) } else { node }))
     }
 }
 

@@ -5,7 +5,7 @@
 //! how often the sweep has been through those runs, and doesn't change their number.
 
 use super::{Starts, affordable_starts, most_suite_starts};
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::aimed_faults::{AimedFault, share_starts};
 use crate::generators::parts::outages::STOP;
 use crate::generators::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
@@ -38,7 +38,7 @@ const STREAK_TIME_MAX: Span = Span::seconds(60);
 
 /// The runs in which a reply never comes. In every second pass, and if the callee can't lose power, the reply is only
 /// late.
-pub(super) fn hangs(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> Vec<Starts> {
+pub(super) fn hangs(start: &ScenarioBuilder<'_>, ready: &ReadySuite, pass: u64) -> Vec<Starts> {
     let hang = |point: &ExchangePoint| {
         let fault = first_possible(start, point, [Hang, DelayReply], pass)?;
         let time = if fault == Hang { start.long_time() } else { BEYOND_LEASES };
@@ -62,7 +62,7 @@ pub(super) fn hangs(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> Vec
 }
 
 /// The runs in which SIGTERM arrives together with a reply, or while a service holds accepted work only in memory.
-pub(super) fn stops(start: &ServerRun<'_>, ready: &ReadySuite, _pass: u64) -> Vec<Starts> {
+pub(super) fn stops(start: &ScenarioBuilder<'_>, ready: &ReadySuite, _pass: u64) -> Vec<Starts> {
     let mut calls = different_calls(start, ready);
     calls.retain(|point| start.can_interrupt(point, StopCaller));
     // A web server usually finishes its requests by itself, whereas a worker needs code of its own for that.
@@ -86,7 +86,7 @@ pub(super) fn stops(start: &ServerRun<'_>, ready: &ReadySuite, _pass: u64) -> Ve
 ///
 /// A failed call hides the later calls of its test, so each dependency gets its own runs. Read-only requests get
 /// separate runs too, because a test usually has to write something first.
-pub(super) fn streaks(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> Vec<Starts> {
+pub(super) fn streaks(start: &ScenarioBuilder<'_>, ready: &ReadySuite, pass: u64) -> Vec<Starts> {
     let streak = |point: &ExchangePoint| {
         let point = ExchangePoint { nth: 1, ..point.clone() };
         let fault = first_possible(start, &point, [LoseRequest, LoseReply], pass)?;
@@ -127,7 +127,7 @@ pub(super) fn streaks(start: &ServerRun<'_>, ready: &ReadySuite, pass: u64) -> V
 
 /// Returns the first of two faults that can interrupt a call. Every second pass prefers the other fault.
 fn first_possible(
-    start: &ServerRun<'_>,
+    start: &ScenarioBuilder<'_>,
     point: &ExchangePoint,
     mut faults: [ExchangeFault; 2],
     pass: u64,
@@ -142,7 +142,7 @@ fn interval_of(ready: &ReadySuite, point: &ExchangePoint) -> Span {
 }
 
 /// The distinct calls that the drivers make a service send. Each is represented by its first exchange.
-fn different_calls<'r>(start: &ServerRun<'_>, ready: &'r ReadySuite) -> Vec<&'r ExchangePoint> {
+fn different_calls<'r>(start: &ScenarioBuilder<'_>, ready: &'r ReadySuite) -> Vec<&'r ExchangePoint> {
     let calls = ready.exchanges.iter().filter(|point| !start.has_test_commands_at(point.callers[0]));
     grouped(calls.collect(), ExchangePoint::is_same_call).into_iter().map(|same| same[0]).collect()
 }

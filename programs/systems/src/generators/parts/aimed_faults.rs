@@ -1,6 +1,6 @@
 //! Starts drivers one after another, each with faults that wait for a moment of its work.
 
-use super::ServerRun;
+use super::ScenarioBuilder;
 use super::outages::{KILL, POWER_LOSS, STOP};
 use super::survey_results::{ExchangePoint, Moment, Pace, ReadySuite};
 use seaworthy_engine::base::fault::FaultKind;
@@ -54,7 +54,7 @@ pub(crate) fn share_starts(
     starts
 }
 
-impl ServerRun<'_> {
+impl ScenarioBuilder<'_> {
     pub(crate) fn can_interrupt(&self, point: &ExchangePoint, fault: ExchangeFault) -> bool {
         let allows = |node: &Target, kind| self.system.supports(kind) && !self.is_exempt(*node, kind);
         let caller = point.callers[0];

@@ -1,7 +1,7 @@
 //! Aims faults at the file operations that the survey has counted.
 
-use super::ServerRun;
-use super::survey_results::Occasion;
+use super::ScenarioBuilder;
+use super::survey_results::IoTrigger;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::scenarios::model::{Action, FileFault};
 use seaworthy_engine::scenarios::scalar::Target;
@@ -12,41 +12,42 @@ const READ_COUNT_CHOICES: [u64; 4] = [1, 1, 3, 12];
 const SYNC_COUNT_CHOICES: [u64; 3] = [3, 6, 12];
 const OPERATION_COUNT_CHOICES: [u64; 3] = [8, 16, 40];
 
-// The relative frequencies of the occasions for a fault.
+// The relative frequencies of the triggers for a fault.
 const WRITES_WEIGHT: u32 = 3;
 const START_WEIGHT: u32 = 2;
 const STOP_WEIGHT: u32 = 1;
 /// The operator's commands share this weight.
 const COMMANDS_WEIGHT: u32 = 6;
-impl ServerRun<'_> {
+impl ScenarioBuilder<'_> {
     pub(crate) fn works_on_files(&self) -> bool {
-        self.scenario.disk.files && !self.occasions(FileFault::Crash).is_empty()
+        self.scenario.disk.files && !self.triggers(FileFault::Crash).is_empty()
     }
 
     /// How many operations a fault can wait for; `None` if they were not counted.
-    pub(super) fn counted(&self, fault: FileFault, occasion: Occasion) -> Option<u32> {
-        let work = self.survey.calibration.files.as_ref()?.iter().find(|work| work.occasion == occasion);
+    pub(super) fn counted(&self, fault: FileFault, trigger: IoTrigger) -> Option<u32> {
+        let work = self.survey.calibration.files.as_ref()?.iter().find(|work| work.trigger == trigger);
         Some(work.map_or(0, |work| if counts_syncs(fault) { work.syncs } else { work.operations }))
     }
 
-    /// The occasions on which a fault can happen, each with its weight.
-    pub(crate) fn occasions(&self, fault: FileFault) -> Vec<(Occasion, u32)> {
+    /// The triggers on which a fault can happen, each with its weight.
+    pub(crate) fn triggers(&self, fault: FileFault) -> Vec<(IoTrigger, u32)> {
         let commands = self.system.declaration.operator_commands().len();
-        let mut all = vec![(Occasion::Writes, WRITES_WEIGHT), (Occasion::Start, START_WEIGHT)];
-        all.extend(self.system.supports(FaultKind::Stop).then_some((Occasion::Stop, STOP_WEIGHT)));
+        let mut all = vec![(IoTrigger::Writes, WRITES_WEIGHT), (IoTrigger::Start, START_WEIGHT)];
+        all.extend(self.system.supports(FaultKind::Stop).then_some((IoTrigger::Stop, STOP_WEIGHT)));
         if self.system.supports(FaultKind::Operate) {
             all.extend(
-                (0..commands)
-                    .map(|position| (Occasion::Command(position), COMMANDS_WEIGHT.div_ceil(commands as u32))),
+                (0..commands).map(|position| {
+                    (IoTrigger::Command(position), COMMANDS_WEIGHT.div_ceil(commands as u32))
+                }),
             );
         }
-        all.retain(|(occasion, _)| self.counted(fault, *occasion) != Some(0));
+        all.retain(|(trigger, _)| self.counted(fault, *trigger) != Some(0));
         all
     }
 
-    /// Draws which of an occasion's file operations the fault waits for, counting from 1.
-    pub(super) fn any_file_operation(&mut self, fault: FileFault, occasion: Occasion) -> u32 {
-        let most = match self.counted(fault, occasion) {
+    /// Draws which of a trigger's file operations the fault waits for, counting from 1.
+    pub(super) fn any_file_operation(&mut self, fault: FileFault, trigger: IoTrigger) -> u32 {
+        let most = match self.counted(fault, trigger) {
             _ if fault == FileFault::FailRead => self.draw.any_of(&READ_COUNT_CHOICES),
             Some(count) => count.max(1).into(),
             None if counts_syncs(fault) => self.draw.any_of(&SYNC_COUNT_CHOICES),
@@ -55,9 +56,9 @@ impl ServerRun<'_> {
         self.draw.between(1, most) as u32
     }
 
-    /// Arms a fault that waits for a random file operation of an occasion.
-    pub(crate) fn await_file_operation(&mut self, node: Target, fault: FileFault, occasion: Occasion) {
-        let nth = self.any_file_operation(fault, occasion);
+    /// Arms a fault that waits for a random file operation of a trigger.
+    pub(crate) fn await_file_operation(&mut self, node: Target, fault: FileFault, trigger: IoTrigger) {
+        let nth = self.any_file_operation(fault, trigger);
         self.act(Action::FileFault { node, fault, nth, counts_all: false, after_growth: false });
     }
 }

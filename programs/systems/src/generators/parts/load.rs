@@ -1,6 +1,6 @@
 //! Schedules the clients' requests around the faults, and chooses the keys and values that they use.
 
-use super::ServerRun;
+use super::ScenarioBuilder;
 use super::outages::number_of;
 use Request::*;
 use seaworthy_core::types::NodeId;
@@ -74,7 +74,7 @@ impl Load {
     }
 }
 
-impl ServerRun<'_> {
+impl ScenarioBuilder<'_> {
     /// Schedules a load, and advances the current time by its length.
     pub(crate) fn load(&mut self, Load { requests, count, mut nodes, clients, length }: Load) {
         let roles = self.system.declaration.roles;

@@ -28,7 +28,7 @@ use survey_results::Survey;
 pub(crate) const START: u64 = 2;
 
 /// Builds a scenario for a server. It has the same state as a [`Script`], but none of the methods that steer a Raft.
-pub(crate) struct ServerRun<'a> {
+pub(crate) struct ScenarioBuilder<'a> {
     pub(crate) seed: u64,
     pub(crate) system: &'a SystemDescription,
     pub(crate) draw: Draw,
@@ -52,7 +52,7 @@ pub(crate) struct ServerRun<'a> {
     requests: BTreeMap<Option<u64>, u32>,
 }
 
-impl<'a> ServerRun<'a> {
+impl<'a> ScenarioBuilder<'a> {
     pub(crate) fn new(seed: u64, system: &'a SystemDescription) -> Self {
         let Script { draw, scenario, schedule, .. } = Script::new(seed, system);
         let leader = Target::Node(1);

@@ -1,10 +1,10 @@
 //! Selects the nodes that faults can target, and says which losses the cluster tolerates.
 
-use super::ServerRun;
+use super::ScenarioBuilder;
 use seaworthy_engine::base::cluster::quorums::Quorum;
 use seaworthy_engine::scenarios::scalar::Target;
 
-impl ServerRun<'_> {
+impl ScenarioBuilder<'_> {
     pub(crate) fn all_nodes(&self) -> Vec<Target> {
         self.nodes_but(&[])
     }

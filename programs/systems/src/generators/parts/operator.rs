@@ -1,7 +1,7 @@
 //! Schedules what a server's operator does: giving commands, changing the members, and setting a clock.
 
-use super::ServerRun;
-use super::survey_results::Occasion;
+use super::ScenarioBuilder;
+use super::survey_results::IoTrigger;
 use seaworthy_engine::base::cluster::quorums::MAX_NODES;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
@@ -30,7 +30,7 @@ enum Change {
     LostDisk,
 }
 
-impl ServerRun<'_> {
+impl ScenarioBuilder<'_> {
     /// Draws the index of one of the operator's commands. Returns `None` if the system has none.
     pub(crate) fn any_command(&mut self) -> Option<usize> {
         let count = self.system.declaration.operator_commands().len() as u64;
@@ -41,7 +41,7 @@ impl ServerRun<'_> {
     /// in turn. Any other command, such as a failover, goes to only one of them.
     pub(crate) fn give_command(&mut self, position: usize, nodes: &[Target]) {
         let command = &self.system.declaration.operator_commands()[position];
-        let is_maintenance = self.counted(FileFault::Crash, Occasion::Command(position)) != Some(0);
+        let is_maintenance = self.counted(FileFault::Crash, IoTrigger::Command(position)) != Some(0);
         let mut nodes = self.shuffled(nodes.to_vec());
         nodes.truncate(if is_maintenance { usize::MAX } else { 1 });
         for (number, node) in nodes.into_iter().enumerate() {

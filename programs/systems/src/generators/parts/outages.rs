@@ -1,7 +1,7 @@
 //! The table of outages. An outage is a fault that lasts for some time, together with its repair.
 
-use super::ServerRun;
-use super::survey_results::Occasion;
+use super::ScenarioBuilder;
+use super::survey_results::IoTrigger;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind as Kind;
 use seaworthy_engine::base::time::Span;
@@ -34,7 +34,7 @@ const LINK_TO_LEADER_ODDS: u64 = 2;
 /// The odds that an impairment affects only one link of a node, and that it affects outgoing packets.
 const ONE_LINK_ODDS: u64 = 2;
 const OUTGOING_ODDS: u64 = 2;
-/// The odds that a fault at a file aims at any occasion, instead of at the next updates.
+/// The odds that a fault at a file aims at any trigger, instead of at the next updates.
 const ANY_OCCASION_ODDS: u64 = 3;
 
 /// One row of the table: what the outage requires, and how to begin and end it.
@@ -45,12 +45,12 @@ pub(crate) struct Outage {
     pub(crate) process: Process,
     /// Returns the actions that begin the outage at these nodes, for this length. An outage without a repair may add a
     /// rule instead.
-    pub(super) fault: fn(&mut ServerRun<'_>, &[Target], Span) -> Vec<Action>,
+    pub(super) fault: fn(&mut ScenarioBuilder<'_>, &[Target], Span) -> Vec<Action>,
     /// Returns the action that ends the outage at one node, apart from a restart, or `None` if it ends by itself.
     pub(super) repair: Repair,
 }
 
-type Repair = fn(&ServerRun<'_>, Target) -> Option<Action>;
+type Repair = fn(&ScenarioBuilder<'_>, Target) -> Option<Action>;
 
 /// What a system must do to notice an outage.
 #[derive(Clone, Copy)]
@@ -79,7 +79,7 @@ const HEAL: Repair = |_, _| Some(Action::Heal {});
 const fn row(
     (kind, needs, process): (Kind, Needs, Process),
     repair: Repair,
-    fault: fn(&mut ServerRun<'_>, &[Target], Span) -> Vec<Action>,
+    fault: fn(&mut ScenarioBuilder<'_>, &[Target], Span) -> Vec<Action>,
 ) -> Outage {
     Outage { kind: Some(kind), needs, process, fault, repair }
 }
@@ -206,7 +206,7 @@ pub(crate) static FAILED_SYNC: Outage =
 /// Most servers read their files only when they start, so the fault also waits for a later start.
 pub(crate) static FAILED_READ: Outage = row((Kind::FailRead, Files, MayEnd), NO_REPAIR, |run, nodes, _| {
     let fault = FileFault::FailRead;
-    let nth = run.any_file_operation(FileFault::FailRead, Occasion::Start);
+    let nth = run.any_file_operation(FileFault::FailRead, IoTrigger::Start);
     each(nodes, |node| Action::FileFault { node, fault, nth, counts_all: true, after_growth: false })
 });
 pub(crate) static FULL_DISK: Outage = row(
@@ -288,7 +288,7 @@ impl PartialEq for Outage {
     }
 }
 
-impl ServerRun<'_> {
+impl ScenarioBuilder<'_> {
     /// Whether the system supports an outage, and can notice it.
     pub(crate) fn allows(&self, outage: &Outage) -> bool {
         let is_noticed = match outage.needs {
@@ -342,48 +342,54 @@ fn each(nodes: &[Target], action: impl FnMut(Target) -> Action) -> Vec<Action> {
 }
 
 /// Draws the far end of one of `node`'s links.
-fn other_node(run: &mut ServerRun<'_>, node: Target) -> Target {
-    let others = run.nodes_but(&[node]);
-    if node != run.leader && run.draw.one_in(LINK_TO_LEADER_ODDS) {
-        run.leader
+fn other_node(builder: &mut ScenarioBuilder<'_>, node: Target) -> Target {
+    let others = builder.nodes_but(&[node]);
+    if node != builder.leader && builder.draw.one_in(LINK_TO_LEADER_ODDS) {
+        builder.leader
     } else {
-        run.draw.any_of(&others)
+        builder.draw.any_of(&others)
     }
 }
 
 /// Adds a rule for each node, which impairs one direction of all its links or of a single link.
 fn impair(
-    run: &mut ServerRun<'_>,
+    builder: &mut ScenarioBuilder<'_>,
     nodes: &[Target],
     length: Span,
     how: fn(Messages) -> Impairment,
 ) -> Vec<Action> {
     for node in nodes {
         let own = number_of(*node);
-        let other = number_of(other_node(run, *node)).filter(|_| run.draw.one_in(ONE_LINK_ODDS));
-        let (from, to) = if run.draw.one_in(OUTGOING_ODDS) { (own, other) } else { (other, own) };
-        run.schedule.impair_for(&[how(Messages { from, to, kind: None, within: None })], length);
+        let other = number_of(other_node(builder, *node)).filter(|_| builder.draw.one_in(ONE_LINK_ODDS));
+        let (from, to) = if builder.draw.one_in(OUTGOING_ODDS) { (own, other) } else { (other, own) };
+        builder.schedule.impair_for(&[how(Messages { from, to, kind: None, within: None })], length);
     }
     Vec::new()
 }
 
 /// Aims a fault at a file operation. That is usually one of the next few, which belong to an update.
-fn at_file_operation(run: &mut ServerRun<'_>, nodes: &[Target], fault: FileFault) -> Vec<Action> {
-    let counts_all = !run.draw.one_in(ANY_OCCASION_ODDS);
-    let occasion = run.draw.of(&run.occasions(FileFault::Crash));
-    let nth = run.any_file_operation(fault, if counts_all { Occasion::Writes } else { occasion });
+fn at_file_operation(builder: &mut ScenarioBuilder<'_>, nodes: &[Target], fault: FileFault) -> Vec<Action> {
+    let counts_all = !builder.draw.one_in(ANY_OCCASION_ODDS);
+    let trigger = builder.draw.of(&builder.triggers(FileFault::Crash));
+    let nth = builder.any_file_operation(fault, if counts_all { IoTrigger::Writes } else { trigger });
     each(nodes, |node| Action::FileFault { node, fault, nth, counts_all, after_growth: false })
 }
 
-fn stall(run: &mut ServerRun<'_>, nodes: &[Target], length: Span, name: &str, ppm: u32) -> Vec<Action> {
+fn stall(
+    builder: &mut ScenarioBuilder<'_>,
+    nodes: &[Target],
+    length: Span,
+    name: &str,
+    ppm: u32,
+) -> Vec<Action> {
     for node in nodes {
         let mut rule = FaultPointRule::named(name);
-        let now = run.schedule.now;
+        let now = builder.schedule.now;
         rule.node = number_of(*node);
         rule.after = Some(now);
         rule.before = Some(now + length);
         rule.probability = Some(Ppm::new(ppm));
-        run.scenario.fault_points.push(rule);
+        builder.scenario.fault_points.push(rule);
     }
     Vec::new()
 }

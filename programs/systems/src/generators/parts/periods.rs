@@ -5,7 +5,7 @@
 //! out while another period needs the same fault. Any other faults that a repair ends are injected again right after
 //! it.
 
-use super::ServerRun;
+use super::ScenarioBuilder;
 use super::outages::{Outage, Process, number_of};
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
@@ -40,7 +40,7 @@ impl Period {
     }
 }
 
-impl ServerRun<'_> {
+impl ScenarioBuilder<'_> {
     /// Begins an outage, writes `body`, and ends that outage. Other outages stay in force.
     pub(crate) fn during(&mut self, outage: &'static Outage, nodes: &[Target], body: impl FnOnce(&mut Self)) {
         let period = self.begin(outage, nodes);

@@ -164,7 +164,7 @@ pub(crate) struct Pace {
     pub(crate) packets: Vec<(Span, [u64; 2])>,
 }
 
-/// The cluster's measured speed, and its file operations on each [`Occasion`].
+/// The cluster's measured speed, and its file operations on each [`IoTrigger`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Calibration {
     /// The time of one update.
@@ -175,13 +175,13 @@ pub(crate) struct Calibration {
     pub(crate) restart: Span,
     /// The time from a restart until the node answers. A server may listen long before that.
     pub(crate) recovery: Span,
-    /// The file operations of each occasion, or `None` if they were not counted.
+    /// The file operations of each trigger, or `None` if they were not counted.
     pub(crate) files: Option<Vec<FileWork>>,
 }
 
 /// What makes a node work on its files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Occasion {
+pub(crate) enum IoTrigger {
     Writes,
     /// The operator's command at this position.
     Command(usize),
@@ -190,10 +190,10 @@ pub(crate) enum Occasion {
     Start,
 }
 
-/// What a `file_fault` can count on one occasion.
+/// What a `file_fault` can count on one trigger.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FileWork {
-    pub(crate) occasion: Occasion,
+    pub(crate) trigger: IoTrigger,
     pub(crate) operations: u32,
     pub(crate) syncs: u32,
 }

@@ -1,6 +1,6 @@
 //! Derives lengths of time from the server's measured speed, and lets time pass between the other parts.
 
-use super::ServerRun;
+use super::ScenarioBuilder;
 use super::outages::{SLOW_DISK, SLOW_LINKS};
 use seaworthy_engine::base::time::Span;
 use seaworthy_search::generators::language::draw::whole_micros;
@@ -21,7 +21,7 @@ const LONG_OUTAGE_MIN: Span = Span::seconds(6);
 /// Long enough to outlast the 30 s default of many leases and timeouts.
 pub(crate) const BEYOND_LEASES: Span = Span::seconds(35);
 
-impl ServerRun<'_> {
+impl ScenarioBuilder<'_> {
     /// This many of the longest election timeouts.
     pub(crate) fn election_timeouts(&self, count: u64) -> Span {
         self.scenario.cluster.election_timeout_max.max(ELECTION_TIMEOUT_MIN) * count

@@ -2,7 +2,7 @@
 
 use super::episode::Episode;
 use super::odds;
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::load::Load;
 use crate::generators::parts::load::Request::Write;
 use crate::generators::parts::outages::*;
@@ -18,20 +18,20 @@ use seaworthy_engine::scenarios::scalar::Target;
 const MISSED_UPDATES: u64 = 12;
 
 /// The situations in the order of their turns. One that is listed twice gets twice as many.
-pub(super) fn allowed(run: &ServerRun<'_>) -> Vec<NodeSituation> {
-    let can_cut = run.allows(&ISOLATION);
-    let can_miss = run.has_peers() && !run.allowed(&ABSENCES).is_empty();
+pub(super) fn allowed(builder: &ScenarioBuilder<'_>) -> Vec<NodeSituation> {
+    let can_cut = builder.allows(&ISOLATION);
+    let can_miss = builder.has_peers() && !builder.allowed(&ABSENCES).is_empty();
     let all = [
-        (Leader, !run.is_leaderless()),
+        (Leader, !builder.is_leaderless()),
         (ReceivingTransfer, can_miss),
-        (CutOffLeader, can_cut && !run.is_leaderless()),
-        (Starting, !run.allowed(&ENDINGS).is_empty()),
+        (CutOffLeader, can_cut && !builder.is_leaderless()),
+        (Starting, !builder.allowed(&ENDINGS).is_empty()),
         (SendingTransfer, can_miss),
         (Acknowledging, true),
         (Behind, can_cut),
-        (RunningCommand, run.system.supports(FaultKind::Operate)),
+        (RunningCommand, builder.system.supports(FaultKind::Operate)),
         (ReceivingTransfer, can_miss),
-        (Follower, run.has_peers() && !run.is_leaderless()),
+        (Follower, builder.has_peers() && !builder.is_leaderless()),
         (CutOff, can_cut),
     ];
     all.into_iter().filter(|(_, is_allowed)| *is_allowed).map(|(situation, _)| situation).collect()

@@ -4,7 +4,7 @@ use super::odds;
 use crate::generators::parts::load::Load;
 use crate::generators::parts::load::Request::{self, Delete, Write, WriteNewKey};
 use crate::generators::parts::outages::*;
-use crate::generators::parts::{PeriodId, ServerRun};
+use crate::generators::parts::{PeriodId, ScenarioBuilder};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, Distribution, NodeSituation, Wait};
@@ -18,7 +18,7 @@ const KEYS_MAX: u64 = 20;
 const INSTANT: Span = Span::micros(1);
 
 pub(super) struct Episode<'r, 'a> {
-    pub(super) run: &'r mut ServerRun<'a>,
+    pub(super) run: &'r mut ScenarioBuilder<'a>,
     /// Roughly how long an update takes with this run's links and disks.
     pub(super) pace: Span,
     latency: Distribution,
@@ -40,7 +40,7 @@ pub(super) struct Episode<'r, 'a> {
 
 impl<'r, 'a> Episode<'r, 'a> {
     /// Begins an episode in which packets take at most `latency`, and syncs at most `sync`.
-    pub(super) fn new(run: &'r mut ServerRun<'a>, latency: Span, sync: Span) -> Self {
+    pub(super) fn new(run: &'r mut ScenarioBuilder<'a>, latency: Span, sync: Span) -> Self {
         let up_to = |max: Span| Distribution::Uniform { min: whole_micros(max / 4), max };
         if run.allows(&SLOW_DISK) {
             run.act(Action::SlowDisk { node: Target::All, sync: up_to(sync) });

@@ -13,7 +13,7 @@ mod entries;
 mod moves;
 mod course;
 
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use episode::Episode;
 use moves::Move;
 use seaworthy_engine::base::time::Span;
@@ -33,34 +33,34 @@ pub(crate) fn is_cluster(system: &SystemDescription) -> bool {
     declaration.has_clients && 1 < replicas.unwrap_or(nodes)
 }
 
-pub(super) fn table(run: &ServerRun<'_>) -> SituationTable {
+pub(super) fn table(builder: &ScenarioBuilder<'_>) -> SituationTable {
     let mut table = SituationTable { situations: Vec::new(), moves: Vec::new() };
-    for situation in entries::allowed(run) {
+    for situation in entries::allowed(builder) {
         table.situations.extend((!table.situations.contains(&situation)).then_some(situation));
     }
-    for name in moves::allowed(run).into_iter().map(|it| it.name(run)) {
+    for name in moves::allowed(builder).into_iter().map(|it| it.name(builder)) {
         table.moves.extend((!table.moves.contains(&name)).then_some(name));
     }
     table
 }
 
-pub(super) fn write(run: &mut ServerRun<'_>) {
-    let situations = entries::allowed(run);
-    let moves = moves::allowed(run);
+pub(super) fn write(builder: &mut ScenarioBuilder<'_>) {
+    let situations = entries::allowed(builder);
+    let moves = moves::allowed(builder);
     if moves.is_empty() {
         return;
     }
-    let turn = run.seed.wrapping_mul(2);
-    let first = pair_in_turn(run, turn, &situations, &moves);
-    let second = pair_in_turn(run, turn + 1, &situations, &moves);
-    choose_values(run, [first.0, second.0].into_iter().any(entries::needs_large_state));
+    let turn = builder.seed.wrapping_mul(2);
+    let first = pair_in_turn(builder, turn, &situations, &moves);
+    let second = pair_in_turn(builder, turn + 1, &situations, &moves);
+    choose_values(builder, [first.0, second.0].into_iter().any(entries::needs_large_state));
     // Even at the slowest speeds, a healthy cluster keeps its leader.
-    let slowest = (run.scenario.cluster.heartbeat_interval / 4).max(FASTEST);
-    let latency = run.span_of_any_magnitude(FASTEST, slowest);
-    let sync = run.span_of_any_magnitude(FASTEST, slowest);
+    let slowest = (builder.scenario.cluster.heartbeat_interval / 4).max(FASTEST);
+    let latency = builder.span_of_any_magnitude(FASTEST, slowest);
+    let sync = builder.span_of_any_magnitude(FASTEST, slowest);
     let has_second =
-        !run.survey.calibration.starts_slowly() || run.draw.happens(odds::SECOND_EPISODE_IF_SLOW);
-    let mut episode = Episode::new(run, latency, sync);
+        !builder.survey.calibration.starts_slowly() || builder.draw.happens(odds::SECOND_EPISODE_IF_SLOW);
+    let mut episode = Episode::new(builder, latency, sync);
     episode.write(first, !has_second);
     if has_second {
         episode.write(second, true);
@@ -70,31 +70,31 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
 /// Picks the situation and the move of a turn. Neighbouring turns differ in both, so even a short sweep tries each
 /// situation and each move.
 fn pair_in_turn(
-    run: &mut ServerRun<'_>,
+    builder: &mut ScenarioBuilder<'_>,
     turn: u64,
     situations: &[NodeSituation],
     moves: &[Move],
 ) -> (NodeSituation, Move) {
-    run.draw.take_turn(turn);
-    let chosen = run.draw.in_turn(moves);
-    (run.draw.in_turn(situations), chosen)
+    builder.draw.take_turn(turn);
+    let chosen = builder.draw.in_turn(moves);
+    (builder.draw.in_turn(situations), chosen)
 }
 
-fn choose_values(run: &mut ServerRun<'_>, needs_large_state: bool) {
-    run.scenario.operations.fresh_keys = Ppm::ZERO;
+fn choose_values(builder: &mut ScenarioBuilder<'_>, needs_large_state: bool) {
+    builder.scenario.operations.fresh_keys = Ppm::ZERO;
     let growth_odds = if needs_large_state { odds::GROWING_STATE_FOR_TRANSFER } else { odds::GROWING_STATE };
-    if run.draw.happens(growth_odds) {
-        run.use_growing_state();
+    if builder.draw.happens(growth_odds) {
+        builder.use_growing_state();
     } else if needs_large_state {
-        run.scenario.operations.workloads.clear();
-    } else if run.draw.happens(odds::ONE_KEY) {
-        run.use_one_key();
+        builder.scenario.operations.workloads.clear();
+    } else if builder.draw.happens(odds::ONE_KEY) {
+        builder.use_one_key();
     }
     if needs_large_state {
-        let bytes = run.draw.any_of(&odds::TRANSFER_VALUE_BYTES);
-        run.use_values_of(bytes);
-    } else if run.scenario.operations.value_size == 0 && run.draw.happens(odds::LONG_VALUES) {
-        let bytes = run.draw.any_of(&odds::LONG_VALUE_BYTES);
-        run.use_values_of(bytes);
+        let bytes = builder.draw.any_of(&odds::TRANSFER_VALUE_BYTES);
+        builder.use_values_of(bytes);
+    } else if builder.scenario.operations.value_size == 0 && builder.draw.happens(odds::LONG_VALUES) {
+        let bytes = builder.draw.any_of(&odds::LONG_VALUE_BYTES);
+        builder.use_values_of(bytes);
     }
 }

@@ -2,7 +2,7 @@
 
 use super::episode::Episode;
 use super::odds;
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::load::Load;
 use crate::generators::parts::load::Request::{Read, Write};
 use crate::generators::parts::outages::*;
@@ -25,16 +25,16 @@ pub(super) enum Move {
 const COMMAND_TURNS: usize = 4;
 
 /// The moves in the order of their turns.
-pub(super) fn allowed(run: &ServerRun<'_>) -> Vec<Move> {
-    let system = &run.system.declaration;
-    let outages = OUTAGES.iter().filter(|(_, outage)| run.allows(outage));
+pub(super) fn allowed(builder: &ScenarioBuilder<'_>) -> Vec<Move> {
+    let system = &builder.system.declaration;
+    let outages = OUTAGES.iter().filter(|(_, outage)| builder.allows(outage));
     let mut moves = Vec::from_iter(outages.map(|(_, outage)| Move::Out(outage)));
     let commands = if system.supports(FaultKind::Operate) { system.operator_commands().len() } else { 0 };
     let mut others =
         Vec::from_iter((0..commands).cycle().take(commands.max(COMMAND_TURNS)).map(Move::Command));
     others.extend(system.has_clients.then_some(Move::Burst));
     others.extend(system.supports(FaultKind::WallClockBack).then_some(Move::WallClock));
-    others.extend(run.can_lose_disk().then_some(Move::LostDisk));
+    others.extend(builder.can_lose_disk().then_some(Move::LostDisk));
     for (number, other) in others.into_iter().enumerate() {
         moves.insert((4 * number).min(moves.len()), other);
     }
@@ -42,13 +42,13 @@ pub(super) fn allowed(run: &ServerRun<'_>) -> Vec<Move> {
 }
 
 impl Move {
-    pub(super) fn name(self, run: &ServerRun<'_>) -> String {
+    pub(super) fn name(self, builder: &ScenarioBuilder<'_>) -> String {
         match self {
             Self::Out(outage) => {
                 OUTAGES.iter().find(|(_, it)| *it == outage).expect("each move is listed").0.into()
             }
             Self::Command(position) => {
-                format!("command {}", run.system.declaration.operator_commands()[position])
+                format!("command {}", builder.system.declaration.operator_commands()[position])
             }
             Self::Burst => "burst of writes".into(),
             Self::WallClock => "wall clock".into(),

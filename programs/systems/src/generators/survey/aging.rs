@@ -7,7 +7,7 @@
 
 use super::start::{ready_time, start_until};
 use super::suites::time_of_first_fault;
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::survey_results::{Aging, Chore};
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
@@ -52,7 +52,7 @@ const TIME_AFTER_REQUEST: Span = Span::millis(1_500);
 const CHORES_MAX: usize = 4;
 
 /// Finds the age for `start`, which must already have been surveyed.
-pub(crate) fn survey_aging(start: &ServerRun<'_>, surveyor: &Surveyor, round: u64) -> Aging {
+pub(crate) fn survey_aging(start: &ScenarioBuilder<'_>, surveyor: &Surveyor, round: u64) -> Aging {
     surveyor.once(("aging", start.seed), || {
         let budget =
             if round.is_multiple_of(ROUNDS_PER_WHOLE_BUDGET) { STEPS_MAX } else { STEPS_OF_OTHER_ROUNDS };
@@ -60,7 +60,7 @@ pub(crate) fn survey_aging(start: &ServerRun<'_>, surveyor: &Surveyor, round: u6
         let has_load = start.system.declaration.has_clients
             || start.survey.start.suite.as_ref().is_some_and(|suite| !suite.drivers.is_empty());
         let run_until = |age| {
-            let mut old = ServerRun::new(start.seed, start.system);
+            let mut old = ScenarioBuilder::new(start.seed, start.system);
             old.scenario = start.scenario.clone();
             old.survey = start.survey.clone();
             set_age(&mut old, age);
@@ -97,7 +97,7 @@ pub(crate) fn survey_aging(start: &ServerRun<'_>, surveyor: &Surveyor, round: u6
 }
 
 /// Lets a young start go on for `age` once it is ready. Its background clients stop then, because they would cost more than the server.
-pub(crate) fn set_age(start: &mut ServerRun<'_>, age: Span) {
+pub(crate) fn set_age(start: &mut ScenarioBuilder<'_>, age: Span) {
     let stop = time_of_first_fault(start) + start.survey.start.delay;
     start.scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(stop));
     start.survey.start.age = age;

@@ -4,9 +4,9 @@
 use super::readiness::is_socket_call;
 use super::start::{ready_time, start_until};
 use super::suites::openings;
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::load::STARTED_CLIENTS;
-use crate::generators::parts::survey_results::{Calibration, FileWork, Occasion};
+use crate::generators::parts::survey_results::{Calibration, FileWork, IoTrigger};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, FileFault, Operations};
 use seaworthy_engine::scenarios::scalar::Target;
@@ -28,33 +28,33 @@ const UPDATES_PER_TIMEOUT: u64 = 6;
 /// The timeline of the calibration, and the time of each of its parts.
 struct Plan<'a> {
     schedule: Schedule<'a>,
-    occasions: Vec<(Occasion, Range<Span>)>,
+    triggers: Vec<(IoTrigger, Range<Span>)>,
     absence: Range<Span>,
 }
 
 /// Calibrates the cluster of a start that has been surveyed.
-pub(crate) fn calibrate(run: &ServerRun<'_>) -> Calibration {
-    match run.system.surveyor.as_ref().filter(|_| run.system.declaration.has_clients) {
-        Some(surveyor) => surveyor.once(("calibration", run.seed), || measure(run, surveyor)),
+pub(crate) fn calibrate(builder: &ScenarioBuilder<'_>) -> Calibration {
+    match builder.system.surveyor.as_ref().filter(|_| builder.system.declaration.has_clients) {
+        Some(surveyor) => surveyor.once(("calibration", builder.seed), || measure(builder, surveyor)),
         // An application is treated as slow to start, so that a round has fewer starts. That doesn't apply if its tests
         // can begin in several ways, because each way needs its own starts.
-        None if run.survey.start.suite.as_ref().is_some_and(|it| openings(&it.suite).len() <= 1) => {
-            Calibration { restart: run.election_timeouts(1), ..Calibration::default() }
+        None if builder.survey.start.suite.as_ref().is_some_and(|it| openings(&it.suite).len() <= 1) => {
+            Calibration { restart: builder.election_timeouts(1), ..Calibration::default() }
         }
         None => Calibration::default(),
     }
 }
 
 /// Runs the planned scenario, and derives the server's speeds from its events.
-fn measure(run: &ServerRun<'_>, surveyor: &Surveyor) -> Calibration {
-    let leader = run.survey.start.ranking[0];
-    let Plan { schedule, occasions, absence } = plan(run, Target::Node(leader));
+fn measure(builder: &ScenarioBuilder<'_>, surveyor: &Surveyor) -> Calibration {
+    let leader = builder.survey.start.ranking[0];
+    let Plan { schedule, triggers, absence } = plan(builder, Target::Node(leader));
     let (mut timeline, _, duration) = schedule.finish();
-    run.system.adapt_commands(&mut timeline, &Operations::default(), run.seed);
-    let mut scenario = start_until(run, ready_time(run));
+    builder.system.adapt_commands(&mut timeline, &Operations::default(), builder.seed);
+    let mut scenario = start_until(builder, ready_time(builder));
     scenario.timeline.extend(timeline);
     scenario.duration = duration;
-    scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(ready_time(run)));
+    scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(ready_time(builder)));
     let result = surveyor.run(&scenario);
     let during = |times: &Range<Span>| {
         Vec::from_iter(result.events.iter().filter(|it| times.contains(&it.at.since_start())))
@@ -65,8 +65,8 @@ fn measure(run: &ServerRun<'_>, surveyor: &Surveyor) -> Calibration {
         Vec::from_iter(wanted.map(|it| it.at.since_start() - times.start))
     };
     let is_update = |it: &SurveyEvent| it.kind == SurveyEventKind::Answer { is_update: true };
-    let updates = delays(&occasions[0].1, &is_update);
-    let start = occasions.iter().find(|(occasion, _)| *occasion == Occasion::Start).map(|(_, times)| times);
+    let updates = delays(&triggers[0].1, &is_update);
+    let start = triggers.iter().find(|(trigger, _)| *trigger == IoTrigger::Start).map(|(_, times)| times);
     let is_answer =
         |it: &SurveyEvent| it.node.get() == leader && matches!(it.kind, SurveyEventKind::Answer { .. });
     let recovery = start.and_then(|times| delays(times, &is_answer).first().copied());
@@ -74,20 +74,20 @@ fn measure(run: &ServerRun<'_>, surveyor: &Surveyor) -> Calibration {
         let calls = delays(times, &|it| it.node.get() == leader && is_socket_call(it));
         calls.first().copied().unwrap_or(times.end - times.start)
     });
-    let work = |(occasion, times): &(Occasion, Range<Span>)| file_work(*occasion, leader, &during(times));
+    let work = |(trigger, times): &(IoTrigger, Range<Span>)| file_work(*trigger, leader, &during(times));
     Calibration {
         update: updates.last().map(|last| Span(last.0 / updates.len() as u64)),
-        failover: failover(run, &delays(&absence, &|it| it.node.get() != leader && is_update(it))),
+        failover: failover(builder, &delays(&absence, &|it| it.node.get() != leader && is_update(it))),
         restart: restart.filter(|_| result.is_whole).unwrap_or_default(),
         recovery: recovery.unwrap_or_default(),
-        files: result.is_whole.then(|| occasions.iter().map(work).collect()),
+        files: result.is_whole.then(|| triggers.iter().map(work).collect()),
     }
 }
 
 /// Derives the failover time from the times of the `answers` while the leader is away. A sharded cluster answers some
 /// updates at once, but updates to the lost node's shards must wait for an election.
-fn failover(run: &ServerRun<'_>, answers: &[Span]) -> Option<Span> {
-    let timeout = run.election_timeouts(1);
+fn failover(builder: &ScenarioBuilder<'_>, answers: &[Span]) -> Option<Span> {
+    let timeout = builder.election_timeouts(1);
     let is_prompt = |number: u64| {
         answers.get(number as usize).is_some_and(|time| *time < timeout * (number + 2) / UPDATES_PER_TIMEOUT)
     };
@@ -96,27 +96,29 @@ fn failover(run: &ServerRun<'_>, answers: &[Span]) -> Option<Span> {
 }
 
 /// Schedules the measured run: writes, each command of the operator, an absence of the leader, its restart, and a stop.
-fn plan<'a>(run: &ServerRun<'a>, leader: Target) -> Plan<'a> {
-    let timeout = run.election_timeouts(1);
-    let commands = run.system.declaration.operator_commands();
+fn plan<'a>(builder: &ScenarioBuilder<'a>, leader: Target) -> Plan<'a> {
+    let timeout = builder.election_timeouts(1);
+    let commands = builder.system.declaration.operator_commands();
     let half = timeout / 2;
-    let schedule = Schedule::within(&run.system.declaration, &[], ready_time(run));
-    let mut plan = Plan { schedule, occasions: Vec::new(), absence: Span::ZERO..Span::ZERO };
+    let schedule = Schedule::within(&builder.system.declaration, &[], ready_time(builder));
+    let mut plan = Plan { schedule, triggers: Vec::new(), absence: Span::ZERO..Span::ZERO };
     (0..UPDATES).for_each(|_| plan.schedule.write_cold_as(0, leader));
-    plan.watch(Occasion::Writes, timeout);
+    plan.watch(IoTrigger::Writes, timeout);
     for (position, command) in commands.iter().enumerate() {
         plan.schedule.act(Action::Operate { command: command.clone(), node: leader });
         plan.schedule.write_as(0, leader);
-        plan.watch(Occasion::Command(position), half);
+        plan.watch(IoTrigger::Command(position), half);
     }
     let endings = [Action::Kill(vec![leader]), Action::Crash(vec![leader]), Action::Stop(leader)];
     let pause = Action::PauseFor { node: leader, duration: timeout * ABSENCE };
-    let isolation = (1 < run.scenario.cluster.nodes).then_some(Action::Isolate(leader));
+    let isolation = (1 < builder.scenario.cluster.nodes).then_some(Action::Isolate(leader));
     let mut faults = endings.iter().chain(&isolation).chain([&pause]);
-    let Some(fault) = faults.find(|fault| run.system.declaration.supports_action(fault)) else { return plan };
+    let Some(fault) = faults.find(|fault| builder.system.declaration.supports_action(fault)) else {
+        return plan;
+    };
     plan.absence.start = plan.schedule.now;
     plan.schedule.act(fault.clone());
-    let others = run.survey.start.ranking[1..].iter().map(|node| Target::Node(*node));
+    let others = builder.survey.start.ranking[1..].iter().map(|node| Target::Node(*node));
     for (number, node) in (0..(UPDATES_PER_TIMEOUT * ABSENCE) as u32).zip(others.clone().cycle()) {
         plan.schedule.write_cold_as(number % STARTED_CLIENTS, node);
         plan.schedule.wait(timeout / UPDATES_PER_TIMEOUT);
@@ -130,31 +132,31 @@ fn plan<'a>(run: &ServerRun<'a>, leader: Target) -> Plan<'a> {
         plan.schedule.wait(half);
         plan.schedule.act(Action::Restart(vec![leader]));
         plan.schedule.read_as(0, leader);
-        plan.watch(Occasion::Start, ready_time(run).min(run.election_timeouts(10)));
-        if run.system.declaration.supports_action(&Action::Stop(leader)) {
+        plan.watch(IoTrigger::Start, ready_time(builder).min(builder.election_timeouts(10)));
+        if builder.system.declaration.supports_action(&Action::Stop(leader)) {
             plan.schedule.act(Action::Stop(leader));
-            plan.watch(Occasion::Stop, half);
+            plan.watch(IoTrigger::Stop, half);
         }
     }
     plan
 }
 
 impl Plan<'_> {
-    fn watch(&mut self, occasion: Occasion, length: Span) {
+    fn watch(&mut self, trigger: IoTrigger, length: Span) {
         let start = self.schedule.now;
         self.schedule.wait(length);
-        self.occasions.push((occasion, start..self.schedule.now));
+        self.triggers.push((trigger, start..self.schedule.now));
     }
 }
 
-fn file_work(occasion: Occasion, node: u64, events: &[&SurveyEvent]) -> FileWork {
+fn file_work(trigger: IoTrigger, node: u64, events: &[&SurveyEvent]) -> FileWork {
     let points = Vec::from_iter(events.iter().filter_map(|event| match &event.kind {
         SurveyEventKind::FilePoint(point, path) if event.node.get() == node => Some((*point, path.as_str())),
         _ => None,
     }));
     let [operations, syncs] =
         [FileFault::Crash, FileFault::FailSync].map(|it| count_file_operations(&points, it));
-    FileWork { occasion, operations, syncs }
+    FileWork { trigger, operations, syncs }
 }
 
 #[cfg(test)]
@@ -164,13 +166,13 @@ mod tests {
 
     #[test]
     fn a_cluster_goes_on_at_once_only_if_it_answers_each_update() {
-        let mut run = ServerRun::new(0, &FULL_RAFT);
-        run.scenario.cluster.election_timeout_max = Span::millis(600);
+        let mut builder = ScenarioBuilder::new(0, &FULL_RAFT);
+        builder.scenario.cluster.election_timeout_max = Span::millis(600);
         let prompt = Vec::from_iter((0..18).map(|number| Span::millis(100 * number + 5)));
-        assert_eq!(failover(&run, &prompt), Some(Span::millis(5)));
+        assert_eq!(failover(&builder, &prompt), Some(Span::millis(5)));
         let two_shards = Vec::from_iter(prompt.chunks(3).flat_map(|three| &three[..2]).copied());
-        assert_eq!(failover(&run, &two_shards), Some(Span::millis(600)));
-        assert_eq!(failover(&run, &prompt[9..]), Some(Span::millis(905)));
-        assert_eq!(failover(&run, &[]), None);
+        assert_eq!(failover(&builder, &two_shards), Some(Span::millis(600)));
+        assert_eq!(failover(&builder, &prompt[9..]), Some(Span::millis(905)));
+        assert_eq!(failover(&builder, &[]), None);
     }
 }

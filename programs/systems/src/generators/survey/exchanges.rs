@@ -7,7 +7,7 @@
 use super::exchange_names::{Name, Names};
 use super::moments::moments_of_driver;
 use super::start::start_until;
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
 use crate::scenarios::suite::TestCommand;
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
@@ -49,45 +49,45 @@ struct Watch {
 /// Fills in the exchanges, the polls and the moments of `ready`. `start_events` includes the trial run of an ordinary
 /// suite.
 pub(super) fn list_exchanges(
-    run: &ServerRun<'_>,
+    builder: &ScenarioBuilder<'_>,
     surveyor: &Surveyor,
     ready: &mut ReadySuite,
     start_events: &[SurveyEvent],
 ) {
     let drivers = ready.drivers.iter().enumerate().filter(|(_, (_, pace))| !pace.packets.is_empty());
-    for (driver, (command, pace)) in drivers.filter(|_| run.system.declaration.has_services()) {
-        let length = pace.length.unwrap_or(run.election_timeouts(1));
+    for (driver, (command, pace)) in drivers.filter(|_| builder.system.declaration.has_services()) {
+        let length = pace.length.unwrap_or(builder.election_timeouts(1));
         let watch = match command.kind {
-            TestKind::Suite => watch_suite(run, surveyor, ready.end, start_events),
-            _ => watch_driver(run, surveyor, ready.end, command, length),
+            TestKind::Suite => watch_suite(builder, surveyor, ready.end, start_events),
+            _ => watch_driver(builder, surveyor, ready.end, command, length),
         };
-        let (mut points, repetitions) = points_of(run, driver, &watch);
+        let (mut points, repetitions) = points_of(builder, driver, &watch);
         ready.unlisted_exchanges += repetitions + points.len().saturating_sub(POINTS_MAX);
         points.sort_shared_by_key(|point| point.urgency);
         points.truncate(POINTS_MAX);
         ready.exchanges.extend(points);
         if ready.polls.is_empty() {
-            ready.polls = polls_of(run, driver, &watch);
+            ready.polls = polls_of(builder, driver, &watch);
         }
-        ready.moments.extend(moments_of_driver(run, driver, &watch.events, &watch.own));
+        ready.moments.extend(moments_of_driver(builder, driver, &watch.events, &watch.own));
     }
 }
 
 /// Runs a driver twice, with longer and longer pauses, until the services are idle at the end of a pause.
 fn watch_driver(
-    run: &ServerRun<'_>,
+    builder: &ScenarioBuilder<'_>,
     surveyor: &Surveyor,
     begin: Span,
     command: &TestCommand,
     length: Span,
 ) -> Watch {
-    let quiet = run.election_timeouts(QUIET_TIMEOUTS);
-    let mut pause = run.election_timeouts(1);
+    let quiet = builder.election_timeouts(QUIET_TIMEOUTS);
+    let mut pause = builder.election_timeouts(1);
     loop {
         let first = begin + pause;
         let second = first + length + pause;
         let end = second + length + pause;
-        let mut scenario = start_until(run, begin);
+        let mut scenario = start_until(builder, begin);
         scenario.timeline.extend([first, second].map(|at| command.start(at, None)));
         scenario.duration = end + quiet;
         // A singleton runs only once.
@@ -95,24 +95,29 @@ fn watch_driver(
         let watch =
             Watch { events: surveyor.run(&scenario).events, own, other: first..second, idle: begin..first };
         let is_idle = !is_busy(&between(&watch.events, watch.idle.clone()), &between(&watch.events, end..));
-        if is_idle || run.election_timeouts(FOLLOWED_TIMEOUTS) <= pause {
+        if is_idle || builder.election_timeouts(FOLLOWED_TIMEOUTS) <= pause {
             return watch;
         }
-        pause = quiet.max(pause * 4).min(run.election_timeouts(FOLLOWED_TIMEOUTS));
+        pause = quiet.max(pause * 4).min(builder.election_timeouts(FOLLOWED_TIMEOUTS));
     }
 }
 
 /// Observes the services after the suite, which the start has already run twice. If they still make exchanges that they
 /// did not make before the suite, this waits longer, and treats whatever remains as idle work.
-fn watch_suite(run: &ServerRun<'_>, surveyor: &Surveyor, begin: Span, start_events: &[SurveyEvent]) -> Watch {
+fn watch_suite(
+    builder: &ScenarioBuilder<'_>,
+    surveyor: &Surveyor,
+    begin: Span,
+    start_events: &[SurveyEvent],
+) -> Watch {
     let mut starts = start_events.iter().rev().filter(|it| it.kind == SurveyEventKind::TestBegan);
     let mut previous_start = || starts.next().map_or(Span::ZERO, |it| it.at.since_start());
     let second = previous_start();
     let first = previous_start();
     let watch_for = |busy_timeouts: u64, idle_timeouts: u64| {
-        let end = begin + run.election_timeouts(busy_timeouts);
-        let quiet = run.election_timeouts(idle_timeouts);
-        let mut scenario = start_until(run, begin);
+        let end = begin + builder.election_timeouts(busy_timeouts);
+        let quiet = builder.election_timeouts(idle_timeouts);
+        let mut scenario = start_until(builder, begin);
         scenario.duration = end + quiet;
         let events = surveyor.run(&scenario).events;
         Watch { events, own: second..end, other: first..second, idle: end..end + quiet }
@@ -163,7 +168,7 @@ fn time_of(exchange: &Exchange) -> Span {
 }
 
 /// Returns the points of a driver, and the number of repetitions that were left out.
-fn points_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> (Vec<ExchangePoint>, usize) {
+fn points_of(builder: &ScenarioBuilder<'_>, driver: usize, watch: &Watch) -> (Vec<ExchangePoint>, usize) {
     let [own, other, idle] =
         [&watch.own, &watch.other, &watch.idle].map(|times| between(&watch.events, times.clone()));
     let names = Names::new(&own, &other, &idle);
@@ -172,7 +177,7 @@ fn points_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> (Vec<Exchange
     let mut unlisted = 0;
     for (position, exchange) in own.iter().enumerate() {
         let [callers, callees] =
-            [exchange.caller, exchange.callee].map(|node| run.service_of(Target::from(node)));
+            [exchange.caller, exchange.callee].map(|node| builder.service_of(Target::from(node)));
         let is_rival =
             |it: &Exchange| callers.contains(&it.caller.into()) && callees.contains(&it.callee.into());
         // What a pooled connection carried before the driver began is a coincidence, so it can't be part of a name.
@@ -209,7 +214,7 @@ fn points_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> (Vec<Exchange
                 .filter(|(it, point)| point.urgency == Urgency::Write && kind_of(it) == kind_of(exchange))
                 .count(),
         };
-        match novelty(run, exchange, &point, &listed) {
+        match novelty(builder, exchange, &point, &listed) {
             Novelty::New => listed.push((exchange, point)),
             Novelty::Repeated => {
                 point.urgency = Urgency::Other;
@@ -222,9 +227,9 @@ fn points_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> (Vec<Exchange
 }
 
 /// One point for each call that the services still make once the work of a driver is done.
-fn polls_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> Vec<ExchangePoint> {
+fn polls_of(builder: &ScenarioBuilder<'_>, driver: usize, watch: &Watch) -> Vec<ExchangePoint> {
     let mut idle = between(&watch.events, watch.own.end..);
-    idle.retain(|it| it.replied.is_some() && !run.has_test_commands_at(it.caller.into()));
+    idle.retain(|it| it.replied.is_some() && !builder.has_test_commands_at(it.caller.into()));
     let names = Names::new(&idle, &between(&watch.events, ..watch.own.end), &[]);
     let mut polls = Vec::<(ExchangePoint, Vec<Span>)>::new();
     for exchange in &idle {
@@ -232,8 +237,8 @@ fn polls_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> Vec<ExchangePo
         let Name { request, previous, text } = names.of(exchange, &[], is_rival);
         let point = ExchangePoint {
             driver,
-            callers: run.service_of(exchange.caller.into()),
-            callees: run.service_of(exchange.callee.into()),
+            callers: builder.service_of(exchange.caller.into()),
+            callees: builder.service_of(exchange.callee.into()),
             request,
             previous,
             text,
@@ -250,7 +255,7 @@ fn polls_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> Vec<ExchangePo
     }
     let with_interval = |(point, times): (ExchangePoint, Vec<Span>)| {
         let longest = times.array_windows().map(|[one, next]| *next - *one).max();
-        ExchangePoint { delay: longest.unwrap_or(run.election_timeouts(QUIET_TIMEOUTS)), ..point }
+        ExchangePoint { delay: longest.unwrap_or(builder.election_timeouts(QUIET_TIMEOUTS)), ..point }
     };
     polls.into_iter().map(with_interval).collect()
 }
@@ -264,7 +269,7 @@ enum Novelty {
 
 /// Compares an exchange with the listed ones that have the same words and serve the same kind of request.
 fn novelty(
-    run: &ServerRun<'_>,
+    builder: &ScenarioBuilder<'_>,
     exchange: &Exchange,
     point: &ExchangePoint,
     listed: &[(&Exchange, ExchangePoint)],
@@ -280,7 +285,7 @@ fn novelty(
     let other_requests = BTreeSet::from_iter(same.iter().filter(|cause| **cause != cause_of(exchange))).len();
     // A test's own requests have no cause, and each is a repetition of the first.
     let calls_max =
-        if run.has_test_commands_at(point.callers[0]) { REQUESTS_MAX } else { REPETITIONS_MAX as usize };
+        if builder.has_test_commands_at(point.callers[0]) { REQUESTS_MAX } else { REPETITIONS_MAX as usize };
     if REQUESTS_MAX <= other_requests || calls_max <= calls {
         Novelty::TooOften
     } else if 0 < other_requests || 2 <= calls {

@@ -11,7 +11,7 @@ pub(super) mod calibration;
 pub(super) mod transfers;
 pub(super) mod aging;
 
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use crate::scenarios::suite::SuiteScenarios;
 use readiness::await_readiness;
 use seaworthy_wire::commands::READY;
@@ -19,19 +19,19 @@ use suites::survey_suite;
 
 /// Surveys the start of `run`'s cluster, if the system can be surveyed. The result is cached under `name` and the seed,
 /// which together must determine the cluster's settings.
-pub(super) fn survey_start(run: &mut ServerRun<'_>, name: &'static str) {
-    let system = run.system;
+pub(super) fn survey_start(builder: &mut ScenarioBuilder<'_>, name: &'static str) {
+    let system = builder.system;
     let Some(surveyor) = &system.surveyor else { return };
     let has_clients = system.declaration.has_clients;
-    let start = surveyor.once((name, run.seed), || {
+    let start = surveyor.once((name, builder.seed), || {
         if has_clients || system.marks.contains(&READY) && system.suite().is_none() {
-            run.survey.start = await_readiness(run, surveyor);
+            builder.survey.start = await_readiness(builder, surveyor);
         }
-        let may_have_suite = !has_clients || run.survey.start.shows_suite;
+        let may_have_suite = !has_clients || builder.survey.start.shows_suite;
         if may_have_suite && let Some(suite) = system.suite() {
-            survey_suite(run, surveyor, &suite);
+            survey_suite(builder, surveyor, &suite);
         }
-        run.survey.start.clone()
+        builder.survey.start.clone()
     });
-    run.survey.start = start;
+    builder.survey.start = start;
 }

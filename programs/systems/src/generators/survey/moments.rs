@@ -2,7 +2,7 @@
 //! each write to its own files, and wherever it holds accepted work only in memory. This file also lists the writes of
 //! a service's first start.
 
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::survey_results::{ExchangePoint, FirstStart, Moment};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
@@ -33,7 +33,7 @@ const NAME_WORDS: usize = 6;
 
 /// The moments of a driver that starts at the beginning of `times`.
 pub(super) fn moments_of_driver(
-    run: &ServerRun<'_>,
+    builder: &ScenarioBuilder<'_>,
     driver: usize,
     events: &[SurveyEvent],
     times: &Range<Span>,
@@ -42,11 +42,11 @@ pub(super) fn moments_of_driver(
     let mut moments = Vec::new();
     for node in storing_nodes(events.iter().copied()) {
         let own = events.iter().copied().filter(|it| it.node == node);
-        let in_memory = gaps_before_writes(run, node, &events).into_iter().map(|at| (None, at));
+        let in_memory = gaps_before_writes(builder, node, &events).into_iter().map(|at| (None, at));
         let at_files = around_writes(own).concat().into_iter().map(|(nth, at)| (Some(nth), at));
         moments.extend(in_memory.chain(at_files).map(|(file_operation, at)| Moment {
             driver,
-            nodes: run.service_of(node.into()),
+            nodes: builder.service_of(node.into()),
             file_operation,
             delay: at - times.start,
         }));
@@ -56,7 +56,7 @@ pub(super) fn moments_of_driver(
 
 /// Lists the writes among a start's `events` that come before its first test. The latest writes come first, because the
 /// newest migration is the only one that has not run in production yet.
-pub(super) fn first_start(run: &ServerRun<'_>, events: &[SurveyEvent]) -> FirstStart {
+pub(super) fn first_start(builder: &ScenarioBuilder<'_>, events: &[SurveyEvent]) -> FirstStart {
     let setup = &events[..events.iter().position(|it| it.kind == SurveyEventKind::TestBegan).unwrap_or(0)];
     let exchanges = Vec::from_iter(setup.iter().filter_map(exchange_in).filter(|it| it.is_decoded));
     let mut start = FirstStart {
@@ -94,8 +94,8 @@ pub(super) fn first_start(run: &ServerRun<'_>, events: &[SurveyEvent]) -> FirstS
         let exchange = exchanges[position];
         let is_alike = |it: &&&Exchange| it.caller == exchange.caller && it.has_words("", "", &text);
         start.exchanges.push(ExchangePoint {
-            callers: run.service_of(exchange.caller.into()),
-            callees: run.service_of(exchange.callee.into()),
+            callers: builder.service_of(exchange.caller.into()),
+            callees: builder.service_of(exchange.callee.into()),
             nth: exchanges[..=position].iter().filter(is_alike).count() as u32,
             text,
             has_reply: true,
@@ -160,9 +160,11 @@ fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> [Vec<File
 }
 
 /// The middle of each pause between a node's answer to a test's write and the node's own next write.
-fn gaps_before_writes(run: &ServerRun<'_>, node: NodeId, events: &[&SurveyEvent]) -> Vec<Span> {
+fn gaps_before_writes(builder: &ScenarioBuilder<'_>, node: NodeId, events: &[&SurveyEvent]) -> Vec<Span> {
     let is_accepted = |it: &&Exchange| {
-        it.callee == node && it.effect == Effect::Write && run.has_test_commands_at(Target::from(it.caller))
+        it.callee == node
+            && it.effect == Effect::Write
+            && builder.has_test_commands_at(Target::from(it.caller))
     };
     let answers =
         events.iter().filter_map(|it| exchange_in(it)).filter(is_accepted).filter_map(|it| it.replied);

@@ -1,7 +1,7 @@
 //! Builds the scenario of a start, from which the runs of a survey and of a sweep continue.
 
 use crate::generators::parts::load::STARTED_CLIENTS;
-use crate::generators::parts::{START, ServerRun};
+use crate::generators::parts::{START, ScenarioBuilder};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
@@ -12,21 +12,22 @@ use seaworthy_search::generators::language::schedule::Schedule;
 use seaworthy_terms::TestKind;
 
 /// The time at which the start is over, including its setup and any idle time.
-pub(crate) fn ready_time(run: &ServerRun<'_>) -> Span {
-    let start = &run.survey.start;
-    start.suite.as_ref().map_or(run.election_timeouts(START) + start.delay, |suite| suite.end) + start.age
+pub(crate) fn ready_time(builder: &ScenarioBuilder<'_>) -> Span {
+    let start = &builder.survey.start;
+    start.suite.as_ref().map_or(builder.election_timeouts(START) + start.delay, |suite| suite.end) + start.age
 }
 
 /// The start alone, without faults or checks. A few clients read from each node once per stage, which also starts their
 /// programs.
-pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
-    let mut load = Schedule::new(&run.system.declaration);
-    let nodes = run.scenario.cluster.nodes;
-    let first = run.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.first);
-    for (stage, end) in stages(run).take_while(|end| *end <= until).enumerate() {
-        load.now = end - run.election_timeouts(1);
-        if Span::ZERO < run.survey.start.age && ready_time(run) - run.survey.start.age < load.now {
-            add_light_load(run, &mut load, stage);
+pub(crate) fn start_until(builder: &ScenarioBuilder<'_>, until: Span) -> Scenario {
+    let mut load = Schedule::new(&builder.system.declaration);
+    let nodes = builder.scenario.cluster.nodes;
+    let first = builder.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.first);
+    for (stage, end) in stages(builder).take_while(|end| *end <= until).enumerate() {
+        load.now = end - builder.election_timeouts(1);
+        if Span::ZERO < builder.survey.start.age && ready_time(builder) - builder.survey.start.age < load.now
+        {
+            add_light_load(builder, &mut load, stage);
         } else if first.first().is_none_or(|first| load.now <= first.at) {
             for number in 0..STARTED_CLIENTS.max(nodes as u32) {
                 load.read_as(number % STARTED_CLIENTS, Target::Node(u64::from(number) % nodes + 1));
@@ -34,10 +35,10 @@ pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
         }
     }
     let Scenario { cluster, network, disk, clocks, workload, host_faults, settings, old_nodes, .. } =
-        run.scenario.clone();
+        builder.scenario.clone();
     let mut start = Scenario {
         duration: until + Span::micros(1),
-        shared_start: Some(SharedStart { seed: run.seed, until }),
+        shared_start: Some(SharedStart { seed: builder.seed, until }),
         timeline: load.finish().0,
         cluster,
         network,
@@ -51,12 +52,12 @@ pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
     };
     start.liveness.check = false;
     start.cluster.spares = 0;
-    start.operations.skips_backlog = run.scenario.operations.skips_backlog;
-    match run.system.declaration.workloads() {
-        [] => run.system.adapt_commands(&mut start.timeline, &Operations::default(), run.seed),
-        workloads => RandomOperations::fill_start(&mut start.timeline, workloads, run.seed),
+    start.operations.skips_backlog = builder.scenario.operations.skips_backlog;
+    match builder.system.declaration.workloads() {
+        [] => builder.system.adapt_commands(&mut start.timeline, &Operations::default(), builder.seed),
+        workloads => RandomOperations::fill_start(&mut start.timeline, workloads, builder.seed),
     }
-    start.setup = run.survey.start.suite.as_ref().map(|ready| ready.suite.setup);
+    start.setup = builder.survey.start.suite.as_ref().map(|ready| ready.suite.setup);
     let place = start.timeline.partition_point(|event| first.iter().all(|first| event.at <= first.at));
     start.timeline.splice(place..place, first.iter().cloned());
     start
@@ -64,10 +65,10 @@ pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
 
 /// Adds the load of one stage while a start grows old. Each stage is a third longer than the previous one. So a timer
 /// of any length has updates before and after it, and an hour needs only twice as many updates as a minute.
-fn add_light_load(run: &ServerRun<'_>, load: &mut Schedule<'_>, stage: usize) {
-    let roles = run.system.declaration.roles;
+fn add_light_load(builder: &ScenarioBuilder<'_>, load: &mut Schedule<'_>, stage: usize) {
+    let roles = builder.system.declaration.roles;
     let asked = Vec::from_iter(
-        (1..=run.scenario.cluster.nodes).filter(|node| roles.has_clients_at(NodeId::new(*node))),
+        (1..=builder.scenario.cluster.nodes).filter(|node| roles.has_clients_at(NodeId::new(*node))),
     );
     if let Some(node) = asked.iter().cycle().nth(stage).copied().map(Target::Node) {
         let client = stage as u32 % STARTED_CLIENTS;
@@ -75,7 +76,7 @@ fn add_light_load(run: &ServerRun<'_>, load: &mut Schedule<'_>, stage: usize) {
         load.write_as(client, node);
         load.read_as(client, node);
     }
-    let drivers = run.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.drivers);
+    let drivers = builder.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.drivers);
     // A singleton must be the only driver of its run, and an ordinary suite is too heavy.
     if drivers.iter().all(|(it, _)| ![TestKind::SingletonDriver, TestKind::Suite].contains(&it.kind))
         && let Some((driver, _)) = drivers.iter().filter(|(_, pace)| pace.length.is_some()).cycle().nth(stage)
@@ -85,7 +86,7 @@ fn add_light_load(run: &ServerRun<'_>, load: &mut Schedule<'_>, stage: usize) {
 }
 
 /// The times at which a start can end.
-pub(super) fn stages(run: &ServerRun<'_>) -> impl Iterator<Item = Span> {
+pub(super) fn stages(builder: &ScenarioBuilder<'_>) -> impl Iterator<Item = Span> {
     std::iter::successors(Some(START), |count| Some(count + count.div_ceil(3)))
-        .map(|count| run.election_timeouts(count))
+        .map(|count| builder.election_timeouts(count))
 }

@@ -5,7 +5,7 @@ use super::exchanges::list_exchanges;
 use super::moments::first_start;
 use super::start::{ready_time, start_until};
 use crate::generators::parts::survey_results::{FirstStart, Pace, ReadySuite};
-use crate::generators::parts::{START, ServerRun};
+use crate::generators::parts::{START, ScenarioBuilder};
 use crate::scenarios::main_process::periods_of_work;
 use crate::scenarios::suite::{Suite, SuiteScenarios, TIME_MAX, TestCommand};
 use seaworthy_engine::base::time::Span;
@@ -37,12 +37,12 @@ pub(crate) fn openings(suite: &Suite) -> Vec<(&str, Option<&TestCommand>)> {
 }
 
 /// Surveys the suite for one start. Consecutive seeds cycle through the openings.
-pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: &Suite) {
+pub(super) fn survey_suite(builder: &mut ScenarioBuilder<'_>, surveyor: &Surveyor, suite: &Suite) {
     let openings = openings(suite);
     let count = openings.len().max(1) as u64;
     let ordinary = suite.select("", |kind| kind == TestKind::Suite).pop();
-    let (template, first) = openings.get((run.seed % count) as usize).copied().unwrap_or_default();
-    let earliest = if run.system.declaration.has_clients { ready_time(run) } else { suite.earliest };
+    let (template, first) = openings.get((builder.seed % count) as usize).copied().unwrap_or_default();
+    let earliest = if builder.system.declaration.has_clients { ready_time(builder) } else { suite.earliest };
     let mut ready = ReadySuite {
         suite: suite.clone(),
         template: template.to_owned(),
@@ -55,17 +55,17 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
         moments: Vec::new(),
         first_start: FirstStart::default(),
     };
-    run.survey.start.suite = Some(ready.clone());
+    builder.survey.start.suite = Some(ready.clone());
     let has_load = !suite.select(template, TestKind::meets_faults).is_empty();
     let (end, events) = match has_load {
-        true => await_first_command(run, surveyor, &ready),
-        false => await_end_of_setup(run, surveyor, &ready),
+        true => await_first_command(builder, surveyor, &ready),
+        false => await_end_of_setup(builder, surveyor, &ready),
     };
     ready.end = end;
     ready.suite.commands = TestCommand::all_in(&events);
     if !has_load {
-        let delays = delays_of_main_process(run, surveyor, &ready, run.seed % count);
-        let turn = run.seed / count;
+        let delays = delays_of_main_process(builder, surveyor, &ready, builder.seed % count);
+        let turn = builder.seed / count;
         // Every second start uses the main process's first period of work, which leads to its first check.
         let position = if turn.is_multiple_of(2) { 0 } else { (turn / 2 + 1) as usize % delays.len().max(1) };
         ready.end = earliest.max(end + delays.get(position).copied().unwrap_or_default());
@@ -76,26 +76,26 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
     }
     let pace = |command: &TestCommand| match command.kind {
         TestKind::Suite => pace_of_trial(&events),
-        _ => measure_pace(run, surveyor, command, ready.end),
+        _ => measure_pace(builder, surveyor, command, ready.end),
     };
     ready.drivers = drivers.into_iter().map(|it| (it.clone(), pace(it))).collect();
-    run.survey.start.suite = Some(ready.clone());
-    list_exchanges(run, surveyor, &mut ready, &events);
-    ready.first_start = first_start(run, &events);
+    builder.survey.start.suite = Some(ready.clone());
+    list_exchanges(builder, surveyor, &mut ready, &events);
+    ready.first_start = first_start(builder, &events);
     // Drivers begin before the first fault.
-    let faults_begin = ready.end + run.election_timeouts(has_load.into());
-    run.survey.start.delay = faults_begin - run.election_timeouts(START);
-    run.survey.start.suite = Some(ready);
+    let faults_begin = ready.end + builder.election_timeouts(has_load.into());
+    builder.survey.start.delay = faults_begin - builder.election_timeouts(START);
+    builder.survey.start.suite = Some(ready);
 }
 
 /// The time of the schedule at which the faults of a short run begin.
-pub(crate) fn time_of_first_fault(run: &ServerRun<'_>) -> Span {
-    let usual = run.election_timeouts(START) + run.survey.start.age;
-    let Some(ready) = &run.survey.start.suite else { return usual };
+pub(crate) fn time_of_first_fault(builder: &ScenarioBuilder<'_>) -> Span {
+    let usual = builder.election_timeouts(START) + builder.survey.start.age;
+    let Some(ready) = &builder.survey.start.suite else { return usual };
     let ordinary = ready.drivers.iter().find(|(it, _)| it.kind == TestKind::Suite);
     match ready.drivers.is_empty() {
         // A main process that is itself the test is already at work.
-        true => end_of_setup(run),
+        true => end_of_setup(builder),
         // A fault must also be able to hit the last test of an ordinary suite.
         false => usual + whole_millis(ordinary.and_then(|(_, pace)| pace.length).unwrap_or_default()),
     }
@@ -112,13 +112,14 @@ fn end_of_setup_in(events: &[SurveyEvent]) -> Option<Span> {
 /// Returns the time at which the setup ends, and the start's events. A main process continues with its test at once, so
 /// this start must end exactly there.
 fn await_end_of_setup(
-    run: &ServerRun<'_>,
+    builder: &ScenarioBuilder<'_>,
     surveyor: &Surveyor,
     ready: &ReadySuite,
 ) -> (Span, Vec<SurveyEvent>) {
     let suite = &ready.suite;
-    let more = if ready.first.is_empty() { run.election_timeouts(WATCHED_TIMEOUTS) } else { FIRST_TIME_MAX };
-    let mut scenario = start_until(run, suite.ready * 2 + more);
+    let more =
+        if ready.first.is_empty() { builder.election_timeouts(WATCHED_TIMEOUTS) } else { FIRST_TIME_MAX };
+    let mut scenario = start_until(builder, suite.ready * 2 + more);
     scenario.setup = Some(Setup { ends_run: true, ..suite.setup });
     let events = surveyor.run(&scenario).events;
     (whole_millis(end_of_setup_in(&events).unwrap_or(suite.ready) + Span(1)), events)
@@ -126,17 +127,19 @@ fn await_end_of_setup(
 
 /// How long after the setup a main process begins each of its periods of work. One run serves all starts with this `opening`.
 fn delays_of_main_process(
-    run: &ServerRun<'_>,
+    builder: &ScenarioBuilder<'_>,
     surveyor: &Surveyor,
     ready: &ReadySuite,
     opening: u64,
 ) -> Vec<Span> {
-    if run.system.declaration.has_clients {
+    if builder.system.declaration.has_clients {
         return Vec::new();
     }
     surveyor.once(("main process", opening), || {
-        let calm =
-            Scenario { timeline: ready.first.clone(), ..run.system.scenario_for_tests(ready.suite.setup) };
+        let calm = Scenario {
+            timeline: ready.first.clone(),
+            ..builder.system.scenario_for_tests(ready.suite.setup)
+        };
         let gap = calm.cluster.election_timeout_max;
         let mut more = Span::seconds(1);
         loop {
@@ -157,17 +160,17 @@ fn delays_of_main_process(
 
 /// Runs the start for longer and longer, each time from the checkpoint of the run before. Returns its end, and its events.
 fn await_first_command(
-    run: &ServerRun<'_>,
+    builder: &ScenarioBuilder<'_>,
     surveyor: &Surveyor,
     ready: &ReadySuite,
 ) -> (Span, Vec<SurveyEvent>) {
     let begin = ready.end.max(ready.suite.ready).0.next_multiple_of(Span::millis(100).0);
     let timeout =
-        if !ready.first.is_empty() { FIRST_TIME_MAX } else { run.election_timeouts(WATCHED_TIMEOUTS) };
+        if !ready.first.is_empty() { FIRST_TIME_MAX } else { builder.election_timeouts(WATCHED_TIMEOUTS) };
     let mut more = Span::millis(500).0;
     loop {
         let until = Span(begin + more);
-        let start = surveyor.run(&start_until(run, until));
+        let start = surveyor.run(&start_until(builder, until));
         let has_ended = end_of_setup_in(&start.events).is_some();
         // If the setup never ends, the runs of the sweep report what happened.
         if has_ended || !start.is_whole || begin + timeout.0 < more {
@@ -178,14 +181,19 @@ fn await_first_command(
 }
 
 /// The first requests to a service are often slow, so a quick driver is measured in its second burst.
-fn measure_pace(run: &ServerRun<'_>, surveyor: &Surveyor, command: &TestCommand, begin: Span) -> Pace {
+fn measure_pace(
+    builder: &ScenarioBuilder<'_>,
+    surveyor: &Surveyor,
+    command: &TestCommand,
+    begin: Span,
+) -> Pace {
     let watch = |bursts: &[Span], timeouts: u64| {
-        let mut scenario = start_until(run, begin);
+        let mut scenario = start_until(builder, begin);
         scenario.timeline.extend(bursts.iter().flat_map(|at| vec![command.start(*at, None); BURST]));
-        scenario.duration = begin + run.election_timeouts(timeouts);
+        scenario.duration = begin + builder.election_timeouts(timeouts);
         surveyor.run(&scenario).events
     };
-    let second = Span(begin.0 + run.election_timeouts(1).0 / 2);
+    let second = Span(begin.0 + builder.election_timeouts(1).0 / 2);
     let events = watch(&[begin, second], 1);
     let has_ended = |it: &&SurveyEvent| {
         it.kind == SurveyEventKind::TestEnded && (begin..second).contains(&it.at.since_start())
@@ -203,8 +211,8 @@ fn pace_of_trial(events: &[SurveyEvent]) -> Pace {
 }
 
 /// The time of the schedule at which the shared start ends.
-pub(crate) fn end_of_setup(run: &ServerRun<'_>) -> Span {
-    ready_time(run) - run.survey.start.delay
+pub(crate) fn end_of_setup(builder: &ScenarioBuilder<'_>) -> Span {
+    ready_time(builder) - builder.survey.start.delay
 }
 
 fn pace_since(begin: Span, events: &[SurveyEvent]) -> Pace {

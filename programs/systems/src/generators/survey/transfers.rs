@@ -1,7 +1,7 @@
 //! The last part of a cluster's survey: one run that finds out what makes one node send another a lot of data.
 
 use super::start::{ready_time, start_until};
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::load::STARTED_CLIENTS;
 use crate::generators::parts::survey_results::Trigger;
 use seaworthy_engine::base::time::Span;
@@ -16,7 +16,7 @@ const VALUE_SIZE: u64 = 4_000;
 pub(crate) const TRANSFER_MIN: u64 = 300;
 
 /// The triggers that started a transfer in the cluster of `start`. Catching up comes with every cluster, so it isn't tried.
-pub(crate) fn triggers_of_transfers(start: &ServerRun<'_>) -> Vec<Trigger> {
+pub(crate) fn triggers_of_transfers(start: &ScenarioBuilder<'_>) -> Vec<Trigger> {
     let system = &start.system.declaration;
     let mut candidates = Vec::from_iter((0..system.operator_commands().len()).map(Trigger::Command));
     candidates.extend((start.can_lose_disk() && system.survives_lost_disk()).then_some(Trigger::LostDisk));
@@ -38,7 +38,7 @@ pub(crate) fn triggers_of_transfers(start: &ServerRun<'_>) -> Vec<Trigger> {
     })
 }
 
-fn growing_state(start: &ServerRun<'_>) -> Operations {
+fn growing_state(start: &ScenarioBuilder<'_>) -> Operations {
     let system = &start.system.declaration;
     let kinds = system.workloads().iter().map(|workload| workload.kind());
     let workloads = Vec::from_iter(kinds.filter(|kind| kind.row().has_long_values).take(1));
@@ -54,7 +54,7 @@ fn growing_state(start: &ServerRun<'_>) -> Operations {
 }
 
 /// Schedules some writes, and then tries each of the `candidates` with a wait for a transfer.
-fn plan<'a>(start: &ServerRun<'a>, candidates: &[Trigger], value_size: u64) -> Schedule<'a> {
+fn plan<'a>(start: &ScenarioBuilder<'a>, candidates: &[Trigger], value_size: u64) -> Schedule<'a> {
     let timeout = start.election_timeouts(1);
     let ranking = &start.survey.start.ranking;
     let follower = Target::Node(ranking[ranking.len() - 1]);

@@ -2,7 +2,7 @@
 
 use super::server_with;
 use crate::generators::cluster::choose_cluster_of;
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::outages::{FULL_DISK, ISOLATION, KILL, MUTE, PAUSE, POWER_LOSS};
 use crate::generators::windows;
 use crate::generators::windows::Window;
@@ -36,10 +36,10 @@ fn valid_scenarios(generator: &Generator, system: &SystemDescription, seeds: u64
 }
 
 /// The actions that `parts` writes for three nodes, each with the second in which it happens.
-fn actions_of(parts: impl FnOnce(&mut ServerRun<'_>)) -> Vec<(u64, Action)> {
+fn actions_of(parts: impl FnOnce(&mut ScenarioBuilder<'_>)) -> Vec<(u64, Action)> {
     let system = system_file(&[3]);
     let mut script = Script::new(0, &system);
-    ServerRun::continuing(&mut script, |run| {
+    ScenarioBuilder::continuing(&mut script, |run| {
         choose_cluster_of(run, 3);
         run.end_at(Span::seconds(9));
         parts(run);
@@ -122,7 +122,7 @@ fn transactions_begin_together() {
 fn faults_of(
     name: &str,
     turn: u64,
-    prepare: impl FnOnce(&mut ServerRun<'_>, &Window),
+    prepare: impl FnOnce(&mut ScenarioBuilder<'_>, &Window),
 ) -> BTreeSet<FaultKind> {
     let window = windows::named(name).unwrap();
     let actions = actions_of(|run| {

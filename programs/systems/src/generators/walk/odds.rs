@@ -1,6 +1,6 @@
 //! How likely each of a walk's choices is.
 
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use seaworthy_search::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 
 // Weights are pairs of a value and its relative frequency. Values without weights are equally likely.
@@ -70,9 +70,9 @@ pub(super) struct WalkOdds {
 }
 
 impl WalkOdds {
-    pub(super) fn of(run: &ServerRun<'_>) -> Self {
-        let has_clients = run.system.declaration.has_clients;
-        let is_slow = run.survey.calibration.starts_slowly();
+    pub(super) fn of(builder: &ScenarioBuilder<'_>) -> Self {
+        let has_clients = builder.system.declaration.has_clients;
+        let is_slow = builder.survey.calibration.starts_slowly();
         Self {
             long_values: AllButOneIn(3),
             changes_members: OneIn(4),

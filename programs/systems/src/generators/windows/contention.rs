@@ -1,6 +1,6 @@
 //! Windows in which many operations overlap. Ordinary clients pause between operations, so theirs hardly ever do.
 
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::load::Load;
 use crate::generators::parts::load::Request::{Read, Write};
 use crate::generators::parts::outages::{SHORT_STALLS, SLOW_DISK, STALLS};
@@ -22,55 +22,55 @@ const USUAL_KEYS_ODDS: u64 = 4;
 const SPREAD_MILLIS_CHOICES: [u64; 5] = [5, 30, 60, 60, 120];
 
 /// Makes operations overlap while threads stall, syncs are slow, or the operator gives commands.
-pub(super) fn contention(run: &mut ServerRun<'_>) {
-    let (has_stalls, has_slow_syncs) = run.draw.in_turn(&[(true, false), (true, true), (false, true)]);
-    run.use_one_key();
-    run.use_values_of(0);
-    let has_slow_syncs = has_slow_syncs && run.allows(&SLOW_DISK);
+pub(super) fn contention(builder: &mut ScenarioBuilder<'_>) {
+    let (has_stalls, has_slow_syncs) = builder.draw.in_turn(&[(true, false), (true, true), (false, true)]);
+    builder.use_one_key();
+    builder.use_values_of(0);
+    let has_slow_syncs = has_slow_syncs && builder.allows(&SLOW_DISK);
     if has_slow_syncs {
-        run.begin(&SLOW_DISK, &[Target::All]);
+        builder.begin(&SLOW_DISK, &[Target::All]);
     }
     if (has_stalls || !has_slow_syncs)
-        && let Some(stalls) = run.allowed(&[&SHORT_STALLS, &STALLS]).first()
+        && let Some(stalls) = builder.allowed(&[&SHORT_STALLS, &STALLS]).first()
     {
-        run.begin(stalls, &[Target::All]);
+        builder.begin(stalls, &[Target::All]);
     }
-    let length = run.updates(if has_slow_syncs { 64 } else { 16 });
-    let operates = run.draw.one_in(COMMAND_ODDS);
+    let length = builder.updates(if has_slow_syncs { 64 } else { 16 });
+    let operates = builder.draw.one_in(COMMAND_ODDS);
     for _ in 0..3 {
         if operates {
-            run.give_any_command(&[Target::Any]);
+            builder.give_any_command(&[Target::Any]);
         }
         // Most races need two updates.
-        run.load(Load::of(&[Write, Write, Read], 60).at(&[Target::Any]).by_clients(6).over(length / 3));
+        builder.load(Load::of(&[Write, Write, Read], 60).at(&[Target::Any]).by_clients(6).over(length / 3));
     }
     // The operations queue up at their clients, so they need extra time to finish.
-    run.wait(length * 3);
+    builder.wait(length * 3);
 }
 
-pub(super) fn has_transactions(run: &ServerRun<'_>) -> bool {
-    run.system.declaration.workloads().iter().any(|workload| workload.kind() == Kind::Transactions)
+pub(super) fn has_transactions(builder: &ScenarioBuilder<'_>) -> bool {
+    builder.system.declaration.workloads().iter().any(|workload| workload.kind() == Kind::Transactions)
 }
 
-pub(super) fn transactions(run: &mut ServerRun<'_>) {
-    run.scenario.operations.workloads = vec![Kind::Transactions];
-    add_bursts(run, Span::seconds(4));
-    run.wait(Span::millis(4_200));
+pub(super) fn transactions(builder: &mut ScenarioBuilder<'_>) {
+    builder.scenario.operations.workloads = vec![Kind::Transactions];
+    add_bursts(builder, Span::seconds(4));
+    builder.wait(Span::millis(4_200));
 }
 
 /// Adds bursts within `length`, in each of which several clients begin at nearly the same moment. It does not advance
 /// the current time.
-pub(crate) fn add_bursts(run: &mut ServerRun<'_>, length: Span) {
-    let declared = run.system.declaration.workloads();
-    let chosen = &run.scenario.operations.workloads;
+pub(crate) fn add_bursts(builder: &mut ScenarioBuilder<'_>, length: Span) {
+    let declared = builder.system.declaration.workloads();
+    let chosen = &builder.scenario.operations.workloads;
     let mut used = declared.iter().filter(|workload| chosen.is_empty() || chosen.contains(&workload.kind()));
     let is_about_isolation = used.all(|workload| workload.kind() == Kind::Transactions);
-    if declared.is_empty() || !is_about_isolation && !run.draw.one_in(BURST_ODDS) {
+    if declared.is_empty() || !is_about_isolation && !builder.draw.one_in(BURST_ODDS) {
         return;
     }
-    let is_wide = is_about_isolation && !run.draw.one_in(NARROW_BURST_ODDS);
+    let is_wide = is_about_isolation && !builder.draw.one_in(NARROW_BURST_ODDS);
     let bursts = if is_wide {
-        run.affordable(40)
+        builder.affordable(40)
     } else if is_about_isolation {
         12
     } else {
@@ -78,13 +78,13 @@ pub(crate) fn add_bursts(run: &mut ServerRun<'_>, length: Span) {
     };
     let clients = if is_wide { 8 } else { 3 };
     let operations = if is_wide { 8 } else { 12 };
-    if is_wide && !run.draw.one_in(USUAL_KEYS_ODDS) {
-        run.scenario.operations.fresh_keys = Ppm::new(900_000);
+    if is_wide && !builder.draw.one_in(USUAL_KEYS_ODDS) {
+        builder.scenario.operations.fresh_keys = Ppm::new(900_000);
     }
     for _ in 0..bursts {
-        let spread = Span::millis(if is_wide { run.draw.any_of(&SPREAD_MILLIS_CHOICES) } else { 0 });
+        let spread = Span::millis(if is_wide { builder.draw.any_of(&SPREAD_MILLIS_CHOICES) } else { 0 });
         let burst = Load::of(&[Write, Write, Write, Read], operations).at(&[Target::Any]).by_clients(clients);
-        let time = run.schedule.now + run.any_span(Span::ZERO, length);
-        run.starting_at(time, |run| run.load(burst.over(spread)));
+        let time = builder.schedule.now + builder.any_span(Span::ZERO, length);
+        builder.starting_at(time, |builder| builder.load(burst.over(spread)));
     }
 }

@@ -1,14 +1,14 @@
 //! Windows that aim disk faults at each kind of operation on each kind of file.
 //!
 //! A fault at a random time nearly always hits the log. Other files change only during an operator's command, a stop or
-//! a start, or once enough data has arrived. So each window causes such an occasion, and arms a fault that waits for
+//! a start, or once enough data has arrived. So each window causes such a trigger, and arms a fault that waits for
 //! one of its file operations.
 
 use crate::generators::audit::write_and_restart_sometimes;
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::load::Load;
 use crate::generators::parts::outages::*;
-use crate::generators::parts::survey_results::Occasion;
+use crate::generators::parts::survey_results::IoTrigger;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, CrashPoint, FileFault};
@@ -52,187 +52,203 @@ static FAULTS: [(FaultAtFile, u32); 7] = [
 ];
 
 /// The faults that the system allows and can notice, each with its weight in a long run.
-pub(crate) fn file_faults(run: &ServerRun<'_>) -> Vec<(FaultAtFile, u32)> {
+pub(crate) fn file_faults(builder: &ScenarioBuilder<'_>) -> Vec<(FaultAtFile, u32)> {
     let is_possible = |((fault, ending), _): &(FaultAtFile, u32)| {
-        run.system.supports(fault.kind()) && run.allows(ending) && !run.occasions(*fault).is_empty()
+        builder.system.supports(fault.kind())
+            && builder.allows(ending)
+            && !builder.triggers(*fault).is_empty()
     };
     FAULTS.into_iter().filter(is_possible).collect()
 }
 
-pub(super) fn file_operation(run: &mut ServerRun<'_>) {
-    let (fault, _) = run.draw.in_turn(&file_faults(run));
-    fault_at_file(run, fault);
-    write_and_restart_sometimes(run, 1);
+pub(super) fn file_operation(builder: &mut ScenarioBuilder<'_>) {
+    let (fault, _) = builder.draw.in_turn(&file_faults(builder));
+    fault_at_file(builder, fault);
+    write_and_restart_sometimes(builder, 1);
 }
 
-/// Arms the fault, causes an occasion on which it can fire, and then restarts the affected nodes.
-pub(crate) fn fault_at_file(run: &mut ServerRun<'_>, (fault, ending): FaultAtFile) {
-    let node = if run.draw.one_in(SINGLE_NODE_ODDS) { run.any_node() } else { Target::All };
-    let occasion = run.draw.of(&run.occasions(fault));
-    let short = run.election_timeouts(1) / run.draw.any_of(&SHORT_WAIT_DIVISORS);
-    run.load(Load::burst(9).over(run.election_timeouts(1) / 4));
-    let prepare = |run: &mut ServerRun<'_>| match fault {
-        FileFault::FillDisk if occasion != Occasion::Writes && run.draw.one_in(FULL_AT_ONCE_ODDS) => {
-            run.act(Action::FillDisk(node))
+/// Arms the fault, causes a trigger on which it can fire, and then restarts the affected nodes.
+pub(crate) fn fault_at_file(builder: &mut ScenarioBuilder<'_>, (fault, ending): FaultAtFile) {
+    let node = if builder.draw.one_in(SINGLE_NODE_ODDS) { builder.any_node() } else { Target::All };
+    let trigger = builder.draw.of(&builder.triggers(fault));
+    let short = builder.election_timeouts(1) / builder.draw.any_of(&SHORT_WAIT_DIVISORS);
+    builder.load(Load::burst(9).over(builder.election_timeouts(1) / 4));
+    let prepare = |builder: &mut ScenarioBuilder<'_>| match fault {
+        FileFault::FillDisk if trigger != IoTrigger::Writes && builder.draw.one_in(FULL_AT_ONCE_ODDS) => {
+            builder.act(Action::FillDisk(node))
         }
-        _ => run.await_file_operation(node, fault, occasion),
+        _ => builder.await_file_operation(node, fault, trigger),
     };
-    if occasion == Occasion::Start {
-        run.during(ending, &[node], prepare)
+    if trigger == IoTrigger::Start {
+        builder.during(ending, &[node], prepare)
     } else {
-        prepare(run)
+        prepare(builder)
     }
-    match occasion {
-        Occasion::Writes => run.load(Load::writes(24).over(run.updates(32))),
-        Occasion::Command(command)
-            if fault == FileFault::FailSync && !run.draw.one_in(SINGLE_FAILED_SYNC_ODDS) =>
+    match trigger {
+        IoTrigger::Writes => builder.load(Load::writes(24).over(builder.updates(32))),
+        IoTrigger::Command(command)
+            if fault == FileFault::FailSync && !builder.draw.one_in(SINGLE_FAILED_SYNC_ODDS) =>
         {
-            commands_with_failing_syncs(run, command, node, short);
+            commands_with_failing_syncs(builder, command, node, short);
         }
-        Occasion::Command(command) => {
-            let count = run.draw.any_of(&REQUESTS_BESIDE_COMMAND);
-            command_beside(run, command, node, Load::burst(count).over(short));
+        IoTrigger::Command(command) => {
+            let count = builder.draw.any_of(&REQUESTS_BESIDE_COMMAND);
+            command_beside(builder, command, node, Load::burst(count).over(short));
         }
-        Occasion::Stop => {
-            run.act(Action::Stop(node));
-            run.wait(short);
+        IoTrigger::Stop => {
+            builder.act(Action::Stop(node));
+            builder.wait(short);
         }
-        Occasion::Start => {
-            let start = run.any_span(short, run.election_timeouts(2));
-            run.load(Load::burst(3).over(start + run.survey.calibration.restart));
+        IoTrigger::Start => {
+            let start = builder.any_span(short, builder.election_timeouts(2));
+            builder.load(Load::burst(3).over(start + builder.survey.calibration.restart));
         }
     }
     match fault {
-        FileFault::HangSync => run.wait(HUNG_SYNC_TIME),
+        FileFault::HangSync => builder.wait(HUNG_SYNC_TIME),
         // With a second load, whole records follow one that was cut short.
         FileFault::FillDisk => {
-            for _ in 0..run.draw.between(1, 2) {
-                run.load(Load::burst(6).over(short));
-                run.act(Action::FreeDisk(node));
+            for _ in 0..builder.draw.between(1, 2) {
+                builder.load(Load::burst(6).over(short));
+                builder.act(Action::FreeDisk(node));
             }
         }
         FileFault::Crash | FileFault::Kill | FileFault::FailSync | FileFault::FailRead => {}
     }
-    run.during(ending, &[node], |run| run.wait(Span::millis(10)));
-    run.read_on_return(&[]);
+    builder.during(ending, &[node], |builder| builder.wait(Span::millis(10)));
+    builder.read_on_return(&[]);
 }
 
 /// Gives a command twice while one of its syncs fails. The second attempt may succeed although the first lost data,
 /// which shows only if the power fails before another update writes the same page. Few of the syncs matter, so this
 /// repeats with different ones.
-fn commands_with_failing_syncs(run: &mut ServerRun<'_>, command: usize, node: Target, short: Span) {
-    let turns = if run.survey.calibration.starts_slowly() { 2 } else { 5 };
+fn commands_with_failing_syncs(builder: &mut ScenarioBuilder<'_>, command: usize, node: Target, short: Span) {
+    let turns = if builder.survey.calibration.starts_slowly() { 2 } else { 5 };
     for turn in 0..turns {
         if turn != 0 {
-            run.during(&POWER_LOSS, &[node], |run| run.wait(Span::millis(10)));
-            run.wait(run.time_to_return());
-            run.load(Load::writes(4).over(run.updates(8)));
-            run.wait(run.updates(4));
-            run.await_file_operation(node, FileFault::FailSync, Occasion::Command(command));
+            builder.during(&POWER_LOSS, &[node], |builder| builder.wait(Span::millis(10)));
+            builder.wait(builder.time_to_return());
+            builder.load(Load::writes(4).over(builder.updates(8)));
+            builder.wait(builder.updates(4));
+            builder.await_file_operation(node, FileFault::FailSync, IoTrigger::Command(command));
         }
         for _ in 0..2 {
-            command_beside(run, command, node, Load::burst(0).over(short));
+            command_beside(builder, command, node, Load::burst(0).over(short));
         }
         // After an error, a server often waits before it tries again.
-        run.wait(run.election_timeouts(2));
+        builder.wait(builder.election_timeouts(2));
     }
 }
 
-fn command_beside(run: &mut ServerRun<'_>, command: usize, node: Target, load: Load) {
-    run.give_command(command, &if node == Target::All { run.all_nodes() } else { vec![node] });
-    run.load(load);
+fn command_beside(builder: &mut ScenarioBuilder<'_>, command: usize, node: Target, load: Load) {
+    builder.give_command(command, &if node == Target::All { builder.all_nodes() } else { vec![node] });
+    builder.load(load);
 }
 
 /// Runs `body` the given number of `times` if the server is a single node that starts quickly, and otherwise once.
-fn several_times_if_cheap(run: &mut ServerRun<'_>, times: u64, body: impl Fn(&mut ServerRun<'_>)) {
-    let is_cheap = run.scenario.cluster.nodes == 1 && !run.survey.calibration.starts_slowly();
-    body(run);
+fn several_times_if_cheap(
+    builder: &mut ScenarioBuilder<'_>,
+    times: u64,
+    body: impl Fn(&mut ScenarioBuilder<'_>),
+) {
+    let is_cheap = builder.scenario.cluster.nodes == 1 && !builder.survey.calibration.starts_slowly();
+    body(builder);
     let times = if is_cheap { times } else { 1 };
     for _ in 1..times {
-        run.act(Action::Restart(vec![Target::All]));
-        run.wait(run.time_to_return());
-        body(run);
+        builder.act(Action::Restart(vec![Target::All]));
+        builder.wait(builder.time_to_return());
+        body(builder);
     }
 }
 
 /// Tears a write. The values are short, so that the end of a sector can fall into any part of a record.
-pub(super) fn torn_record(run: &mut ServerRun<'_>) {
-    let bytes = run.draw.in_turn(&[0, 300, 0]);
-    run.use_values_of(bytes);
+pub(super) fn torn_record(builder: &mut ScenarioBuilder<'_>) {
+    let bytes = builder.draw.in_turn(&[0, 300, 0]);
+    builder.use_values_of(bytes);
     // Followers are the usual target, because they keep receiving writes as long as their leader is up.
-    let followers = run.nodes_but(&[run.leader]);
-    let nodes =
-        if followers.is_empty() || run.draw.one_in(TORN_LEADER_ODDS) { vec![run.leader] } else { followers };
+    let followers = builder.nodes_but(&[builder.leader]);
+    let nodes = if followers.is_empty() || builder.draw.one_in(TORN_LEADER_ODDS) {
+        vec![builder.leader]
+    } else {
+        followers
+    };
     // Each workload may have its own kind of record.
-    run.scenario.operations.workloads.clear();
-    several_times_if_cheap(run, 5, |run| {
-        run.during(&TORN_WRITE, &nodes, |run| {
-            run.load(Load::writes(if bytes == 0 { 40 } else { 12 }).over(run.updates(32)));
-            run.wait(run.updates(4));
+    builder.scenario.operations.workloads.clear();
+    several_times_if_cheap(builder, 5, |builder| {
+        builder.during(&TORN_WRITE, &nodes, |builder| {
+            builder.load(Load::writes(if bytes == 0 { 40 } else { 12 }).over(builder.updates(32)));
+            builder.wait(builder.updates(4));
         });
     });
-    write_and_restart_sometimes(run, 1);
+    write_and_restart_sometimes(builder, 1);
 }
 
 /// Cuts the power just after a file has grown. Few updates do that, but large values and a compaction make them
 /// likelier.
-pub(super) fn growing_file(run: &mut ServerRun<'_>) {
-    run.use_growing_state();
-    run.use_values_of(60_000);
-    several_times_if_cheap(run, 3, |run| {
-        if let Some(command) = run.any_command().filter(|_| run.draw.one_in(COMMAND_BEFORE_GROWTH_ODDS)) {
-            command_beside(run, command, Target::All, Load::burst(0).over(run.election_timeouts(1) / 4));
+pub(super) fn growing_file(builder: &mut ScenarioBuilder<'_>) {
+    builder.use_growing_state();
+    builder.use_values_of(60_000);
+    several_times_if_cheap(builder, 3, |builder| {
+        if let Some(command) =
+            builder.any_command().filter(|_| builder.draw.one_in(COMMAND_BEFORE_GROWTH_ODDS))
+        {
+            command_beside(
+                builder,
+                command,
+                Target::All,
+                Load::burst(0).over(builder.election_timeouts(1) / 4),
+            );
         }
         let node = Target::All;
         let fault = FileFault::Crash;
-        run.act(Action::FileFault { node, fault, nth: 1, counts_all: false, after_growth: true });
-        run.load(Load::writes(20).over(run.updates(32)));
-        run.wait(run.updates(4));
+        builder.act(Action::FileFault { node, fault, nth: 1, counts_all: false, after_growth: true });
+        builder.load(Load::writes(20).over(builder.updates(32)));
+        builder.wait(builder.updates(4));
     });
 }
 
 /// Kills a process before a sync, so that its successor can read the unsynced data and show it to clients. Then the
 /// power fails before the next sync.
-pub(crate) fn unsynced_data(run: &mut ServerRun<'_>) {
-    let node = if run.draw.one_in(SINGLE_UNSYNCED_NODE_ODDS) { run.any_node() } else { Target::All };
+pub(crate) fn unsynced_data(builder: &mut ScenarioBuilder<'_>) {
+    let node = if builder.draw.one_in(SINGLE_UNSYNCED_NODE_ODDS) { builder.any_node() } else { Target::All };
     let point = CrashPoint::BeforeSync;
-    run.act(Action::KillAt { node, point });
-    run.load(Load::writes(1).at(&[Target::Leader]));
+    builder.act(Action::KillAt { node, point });
+    builder.load(Load::writes(1).at(&[Target::Leader]));
     for ending in [&KILL, &POWER_LOSS] {
-        let length = run.fraction_of_election();
-        run.wait(length);
-        run.during(ending, &[node], |_| {});
-        let start = run.draw.any_of(&[Span::millis(2), run.time_to_return()]);
-        run.wait(start);
+        let length = builder.fraction_of_election();
+        builder.wait(length);
+        builder.during(ending, &[node], |_| {});
+        let start = builder.draw.any_of(&[Span::millis(2), builder.time_to_return()]);
+        builder.wait(start);
         if ending == &KILL {
-            run.act(Action::CrashAt { node, point });
+            builder.act(Action::CrashAt { node, point });
         }
-        run.load(Load::reads(2));
+        builder.load(Load::reads(2));
     }
 }
 
-pub(crate) fn may_damage_a_disk(run: &ServerRun<'_>) -> bool {
-    run.works_on_files()
-        && run.system.supports(FaultKind::CorruptDisk)
-        && (run.system.declaration.detects_damage() || run.tolerates_node_loss())
+pub(crate) fn may_damage_a_disk(builder: &ScenarioBuilder<'_>) -> bool {
+    builder.works_on_files()
+        && builder.system.supports(FaultKind::CorruptDisk)
+        && (builder.system.declaration.detects_damage() || builder.tolerates_node_loss())
 }
 
 /// Damages the files of one node, and gives it a chance to become the leader.
-pub(crate) fn damaged_disk(run: &mut ServerRun<'_>) {
+pub(crate) fn damaged_disk(builder: &mut ScenarioBuilder<'_>) {
     // A node that refuses its damaged disk stays down, so the cluster can't be required to recover.
-    run.scenario.liveness.check = false;
-    let node = run.node_with_bad_disk();
-    run.load(Load::writes(16).over(run.updates(16)));
-    if run.draw.one_in(STOP_BEFORE_DAMAGE_ODDS) {
-        run.act(Action::Stop(node));
-        run.wait(run.election_timeouts(1) / 4);
+    builder.scenario.liveness.check = false;
+    let node = builder.node_with_bad_disk();
+    builder.load(Load::writes(16).over(builder.updates(16)));
+    if builder.draw.one_in(STOP_BEFORE_DAMAGE_ODDS) {
+        builder.act(Action::Stop(node));
+        builder.wait(builder.election_timeouts(1) / 4);
     }
-    for _ in 0..run.draw.between(1, 3) {
-        run.act(Action::CorruptDisk(node));
+    for _ in 0..builder.draw.between(1, 3) {
+        builder.act(Action::CorruptDisk(node));
     }
-    run.wait(run.election_timeouts(1));
-    if let Some(absence) = run.any_allowed(&ABSENCES) {
-        run.during(absence, &[Target::Leader], |run| run.wait(run.election_timeouts(1)));
-        run.read_on_return(&[]);
+    builder.wait(builder.election_timeouts(1));
+    if let Some(absence) = builder.any_allowed(&ABSENCES) {
+        builder.during(absence, &[Target::Leader], |builder| builder.wait(builder.election_timeouts(1)));
+        builder.read_on_return(&[]);
     }
 }

@@ -1,7 +1,7 @@
 //! The window that interrupts exchanges between services. A request that changes two things can be interrupted between
 //! them, so each kind of fault is tried on each exchange that the drivers cause.
 
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::aimed_faults::{AimedFault, share_starts};
 use crate::generators::parts::survey_results::{ExchangePoint, Pace, Urgency};
 use crate::generators::parts::times::BEYOND_LEASES;
@@ -47,13 +47,13 @@ fn tier(point: &ExchangePoint, fault: ExchangeFault) -> Tier {
 }
 
 /// Each exchange with each fault that it can have, the most promising first.
-pub(crate) fn interruptions(run: &ServerRun<'_>) -> Vec<Interruption> {
-    let Some(ready) = &run.survey.start.suite else { return Vec::new() };
+pub(crate) fn interruptions(builder: &ScenarioBuilder<'_>) -> Vec<Interruption> {
+    let Some(ready) = &builder.survey.start.suite else { return Vec::new() };
     let all = [KillCaller, LoseReply, LoseRequest, DelayReply]
         .into_iter()
         .flat_map(|fault| ready.exchanges.iter().map(move |point| (point, fault)));
     let mut all = Vec::from_iter(
-        all.filter(|(point, fault)| run.can_interrupt(point, *fault))
+        all.filter(|(point, fault)| builder.can_interrupt(point, *fault))
             .map(|(point, fault)| (point.clone(), fault)),
     );
     // Each kind of request is split once before any is split twice. A kill comes first, because no retry can hide it.
@@ -64,18 +64,18 @@ pub(crate) fn interruptions(run: &ServerRun<'_>) -> Vec<Interruption> {
     all
 }
 
-pub(super) fn some_exchanges(run: &mut ServerRun<'_>) {
-    let mut groups = groups(run);
-    let turn = run.draw.in_turn(&Vec::from_iter(0..groups.len()));
-    let longest = run.election_timeouts(3);
-    let delay = run.draw.of(&[(longest, SHORT_DELAY_WEIGHT), (BEYOND_LEASES.max(longest), 1)]);
-    interrupt(run, groups.swap_remove(turn), delay);
+pub(super) fn some_exchanges(builder: &mut ScenarioBuilder<'_>) {
+    let mut groups = groups(builder);
+    let turn = builder.draw.in_turn(&Vec::from_iter(0..groups.len()));
+    let longest = builder.election_timeouts(3);
+    let delay = builder.draw.of(&[(longest, SHORT_DELAY_WEIGHT), (BEYOND_LEASES.max(longest), 1)]);
+    interrupt(builder, groups.swap_remove(turn), delay);
 }
 
 /// Divides the interruptions among runs.
-fn groups(run: &ServerRun<'_>) -> Vec<Vec<Interruption>> {
-    let all = interruptions(run);
-    let drivers = run.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.drivers);
+fn groups(builder: &ScenarioBuilder<'_>) -> Vec<Vec<Interruption>> {
+    let all = interruptions(builder);
+    let drivers = builder.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.drivers);
     let has_suite = drivers.iter().any(|(command, _)| command.kind == TestKind::Suite);
     let (splitting, rest) = all.split_at(
         all.partition_point(|(point, fault)| has_suite && tier(point, *fault) == Tier::BetweenWrites),
@@ -95,16 +95,16 @@ fn groups(run: &ServerRun<'_>) -> Vec<Vec<Interruption>> {
 }
 
 /// Writes a run with only this interruption, or with no fault if it is `None`.
-pub(crate) fn one_exchange(run: &mut ServerRun<'_>, interruption: Option<Interruption>) {
-    interrupt(run, Vec::from_iter(interruption), BEYOND_LEASES.max(run.election_timeouts(3)));
+pub(crate) fn one_exchange(builder: &mut ScenarioBuilder<'_>, interruption: Option<Interruption>) {
+    interrupt(builder, Vec::from_iter(interruption), BEYOND_LEASES.max(builder.election_timeouts(3)));
 }
 
 /// Starts a driver for each interruption, and lets the services recover in between. A reply is held back for the time `delay`.
-fn interrupt(run: &mut ServerRun<'_>, chosen: Vec<Interruption>, delay: Span) {
-    let Some(ready) = &run.survey.start.suite else { return };
+fn interrupt(builder: &mut ScenarioBuilder<'_>, chosen: Vec<Interruption>, delay: Span) {
+    let Some(ready) = &builder.survey.start.suite else { return };
     let aimed =
         chosen.into_iter().map(|(point, fault)| (point.driver, AimedFault::Exchange(point, fault, delay)));
-    run.start_drivers_with(share_starts(ready, aimed, most_suite_starts), run.election_timeouts(1));
+    builder.start_drivers_with(share_starts(ready, aimed, most_suite_starts), builder.election_timeouts(1));
 }
 
 fn most_suite_starts(pace: &Pace, fault: &AimedFault) -> usize {

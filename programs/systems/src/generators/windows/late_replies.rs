@@ -3,7 +3,7 @@
 //! The caller may give up and retry, take the reply for the answer to its next request, or act on it after the state has changed.
 //! A slow link rarely shows these bugs, because it delays all messages alike.
 
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::load::Load;
 use crate::generators::parts::times::BEYOND_LEASES;
 use seaworthy_engine::base::fault::FaultKind;
@@ -25,31 +25,31 @@ enum Delay {
     PastLeases,
 }
 
-pub(super) fn can_delay_replies(run: &ServerRun<'_>) -> bool {
-    run.system.declaration.has_clients && run.has_peers() && 1 < affected_nodes(run).len()
+pub(super) fn can_delay_replies(builder: &ScenarioBuilder<'_>) -> bool {
+    builder.system.declaration.has_clients && builder.has_peers() && 1 < affected_nodes(builder).len()
 }
 
-pub(super) fn late_replies(run: &mut ServerRun<'_>) {
+pub(super) fn late_replies(builder: &mut ScenarioBuilder<'_>) {
     use Delay::*;
-    let delay = run.draw.in_turn(&[PastTimeouts, Brief, PastTimeouts, Brief, PastLeases]);
+    let delay = builder.draw.in_turn(&[PastTimeouts, Brief, PastTimeouts, Brief, PastLeases]);
     let (rounds, duration) = match delay {
-        Brief => (8, run.updates(12)),
-        PastTimeouts => (3, run.election_timeouts(2)),
-        PastLeases => (1, BEYOND_LEASES.max(run.election_timeouts(3))),
+        Brief => (8, builder.updates(12)),
+        PastTimeouts => (3, builder.election_timeouts(2)),
+        PastLeases => (1, BEYOND_LEASES.max(builder.election_timeouts(3))),
     };
-    if !run.draw.one_in(SEVERAL_KEYS_ODDS) {
-        run.use_one_key();
+    if !builder.draw.one_in(SEVERAL_KEYS_ODDS) {
+        builder.use_one_key();
     }
     for _ in 0..rounds {
-        delay_one_reply(run, duration);
+        delay_one_reply(builder, duration);
     }
 }
 
-fn delay_one_reply(run: &mut ServerRun<'_>, duration: Span) {
-    let nodes = affected_nodes(run);
-    run.load(Load::writes(2).over(run.updates(2)));
-    let nth = run.draw.between(1, REPLIES_MAX) as u32;
-    run.act(Action::InterruptExchange {
+fn delay_one_reply(builder: &mut ScenarioBuilder<'_>, duration: Span) {
+    let nodes = affected_nodes(builder);
+    builder.load(Load::writes(2).over(builder.updates(2)));
+    let nth = builder.draw.between(1, REPLIES_MAX) as u32;
+    builder.act(Action::InterruptExchange {
         callers: nodes.clone(),
         callees: nodes,
         fault: ExchangeFault::DelayReply,
@@ -60,17 +60,18 @@ fn delay_one_reply(run: &mut ServerRun<'_>, duration: Span) {
         nth,
         duration,
     });
-    run.load(Load::mixed(REPLIES_MAX).over(run.updates(4)));
+    builder.load(Load::mixed(REPLIES_MAX).over(builder.updates(4)));
     // These requests change the state while the reply is on its way. The final reads see what the caller did with the
     // reply.
-    run.load(Load::mixed(8).over(duration));
-    run.load(Load::reads(4).over(run.updates(6)));
+    builder.load(Load::mixed(8).over(duration));
+    builder.load(Load::reads(4).over(builder.updates(6)));
 }
 
 /// The nodes whose replies may be delayed.
-fn affected_nodes(run: &ServerRun<'_>) -> Vec<Target> {
+fn affected_nodes(builder: &ScenarioBuilder<'_>) -> Vec<Target> {
     let kinds = [FaultKind::InterruptExchange, ExchangeFault::DelayReply.kind()];
-    let allows =
-        |node: &Target| kinds.iter().all(|kind| run.system.supports(*kind) && !run.is_exempt(*node, *kind));
-    run.all_nodes().into_iter().filter(allows).collect()
+    let allows = |node: &Target| {
+        kinds.iter().all(|kind| builder.system.supports(*kind) && !builder.is_exempt(*node, *kind))
+    };
+    builder.all_nodes().into_iter().filter(allows).collect()
 }

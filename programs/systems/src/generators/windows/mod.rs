@@ -11,7 +11,7 @@ mod rival_updates;
 mod services;
 pub(super) mod exchanges;
 
-use super::parts::ServerRun;
+use super::parts::ScenarioBuilder;
 use super::parts::outages::*;
 
 #[derive(Debug)]
@@ -23,8 +23,8 @@ pub(crate) struct Window {
     /// The window's share for a cluster, where `situations` already does the work of some windows.
     pub(crate) cluster_weight: u64,
     /// Whether the window applies to a system.
-    pub(super) needs: fn(&ServerRun<'_>) -> bool,
-    pub(super) write: fn(&mut ServerRun<'_>),
+    pub(super) needs: fn(&ScenarioBuilder<'_>) -> bool,
+    pub(super) write: fn(&mut ScenarioBuilder<'_>),
 }
 
 /// All windows. Each also has its own generator in [`SINGLE_WINDOWS`](seaworthy_search::generators::SINGLE_WINDOWS).

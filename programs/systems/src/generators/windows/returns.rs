@@ -1,11 +1,11 @@
 //! Windows in which commands and faults hit a node while it catches up after an absence.
 
 use crate::generators::audit::write_and_restart_sometimes;
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::load::Request::{Delete, Write, WriteNewKey};
 use crate::generators::parts::load::{Load, STARTED_CLIENTS};
 use crate::generators::parts::outages::*;
-use crate::generators::parts::survey_results::Occasion;
+use crate::generators::parts::survey_results::IoTrigger;
 use FaultAfterReturn::*;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::scenarios::model::{Action, FileFault};
@@ -49,165 +49,165 @@ enum FaultAfterReturn {
     BrokenTransfer,
 }
 
-pub(super) fn catch_up(run: &mut ServerRun<'_>) {
-    let backlog = if run.draw.one_in(BACKLOG_ODDS) { run.affordable(200) } else { 0 };
-    if backlog == 0 && !run.draw.one_in(STEADY_STATE_ODDS) {
-        run.use_growing_state();
+pub(super) fn catch_up(builder: &mut ScenarioBuilder<'_>) {
+    let backlog = if builder.draw.one_in(BACKLOG_ODDS) { builder.affordable(200) } else { 0 };
+    if backlog == 0 && !builder.draw.one_in(STEADY_STATE_ODDS) {
+        builder.use_growing_state();
     }
-    let absence = run.any_allowed(&ABSENCES).expect("the system has this window");
-    absence_and_return(run, absence, backlog);
-    write_and_restart_sometimes(run, FINAL_RESTART_ODDS);
+    let absence = builder.any_allowed(&ABSENCES).expect("the system has this window");
+    absence_and_return(builder, absence, backlog);
+    write_and_restart_sometimes(builder, FINAL_RESTART_ODDS);
 }
 
 /// Takes the follower out, so that it misses the deletion of some keys and `backlog` further writes, or a dozen if that
 /// is zero. A fault follows its return.
-pub(crate) fn absence_and_return(run: &mut ServerRun<'_>, absence: &'static Outage, backlog: u64) {
+pub(crate) fn absence_and_return(builder: &mut ScenarioBuilder<'_>, absence: &'static Outage, backlog: u64) {
     // A slow server may still be working on the backlog when the faults end.
-    let time_to_catch_up = run.election_timeouts(backlog / u64::from(STARTED_CLIENTS)) / 2;
-    run.scenario.change_time_to_recover(|time| time + time_to_catch_up);
-    run.load(Load::of(&[WriteNewKey], 3).at(&[Leader]));
-    run.wait(run.updates(4));
-    if run.draw.one_in(EARLY_COMMANDS_ODDS) {
-        give_most_commands(run);
+    let time_to_catch_up = builder.election_timeouts(backlog / u64::from(STARTED_CLIENTS)) / 2;
+    builder.scenario.change_time_to_recover(|time| time + time_to_catch_up);
+    builder.load(Load::of(&[WriteNewKey], 3).at(&[Leader]));
+    builder.wait(builder.updates(4));
+    if builder.draw.one_in(EARLY_COMMANDS_ODDS) {
+        give_most_commands(builder);
     }
-    run.during(absence, &[run.follower], |run| {
+    builder.during(absence, &[builder.follower], |builder| {
         // In a long run the node may have been the leader, so the others always get time to replace it.
-        if run.schedule.end.is_some() || run.draw.one_in(GIVEN_UP_ODDS) {
-            run.wait(run.time_to_elect());
+        if builder.schedule.end.is_some() || builder.draw.one_in(GIVEN_UP_ODDS) {
+            builder.wait(builder.time_to_elect());
         }
-        run.load(Load::of(&[Delete], 2).at(&[Leader]));
+        builder.load(Load::of(&[Delete], 2).at(&[Leader]));
         let (count, length) = if backlog == 0 {
-            (12, run.election_timeouts(1) / 4)
+            (12, builder.election_timeouts(1) / 4)
         } else {
-            (backlog, run.election_timeouts(3))
+            (backlog, builder.election_timeouts(3))
         };
         // Few writes get their own key, because the final reads ask each node for each key.
-        run.load(Load::of(&[WriteNewKey], count.div_ceil(16)).at(&[Leader]));
-        run.load(Load::of(&[Write], count).at(&[Leader]).over(length));
+        builder.load(Load::of(&[WriteNewKey], count.div_ceil(16)).at(&[Leader]));
+        builder.load(Load::of(&[Write], count).at(&[Leader]).over(length));
         // After a compaction, the node needs more than the end of a log.
-        give_most_commands(run);
-        run.wait(run.election_timeouts(1) / 4);
+        give_most_commands(builder);
+        builder.wait(builder.election_timeouts(1) / 4);
     });
-    run.read_on_return(&[run.follower]);
-    fault_after_return(run, absence, backlog);
+    builder.read_on_return(&[builder.follower]);
+    fault_after_return(builder, absence, backlog);
 }
 
-fn give_most_commands(run: &mut ServerRun<'_>) {
-    let nodes = if run.draw.one_in(LEADER_ONLY_ODDS) {
+fn give_most_commands(builder: &mut ScenarioBuilder<'_>) {
+    let nodes = if builder.draw.one_in(LEADER_ONLY_ODDS) {
         vec![Leader]
     } else {
-        run.nodes_but(&run.nodes_with(&ENDINGS))
+        builder.nodes_but(&builder.nodes_with(&ENDINGS))
     };
-    for position in 0..run.system.declaration.operator_commands().len() {
-        if !run.draw.one_in(SKIPPED_COMMAND_ODDS) {
-            run.give_command(position, &nodes);
-            run.wait(run.updates(8));
+    for position in 0..builder.system.declaration.operator_commands().len() {
+        if !builder.draw.one_in(SKIPPED_COMMAND_ODDS) {
+            builder.give_command(position, &nodes);
+            builder.wait(builder.updates(8));
         }
     }
 }
 
 /// Hits the returning follower with one more fault while it catches up.
-fn fault_after_return(run: &mut ServerRun<'_>, absence: &'static Outage, backlog: u64) {
+fn fault_after_return(builder: &mut ScenarioBuilder<'_>, absence: &'static Outage, backlog: u64) {
     let at_files = Vec::from_iter(
-        [FileFault::Kill, FileFault::Crash].into_iter().filter(|it| run.system.supports(it.kind())),
+        [FileFault::Kill, FileFault::Crash].into_iter().filter(|it| builder.system.supports(it.kind())),
     );
     let mut all = vec![EndAtFile, Command, BrokenTransfer, ChangeOfLeader, EndAtFile, SecondOutage, Command];
     all.retain(|fault| match fault {
-        Command => run.system.supports(FaultKind::Operate),
+        Command => builder.system.supports(FaultKind::Operate),
         SecondOutage => true,
-        ChangeOfLeader => run.has_peers(),
-        EndAtFile => run.has_peers() && run.works_on_files() && !at_files.is_empty(),
-        BrokenTransfer => run.allows(&NARROW_LINKS),
+        ChangeOfLeader => builder.has_peers(),
+        EndAtFile => builder.has_peers() && builder.works_on_files() && !at_files.is_empty(),
+        BrokenTransfer => builder.allows(&NARROW_LINKS),
     });
-    let fault = if backlog != 0 && run.draw.one_in(LEADER_CHANGE_ODDS) {
+    let fault = if backlog != 0 && builder.draw.one_in(LEADER_CHANGE_ODDS) {
         ChangeOfLeader
     } else {
-        run.draw.in_turn(&all)
+        builder.draw.in_turn(&all)
     };
     // A node takes from milliseconds to an election timeout to catch up.
-    let node = run.follower;
-    let timeout = run.election_timeouts(1);
-    let delay = run.span_of_any_magnitude(timeout / 512, timeout);
+    let node = builder.follower;
+    let timeout = builder.election_timeouts(1);
+    let delay = builder.span_of_any_magnitude(timeout / 512, timeout);
     match fault {
         Command => {
             for _ in 0..2 {
-                run.give_any_command(&[node]);
-                run.load(Load::reads(3).at(&[node]));
-                run.wait(delay);
+                builder.give_any_command(&[node]);
+                builder.load(Load::reads(3).at(&[node]));
+                builder.wait(delay);
             }
         }
         SecondOutage => {
-            run.wait(delay);
-            let length = run.fraction_of_election();
-            run.during(absence, &[node], |run| run.wait(length));
+            builder.wait(delay);
+            let length = builder.fraction_of_election();
+            builder.during(absence, &[node], |builder| builder.wait(length));
         }
         ChangeOfLeader => {
-            run.wait(delay);
-            replace_leader(run, absence);
+            builder.wait(delay);
+            replace_leader(builder, absence);
         }
         EndAtFile => {
-            let fault = run.draw.any_of(&at_files);
-            run.await_file_operation(node, fault, Occasion::Start);
-            run.wait(run.time_to_return());
-            run.act(Action::Restart(vec![node]));
+            let fault = builder.draw.any_of(&at_files);
+            builder.await_file_operation(node, fault, IoTrigger::Start);
+            builder.wait(builder.time_to_return());
+            builder.act(Action::Restart(vec![node]));
         }
         BrokenTransfer => {
-            let length = timeout + run.survey.calibration.restart;
-            run.begin_for(&NARROW_LINKS, &[node], length);
-            run.wait_between(length / 4, length);
-            match run.any_allowed(&ENDINGS).filter(|_| !run.draw.one_in(RESET_TRANSFER_ODDS)) {
+            let length = timeout + builder.survey.calibration.restart;
+            builder.begin_for(&NARROW_LINKS, &[node], length);
+            builder.wait_between(length / 4, length);
+            match builder.any_allowed(&ENDINGS).filter(|_| !builder.draw.one_in(RESET_TRANSFER_ODDS)) {
                 Some(ending) => {
-                    let ended = run.draw.of(&[(node, RECEIVER_WEIGHT), (Leader, 1)]);
-                    run.during(ending, &[ended], |run| run.wait(run.updates(4)));
+                    let ended = builder.draw.of(&[(node, RECEIVER_WEIGHT), (Leader, 1)]);
+                    builder.during(ending, &[ended], |builder| builder.wait(builder.updates(4)));
                 }
-                None => run.act(Action::ResetConnection { node, peers: vec![Target::All], nth: None }),
+                None => builder.act(Action::ResetConnection { node, peers: vec![Target::All], nth: None }),
             }
         }
     }
 }
 
-fn replace_leader(run: &mut ServerRun<'_>, absence: &'static Outage) {
-    let last_part = run.election_timeouts(1) / 10;
-    run.during(absence, &[Leader], |run| {
-        run.wait(run.election_timeouts(2) - last_part);
-        run.load(Load::writes(3).at(&[Leader]));
-        run.wait(last_part);
+fn replace_leader(builder: &mut ScenarioBuilder<'_>, absence: &'static Outage) {
+    let last_part = builder.election_timeouts(1) / 10;
+    builder.during(absence, &[Leader], |builder| {
+        builder.wait(builder.election_timeouts(2) - last_part);
+        builder.load(Load::writes(3).at(&[Leader]));
+        builder.wait(last_part);
     });
-    run.read_on_return(&[]);
-    run.read_on_return(&[]);
+    builder.read_on_return(&[]);
+    builder.read_on_return(&[]);
 }
 
 /// Takes several nodes out at once, so that they depend on a single node for what they miss.
-pub(crate) fn relay(run: &mut ServerRun<'_>) {
+pub(crate) fn relay(builder: &mut ScenarioBuilder<'_>) {
     let weight = |outage: &'static Outage| (outage, if outage == &ISOLATION { ISOLATION_WEIGHT } else { 1 });
-    let absence = run.draw.of(&Vec::from_iter(run.allowed(&ABSENCES).into_iter().map(weight)));
-    let nodes = run.shuffled(run.replicas());
-    match run.allowed(&ENDINGS).first().filter(|_| run.draw.one_in(LAST_COPY_ODDS)) {
-        Some(ending) => end_last_copy(run, &nodes, absence, ending),
-        None => catch_up_in_turn(run, [nodes[0], nodes[1]], absence),
+    let absence = builder.draw.of(&Vec::from_iter(builder.allowed(&ABSENCES).into_iter().map(weight)));
+    let nodes = builder.shuffled(builder.replicas());
+    match builder.allowed(&ENDINGS).first().filter(|_| builder.draw.one_in(LAST_COPY_ODDS)) {
+        Some(ending) => end_last_copy(builder, &nodes, absence, ending),
+        None => catch_up_in_turn(builder, [nodes[0], nodes[1]], absence),
     }
 }
 
 /// Takes all nodes but the first out, for long enough to be given up. The first node then suffers the `ending`, and is
 /// back before the others.
 fn end_last_copy(
-    run: &mut ServerRun<'_>,
+    builder: &mut ScenarioBuilder<'_>,
     nodes: &[Target],
     absence: &'static Outage,
     ending: &'static Outage,
 ) {
-    let election = run.time_to_elect();
-    write_new_keys(run, nodes[0]);
-    run.during(absence, &nodes[1..], |run| {
-        write_new_keys(run, nodes[0]);
-        run.wait_between(election, election * 2);
-        run.during(ending, &nodes[..1], |_| {});
-        run.wait_between(election, election * 2);
+    let election = builder.time_to_elect();
+    write_new_keys(builder, nodes[0]);
+    builder.during(absence, &nodes[1..], |builder| {
+        write_new_keys(builder, nodes[0]);
+        builder.wait_between(election, election * 2);
+        builder.during(ending, &nodes[..1], |_| {});
+        builder.wait_between(election, election * 2);
     });
 }
 
 /// Two nodes are away. The first one catches up, and the second one returns just when the leader is lost.
-fn catch_up_in_turn(run: &mut ServerRun<'_>, [first, second]: [Target; 2], absence: &'static Outage) {
+fn catch_up_in_turn(run: &mut ScenarioBuilder<'_>, [first, second]: [Target; 2], absence: &'static Outage) {
     run.during(absence, &[second], |run| {
         run.during(absence, &[first], |run| {
             // In a small cluster, only a leader that has not noticed anything takes writes.
@@ -226,7 +226,7 @@ fn catch_up_in_turn(run: &mut ServerRun<'_>, [first, second]: [Target; 2], absen
 }
 
 /// Writes new keys, whose loss no later write can hide. This is so quick that no absent node is noticed meanwhile.
-fn write_new_keys(run: &mut ServerRun<'_>, node: Target) {
-    run.load(Load::of(&[WriteNewKey], 6).at(&[node]));
-    run.wait(run.scenario.cluster.election_timeout_min / 4);
+fn write_new_keys(builder: &mut ScenarioBuilder<'_>, node: Target) {
+    builder.load(Load::of(&[WriteNewKey], 6).at(&[node]));
+    builder.wait(builder.scenario.cluster.election_timeout_min / 4);
 }

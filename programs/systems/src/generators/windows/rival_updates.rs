@@ -3,7 +3,7 @@
 //! In such a cluster each operation is a little election. So slow links stretch its phases, and the faults fall between
 //! them.
 
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::load::Load;
 use crate::generators::parts::load::Request::Write;
 use crate::generators::parts::outages::*;
@@ -39,51 +39,52 @@ const FAULTS: [&[FaultDuringUpdates]; 4] = [
     &[LateMessages, RestartInTheMiddle],
 ];
 
-pub(super) fn rival_updates(run: &mut ServerRun<'_>) {
-    let faults = run.draw.in_turn(&FAULTS);
-    run.use_one_key();
-    run.use_values_of(0);
-    let packet = run.updates(4) / 3;
-    run.act(Action::Latency(Distribution::Uniform {
+pub(super) fn rival_updates(builder: &mut ScenarioBuilder<'_>) {
+    let faults = builder.draw.in_turn(&FAULTS);
+    builder.use_one_key();
+    builder.use_values_of(0);
+    let packet = builder.updates(4) / 3;
+    builder.act(Action::Latency(Distribution::Uniform {
         min: whole_micros(packet * 2 / 3),
         max: whole_micros(packet),
     }));
-    let rounds = if run.survey.calibration.starts_slowly() { 3 } else { 12 };
+    let rounds = if builder.survey.calibration.starts_slowly() { 3 } else { 12 };
     for _ in 0..rounds {
-        let nodes = run.shuffled(run.all_nodes());
-        let start = run.schedule.now;
+        let nodes = builder.shuffled(builder.all_nodes());
+        let start = builder.schedule.now;
         let middle = nodes[0];
         // Only the node in the middle reaches both rivals.
         let rivals = [nodes[1], nodes[2]];
-        run.during(&BRIDGE, &[middle], |run| {
-            let head_start = run.draw.any_of(&HEAD_START_CHOICES);
+        builder.during(&BRIDGE, &[middle], |builder| {
+            let head_start = builder.draw.any_of(&HEAD_START_CHOICES);
             for (rival, latest) in rivals.into_iter().zip([0, head_start]) {
-                run.starting_at(start, |run| {
-                    run.load(Load::of(&[Write], 1).at(&[rival]).over(packet * latest))
+                builder.starting_at(start, |builder| {
+                    builder.load(Load::of(&[Write], 1).at(&[rival]).over(packet * latest))
                 });
             }
             for fault in faults {
-                run.starting_at(start, |run| add_fault(run, *fault, [rivals[0], middle], packet));
+                builder.starting_at(start, |builder| add_fault(builder, *fault, [rivals[0], middle], packet));
             }
-            run.wait(packet * 2);
-            let length = packet * run.draw.any_of(&BRIDGE_TIME_CHOICES) + run.survey.calibration.restart;
-            run.load(Load::mixed(2).over(length));
+            builder.wait(packet * 2);
+            let length =
+                packet * builder.draw.any_of(&BRIDGE_TIME_CHOICES) + builder.survey.calibration.restart;
+            builder.load(Load::mixed(2).over(length));
         });
         // Reads with other nodes in the middle show whether the nodes disagree.
         for _ in 0..2 {
-            let nodes = run.shuffled(run.all_nodes());
-            run.during(&BRIDGE, &nodes[..1], |run| {
-                run.load(Load::reads(1).at(&nodes[1..2]));
-                run.wait(packet * 6);
+            let nodes = builder.shuffled(builder.all_nodes());
+            builder.during(&BRIDGE, &nodes[..1], |builder| {
+                builder.load(Load::reads(1).at(&nodes[1..2]));
+                builder.wait(packet * 6);
             });
         }
         // Operations that wait for a retry get time to finish, so that their clients are free for the next round.
-        run.wait(run.scenario.cluster.heartbeat_interval + packet * 6);
+        builder.wait(builder.scenario.cluster.heartbeat_interval + packet * 6);
     }
 }
 
 /// Adds a fault to the link between a rival and the node in the middle, or restarts one of the two.
-fn add_fault(run: &mut ServerRun<'_>, fault: FaultDuringUpdates, ends: [Target; 2], packet: Span) {
+fn add_fault(run: &mut ScenarioBuilder<'_>, fault: FaultDuringUpdates, ends: [Target; 2], packet: Span) {
     let [rival, middle] = ends.map(|node| number_of(node).expect("it is no role"));
     let link = run.draw.any_of(&[Messages::of_link(rival, middle), Messages::of_link(middle, rival)]);
     run.wait_between(Span::ZERO, packet * 3);
@@ -108,11 +109,11 @@ fn add_fault(run: &mut ServerRun<'_>, fault: FaultDuringUpdates, ends: [Target; 
 }
 
 /// Restarts a node while messages to it are held, so that those sent to the old process reach the new one.
-fn restart_amid_messages(run: &mut ServerRun<'_>, node: u64, packet: Span) {
-    let delay = whole_micros(packet * 3 + run.survey.calibration.restart);
-    run.schedule.impair_for(&[Impairment::Hold(Messages::to(node))], delay);
-    run.wait(packet * 3 / 2);
-    if let Some(ending) = run.any_allowed(&[&POWER_LOSS, &KILL]) {
-        run.during(ending, &[Target::Node(node)], |_| {});
+fn restart_amid_messages(builder: &mut ScenarioBuilder<'_>, node: u64, packet: Span) {
+    let delay = whole_micros(packet * 3 + builder.survey.calibration.restart);
+    builder.schedule.impair_for(&[Impairment::Hold(Messages::to(node))], delay);
+    builder.wait(packet * 3 / 2);
+    if let Some(ending) = builder.any_allowed(&[&POWER_LOSS, &KILL]) {
+        builder.during(ending, &[Target::Node(node)], |_| {});
     }
 }

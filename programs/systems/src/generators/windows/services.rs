@@ -1,7 +1,7 @@
 //! The window that takes out one service of an application. An application has no leader to aim at, so each kind of
 //! outage is tried on each service in turn.
 
-use crate::generators::parts::ServerRun;
+use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::outages::*;
 use crate::generators::parts::times::BEYOND_LEASES;
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
@@ -20,48 +20,48 @@ const LENGTH_WEIGHTS: [u32; 4] = [4, 9, 2, 1];
 static ORDER: [&Outage; 11] =
     [&PAUSE, &POWER_LOSS, &ISOLATION, &KILL, &RESET, &MUTE, &PAUSE, &STOP, &CUT_LINK, &KILL, &SLOW_LINKS];
 
-pub(super) fn has_services(run: &ServerRun<'_>) -> bool {
-    run.survey.start.suite.is_some() && !turns(run).is_empty()
+pub(super) fn has_services(builder: &ScenarioBuilder<'_>) -> bool {
+    builder.survey.start.suite.is_some() && !turns(builder).is_empty()
 }
 
-pub(super) fn service_outage(run: &mut ServerRun<'_>) {
-    let turns = turns(run);
-    let (outage, nodes) = run.draw.in_turn(&Vec::from_iter(&turns));
-    let timeout = run.election_timeouts(1);
+pub(super) fn service_outage(builder: &mut ScenarioBuilder<'_>) {
+    let turns = turns(builder);
+    let (outage, nodes) = builder.draw.in_turn(&Vec::from_iter(&turns));
+    let timeout = builder.election_timeouts(1);
     let ends = outage.process == Process::Ends;
-    let most = timeout * 4 / run.draw.any_of(&DELAY_DIVISORS);
-    run.wait_between(Span::ZERO, most);
+    let most = timeout * 4 / builder.draw.any_of(&DELAY_DIVISORS);
+    builder.wait_between(Span::ZERO, most);
     // Restarts are costly, so there are fewer of them, unless the test is a main process, which costs more than a
     // restart.
-    let has_commands = run.survey.start.suite.as_ref().is_some_and(|it| !it.drivers.is_empty());
-    let outages = if ends && has_commands { run.draw.between(1, 2) } else { 3 };
+    let has_commands = builder.survey.start.suite.as_ref().is_some_and(|it| !it.drivers.is_empty());
+    let outages = if ends && has_commands { builder.draw.between(1, 2) } else { 3 };
     for _ in 0..outages {
-        let is_whole = (ends || *outage == &PAUSE) && run.draw.one_in(WHOLE_SERVICE_ODDS);
-        let nodes = if is_whole { nodes.clone() } else { vec![run.draw.any_of(nodes)] };
+        let is_whole = (ends || *outage == &PAUSE) && builder.draw.one_in(WHOLE_SERVICE_ODDS);
+        let nodes = if is_whole { nodes.clone() } else { vec![builder.draw.any_of(nodes)] };
         let [brief, medium, long, very_long] = LENGTH_WEIGHTS;
         let lengths =
             [(timeout / 8, brief), (timeout * 2, medium), (timeout * 6, long), (BEYOND_LEASES, very_long)];
-        let most = if *outage == &RESET { lengths[0].0 } else { run.draw.of(&lengths) };
-        let length = run.any_span(most / 8 * 7, most);
+        let most = if *outage == &RESET { lengths[0].0 } else { builder.draw.of(&lengths) };
+        let length = builder.any_span(most / 8 * 7, most);
         if *outage == &SLOW_LINKS {
-            run.begin_for(&STALLS, &nodes, length);
+            builder.begin_for(&STALLS, &nodes, length);
         }
-        run.during(outage, &nodes, |run| run.wait(length));
-        run.wait_between(timeout / 2, timeout * if ends { 3 } else { 1 });
+        builder.during(outage, &nodes, |builder| builder.wait(length));
+        builder.wait_between(timeout / 2, timeout * if ends { 3 } else { 1 });
     }
 }
 
 /// Pairs each outage with the nodes of each service that may suffer it. The service that runs the tests is not under
 /// test itself, so it gets few outages.
-fn turns(run: &ServerRun<'_>) -> Vec<(&'static Outage, Vec<Target>)> {
-    let services = run.services();
-    let are_tests_everywhere = services.iter().all(|nodes| run.has_test_commands_at(nodes[0]));
+fn turns(builder: &ScenarioBuilder<'_>) -> Vec<(&'static Outage, Vec<Target>)> {
+    let services = builder.services();
+    let are_tests_everywhere = services.iter().all(|nodes| builder.has_test_commands_at(nodes[0]));
     let mut turns = Vec::new();
-    for (position, outage) in ORDER.into_iter().enumerate().filter(|(_, outage)| run.allows(outage)) {
-        let possible = run.nodes_for(outage);
+    for (position, outage) in ORDER.into_iter().enumerate().filter(|(_, outage)| builder.allows(outage)) {
+        let possible = builder.nodes_for(outage);
         let includes_tests = are_tests_everywhere || ORDER.len() / 2 < position;
         let is_possible = |nodes: &&Vec<Target>| {
-            possible.contains(&nodes[0]) && (includes_tests || !run.has_test_commands_at(nodes[0]))
+            possible.contains(&nodes[0]) && (includes_tests || !builder.has_test_commands_at(nodes[0]))
         };
         // Later services come first, because they are more often the user's own code. A service with several nodes gets
         // two turns, because they can get in each other's way.

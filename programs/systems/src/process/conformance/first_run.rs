@@ -6,7 +6,7 @@ use super::transcribed_run::Run;
 use crate::process::ProcessSystem;
 use crate::process::line::quote;
 use crate::process::system_file::SystemFile;
-use crate::scenarios::calm::CalmScenarios;
+use crate::scenarios::fault_free::FaultFreeScenarios;
 use crate::scenarios::suite::SuiteScenarios;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::cluster::deployment::Deployment;
@@ -36,7 +36,7 @@ pub(super) fn check(
 ) {
     report("system file", CheckResult::Passed);
     let declaration = &system.description.declaration;
-    let mut scenario = system.description.calm_scenario(3);
+    let mut scenario = system.description.fault_free_scenario(3);
     // The run must be long enough to draw the rarest operation of each workload.
     scenario.duration = Span(scenario.duration.0 * 2.max(3 * declaration.workloads().len() as u64));
     let mut run = first_run(system, &scenario, report);

@@ -6,7 +6,7 @@ use super::copy_folder::CopyFolder;
 use super::reached_code::ReachedCode;
 use crate::process::code_observer;
 use crate::process::code_observer::HostObserver;
-use crate::scenarios::calm::CalmScenarios;
+use crate::scenarios::fault_free::FaultFreeScenarios;
 use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
@@ -119,7 +119,7 @@ impl Drop for MarkedPrograms<'_> {
 /// The run that shows whether the programs notice breakpoints. It includes a restart, because a program may check itself only when it
 /// recovers, and the surveys of a sweep restart it too.
 fn trial_scenario(simulator: &Simulator) -> Scenario {
-    let mut scenario = simulator.system().calm_scenario(1);
+    let mut scenario = simulator.system().fault_free_scenario(1);
     let all = || vec![Target::All];
     let is_supported = |end: &Action| end.fault_kind().is_some_and(|kind| simulator.system().supports(kind));
     if let Some(end) = [Action::Kill(all()), Action::Crash(all())].into_iter().find(is_supported) {

@@ -9,12 +9,12 @@ mod reached_code;
 mod code_report;
 mod copy_folder;
 mod marked_programs;
-mod calm_runs;
+mod fault_free_runs;
 
-pub use calm_runs::CalmRuns;
 pub use code_report::CodeReport;
 pub use code_report::{FunctionReport, ProgramReport};
 pub use copy_folder::remove_abandoned_copies;
+pub use fault_free_runs::FaultFreeRuns;
 pub use log_lines::LineUnderFaults;
 pub use marked_programs::MarkedPrograms;
 
@@ -101,9 +101,9 @@ impl SweepFeatures {
     }
 
     /// Adds a run without faults that does not count as one of the sweep.
-    fn add_calm_run(&mut self, features: &RunFeatures) {
-        self.lines.add_calm_run(features);
-        self.code.iter_mut().for_each(|code| code.add_calm_run(features));
+    fn add_fault_free_run(&mut self, features: &RunFeatures) {
+        self.lines.add_fault_free_run(features);
+        self.code.iter_mut().for_each(|code| code.add_fault_free_run(features));
     }
 
     /// Whether any feature has appeared only under faults.

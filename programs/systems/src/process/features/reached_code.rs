@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The counting limit for a block that a run reached without a fault. This is enough to identify the blocks that only
 /// one run reached.
-const CALM_RUNS_MAX: u8 = 2;
+const FAULT_FREE_RUNS_MAX: u8 = 2;
 
 /// The counting limit for all other blocks.
 const RUNS_MAX: u8 = 4;
@@ -60,7 +60,7 @@ impl Visits {
 
     pub(super) fn with(self, other: Self) -> Self {
         let is_calm = self.is_calm() || other.is_calm();
-        let limit = if is_calm { CALM_RUNS_MAX } else { RUNS_MAX };
+        let limit = if is_calm { FAULT_FREE_RUNS_MAX } else { RUNS_MAX };
         Self(self.runs().saturating_add(other.runs()).min(limit), is_calm)
     }
 
@@ -101,7 +101,7 @@ impl ReachedCode {
         self.errors.insert((program, error));
     }
 
-    pub(super) fn add_calm_run(&mut self, features: &RunFeatures) {
+    pub(super) fn add_fault_free_run(&mut self, features: &RunFeatures) {
         for (id, blocks) in &features.blocks {
             let Some(program) = self.programs.get_mut(id) else { continue };
             for (block, appearance) in blocks {

@@ -43,28 +43,28 @@ impl fmt::Display for Service {
 }
 
 /// The inputs that determine the result of a fault-free run: the number of initial nodes, and the injected bugs.
-pub type CalmCluster = (u64, Vec<String>);
+pub type FaultFreeCluster = (u64, Vec<String>);
 
 /// If a node exits with status 0 within this time in a fault-free run, it is meant to exit.
 pub const ONE_SHOT_TIME: Span = Span::seconds(300);
 
 /// The kinds of request that every node answered in a fault-free run.
-pub type CalmServices = CalmFindings<CalmCluster, Vec<Service>>;
+pub type FaultFreeServices = FaultFreeFindings<FaultFreeCluster, Vec<Service>>;
 
 /// Whether each node is meant to exit.
-pub type CalmEnds = CalmFindings<(CalmCluster, NodeId), bool>;
+pub type FaultFreeEnds = FaultFreeFindings<(FaultFreeCluster, NodeId), bool>;
 
 /// A cache of results from fault-free runs, which maps a question `Q` to its answer `A`. Clones share the cache.
 #[derive(Clone, Debug)]
-pub struct CalmFindings<Q, A>(Arc<Mutex<SortedMap<Q, A>>>);
+pub struct FaultFreeFindings<Q, A>(Arc<Mutex<SortedMap<Q, A>>>);
 
-impl<Q, A> Default for CalmFindings<Q, A> {
+impl<Q, A> Default for FaultFreeFindings<Q, A> {
     fn default() -> Self {
         Self(Arc::default())
     }
 }
 
-impl<Q: Ord, A: Clone> CalmFindings<Q, A> {
+impl<Q: Ord, A: Clone> FaultFreeFindings<Q, A> {
     /// Returns the cached answer, or `None` if no run has answered the question yet.
     pub fn of(&self, question: &Q) -> Option<A> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(question).cloned()

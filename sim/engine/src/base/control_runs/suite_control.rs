@@ -1,7 +1,7 @@
 //! Control runs for a user's test suite. Before Seaworthy blames the application for a failed suite, it repeats the run to
 //! find out whether the faults matter, and whether more time would help.
 
-use super::served_requests::CalmFindings;
+use super::served_requests::FaultFreeFindings;
 use crate::base::time::{Span, Time};
 
 /// How a control run treats the suite.
@@ -50,4 +50,4 @@ pub struct SuiteControls {
 }
 
 /// Caches control runs by the fingerprint and scenario of the failed run, because that run is repeated for its report.
-pub type KnownSuiteControls = CalmFindings<(u64, String), SuiteControls>;
+pub type KnownSuiteControls = FaultFreeFindings<(u64, String), SuiteControls>;

@@ -2,7 +2,7 @@
 
 use super::invalid_field::InvalidField;
 use crate::base::cluster::node_role::{FIXED_NODES_MAX, NodeRoles, name_of_node};
-use crate::base::control_runs::served_requests::{CalmEnds, CalmServices};
+use crate::base::control_runs::served_requests::{FaultFreeEnds, FaultFreeServices};
 use crate::base::control_runs::suite_control::{KnownSuiteControls, SuiteControl};
 use crate::base::declarations::capabilities::{Capabilities, Feature, Shows};
 use crate::base::declarations::design::DeclaredDesign;
@@ -70,8 +70,8 @@ pub struct Declaration {
     /// Whether the system's code runs inside the simulator's process.
     pub is_linked: bool,
     /// Which nodes serve which requests. A server can't declare this, so runs without faults measure it.
-    pub calm_services: CalmServices,
-    pub calm_ends: CalmEnds,
+    pub fault_free_services: FaultFreeServices,
+    pub fault_free_ends: FaultFreeEnds,
     pub known_suite_controls: KnownSuiteControls,
     /// A mistake in a folder of test commands, which only a node that starts can find. Clones share it.
     pub mistake_in_tests: Arc<OnceLock<String>>,
@@ -97,8 +97,8 @@ impl Declaration {
             server: None,
             unavailable: &[],
             is_linked: false,
-            calm_services: CalmServices::default(),
-            calm_ends: CalmEnds::default(),
+            fault_free_services: FaultFreeServices::default(),
+            fault_free_ends: FaultFreeEnds::default(),
             known_suite_controls: KnownSuiteControls::default(),
             mistake_in_tests: Arc::default(),
             suite_control: None,

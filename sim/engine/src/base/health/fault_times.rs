@@ -3,7 +3,7 @@
 //! A progress checker waits for a long quiet period after each fault. Even the shortest fault therefore makes many of the
 //! checker's attempts fail, and counting failed attempts alone would blame that fault.
 
-use super::{Grades, Mishap};
+use super::{Grades, TransientFault};
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::time::{Span, Time};
 
@@ -78,9 +78,9 @@ impl FaultTimes {
         }
     }
 
-    pub(crate) fn on_mishap(&mut self, mishap: Mishap, at: Time, until: Time) {
+    pub(crate) fn on_transient_fault(&mut self, transient_fault: TransientFault, at: Time, until: Time) {
         let end = until + self.timeout;
-        let kind = self.kind(mishap.excuse());
+        let kind = self.kind(transient_fault.excuse());
         kind.add(kind.lasts_since.unwrap_or(at), end);
         self.count_moment(at);
     }

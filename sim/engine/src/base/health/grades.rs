@@ -52,7 +52,7 @@ pub struct Grades {
 
 /// Something that went wrong once, and that the grade of its host or link does not predict.
 #[derive(Clone, Copy, Debug)]
-pub enum Mishap {
+pub enum TransientFault {
     LostMessage {
         from: NodeId,
         to: NodeId,
@@ -67,7 +67,7 @@ pub enum Mishap {
     LateHost(NodeId),
 }
 
-impl Mishap {
+impl TransientFault {
     /// The affected host, or both ends of the affected link. `None` if the fault only threatens a leader's stability.
     pub(crate) fn hosts(self) -> Option<NodeSet> {
         match self {

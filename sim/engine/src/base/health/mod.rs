@@ -11,7 +11,7 @@ mod fault_times;
 pub(crate) mod tests;
 
 pub(crate) use fault_times::FaultTimes;
-pub(crate) use grades::{Grades, HostGrade, LinkGrade, Mishap};
+pub(crate) use grades::{Grades, HostGrade, LinkGrade, TransientFault};
 pub(crate) use thresholds::Thresholds;
 
 use crate::base::cluster::node_sets::{NodeSet, members, only, position};
@@ -164,20 +164,20 @@ impl Health {
     }
 
     /// Records a transient fault that ends at `until`.
-    pub(crate) fn note(&mut self, mishap: Mishap, until: Time) {
-        let fault = LastFault::at(until, mishap.excuse());
-        match mishap {
-            Mishap::LostMessage { from, to } => {
+    pub(crate) fn note(&mut self, transient_fault: TransientFault, until: Time) {
+        let fault = LastFault::at(until, transient_fault.excuse());
+        match transient_fault {
+            TransientFault::LostMessage { from, to } => {
                 let place = self.place(from, to);
                 self.links[place].fault = self.links[place].fault.max(fault);
             }
-            Mishap::LateMessage { from, to } => {
+            TransientFault::LateMessage { from, to } => {
                 let place = self.place(from, to);
                 self.links[place].delay(fault);
             }
-            Mishap::SlowHeartbeat => {}
+            TransientFault::SlowHeartbeat => {}
             // A late host doesn't disturb the leader, because nodes need no disk to exchange heartbeats.
-            Mishap::LateHost(node) => {
+            TransientFault::LateHost(node) => {
                 self.were_slow |= only(node);
                 return self.hosts[position(node)].delay(fault);
             }
@@ -204,12 +204,12 @@ impl Health {
         self.link(one, other).min(self.link(other, one))
     }
 
-    /// The last fault or mishap of one host.
+    /// The last lasting or transient fault of one host.
     pub(crate) fn last_fault_of_host(&self, node: NodeId) -> LastFault {
         self.hosts[position(node)].fault
     }
 
-    /// The last fault or mishap of two hosts and the links between them.
+    /// The last lasting or transient fault of two hosts and the links between them.
     #[inline]
     pub(crate) fn last_fault_of_pair(&self, one: NodeId, other: NodeId) -> LastFault {
         let link = |from, to| self.links[self.place(from, to)].fault;
@@ -233,7 +233,7 @@ impl Health {
         self.last_event(set).is_over_for(span, now)
     }
 
-    /// The last fault, mishap or change of these hosts and the links between them.
+    /// The last fault, however brief, or change of these hosts and the links between them.
     pub(crate) fn last_event(&self, set: NodeSet) -> LastFault {
         let mut fault = LastFault::default();
         let mut changed_at = Time::ZERO;

@@ -49,18 +49,18 @@ fn a_chance_of_loss_is_no_fault_until_a_message_is_lost() {
     let mut health = healthy();
     assert!(!health.regrade(Time(50), &Grades::healthy().with_link(1, 2, LinkGrade::Lossy)));
     assert_eq!((health.last_event(0b111).until, health.last_disturbance().until), (Time::ZERO, Time::ZERO));
-    health.note(Mishap::LostMessage { from: N1, to: N2 }, Time(70));
+    health.note(TransientFault::LostMessage { from: N1, to: N2 }, Time(70));
     assert_eq!([N2, N3].map(|other| health.last_fault_of_pair(N1, other).until), [Time(70), Time::ZERO]);
     assert_eq!((health.last_disturbance().until, health.changed_at), (Time(70), Time::ZERO));
     assert_eq!(health.last_change_of_pair(N1, N2), Time::ZERO);
-    health.note(Mishap::LateMessage { from: N2, to: N1 }, Time(90));
+    health.note(TransientFault::LateMessage { from: N2, to: N1 }, Time(90));
     assert_eq!(health.last_change_of_pair(N1, N2), Time(90));
 }
 
 #[test]
 fn a_late_sync_excuses_its_host_and_disturbs_no_leader() {
     let mut health = healthy();
-    health.note(Mishap::LateHost(N2), Time(70));
+    health.note(TransientFault::LateHost(N2), Time(70));
     assert_eq!([N1, N2].map(|node| health.last_fault_of_host(node).until), [Time::ZERO, Time(70)]);
     assert_eq!((health.last_disturbance().until, health.were_slow), (Time::ZERO, 0b010));
 }

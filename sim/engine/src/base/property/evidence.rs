@@ -110,16 +110,16 @@ pub struct Evidence {
     #[serde(skip)]
     pub depends_on_logs: bool,
     /// The errors that nodes were still logging when the run failed, sorted by their patterns.
-    #[serde(skip_serializing_if = "Uncompared::is_default")]
-    pub lasting_errors: Uncompared<Vec<LastingError>>,
+    #[serde(skip_serializing_if = "IgnoredInEq::is_default")]
+    pub lasting_errors: IgnoredInEq<Vec<LastingError>>,
     /// Whether the id also says that there is no lasting error. Without that, it would equal the id that 0.1.6 gave to this failure's
     /// finer relatives, and would cover them too. Releases up to 0.1.7 did not set it.
-    #[serde(skip_serializing_if = "Uncompared::is_default")]
-    pub has_exact_id: Uncompared<bool>,
+    #[serde(skip_serializing_if = "IgnoredInEq::is_default")]
+    pub has_exact_id: IgnoredInEq<bool>,
     /// The `property` and `evidence` that 0.1.6 would have reported, if they differ in more than the lasting errors. This
     /// keeps the ids from that release matching.
-    #[serde(skip_serializing_if = "Uncompared::is_default")]
-    pub former: Uncompared<Option<Box<FormerFailure>>>,
+    #[serde(skip_serializing_if = "IgnoredInEq::is_default")]
+    pub former: IgnoredInEq<Option<Box<FormerFailure>>>,
 }
 
 /// Which nodes took part in repeated work, since when, and how often.
@@ -151,15 +151,15 @@ pub struct LastingError {
 
 /// Evidence that can depend on the logs. Like [`Templates`], it is ignored when two reports are compared.
 #[derive(Clone, Debug, Default, Eq, Serialize, Deserialize)]
-pub struct Uncompared<T>(pub T);
+pub struct IgnoredInEq<T>(pub T);
 
-impl<T: Default + PartialEq> Uncompared<T> {
+impl<T: Default + PartialEq> IgnoredInEq<T> {
     fn is_default(&self) -> bool {
         self.0 == T::default()
     }
 }
 
-impl<T> PartialEq for Uncompared<T> {
+impl<T> PartialEq for IgnoredInEq<T> {
     fn eq(&self, _: &Self) -> bool {
         true
     }
@@ -237,9 +237,9 @@ impl Evidence {
         unconfirmed_read: None,
         kind_of_fact: None,
         depends_on_logs: false,
-        lasting_errors: Uncompared(Vec::new()),
-        has_exact_id: Uncompared(false),
-        former: Uncompared(None),
+        lasting_errors: IgnoredInEq(Vec::new()),
+        has_exact_id: IgnoredInEq(false),
+        former: IgnoredInEq(None),
     };
 
     /// Whether the run could continue past the broken rule, so that the `harm` command can search for a resulting harm.

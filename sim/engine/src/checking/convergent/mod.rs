@@ -106,12 +106,12 @@ impl<A: Application> ConvergentHistory<A> {
         };
         match property {
             _ if !is_shown => Err(Excuse::NotShown),
-            Property::READ_YOUR_WRITES => Excuse::unless_fed(self.sessions.has_read_own),
-            Property::MONOTONIC_READS => Excuse::unless_fed(self.sessions.has_read_again),
+            Property::READ_YOUR_WRITES => Excuse::unless_exercised(self.sessions.has_read_own),
+            Property::MONOTONIC_READS => Excuse::unless_exercised(self.sessions.has_read_again),
             Property::CONVERGENCE if 1 < running.len() => Ok(()),
             Property::NO_LOST_UPDATES if self.updates.is_empty() => Err(Excuse::NoOccasion),
             _ if replicas.is_any_down() => Err(Excuse::HostDown),
-            _ => Excuse::unless_fed(property == Property::NO_LOST_UPDATES && !running.is_empty()),
+            _ => Excuse::unless_exercised(property == Property::NO_LOST_UPDATES && !running.is_empty()),
         }
     }
 

@@ -15,7 +15,7 @@ pub trait ApplicationChecker<A: Application> {
     fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation>;
 
     /// Whether the checker has seen anything that could have violated this property.
-    fn was_fed(&self, property: Property) -> bool;
+    fn was_exercised(&self, property: Property) -> bool;
 
     /// The command of a write has run for the first time on any node.
     fn on_executed(&mut self, _: LogIndex, _: OperationId, _: &A::Command) -> Result<(), Violation> {

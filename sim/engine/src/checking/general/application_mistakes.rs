@@ -149,7 +149,7 @@ impl<A: Application + PartialEq> ApplicationChecker<A> for ApplicationMistakes<A
         self.run(command)
     }
 
-    fn was_fed(&self, property: Property) -> bool {
+    fn was_exercised(&self, property: Property) -> bool {
         matches!(property, Property::DeterministicApplication | Property::CompleteEncoding)
             && !self.executions.is_empty()
     }

@@ -45,7 +45,7 @@ impl ApplicationChecker<Store> for LinearizableStore {
         self.stale_reads.on_client(&mut self.checker, event)
     }
 
-    fn was_fed(&self, property: Property) -> bool {
+    fn was_exercised(&self, property: Property) -> bool {
         self.answers.have_exercised(property)
     }
 

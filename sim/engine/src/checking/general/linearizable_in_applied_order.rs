@@ -248,7 +248,7 @@ where
         Ok(())
     }
 
-    fn was_fed(&self, property: Property) -> bool {
+    fn was_exercised(&self, property: Property) -> bool {
         self.answers.have_exercised(property)
     }
 

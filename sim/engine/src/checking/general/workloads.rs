@@ -200,7 +200,7 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
         }
     }
 
-    fn was_fed(&self, property: Property) -> bool {
+    fn was_exercised(&self, property: Property) -> bool {
         Kind::of(property).is_some_and(|kind| self.tested.contains(&kind) || self.checker.was_tested(kind))
     }
 
@@ -220,7 +220,8 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
         if self.power_losses.is_none() || self.checker.finish().is_err() {
             return;
         }
-        self.tested = Vec::from_iter(Kind::ALL.into_iter().filter(|kind| self.was_fed(kind.property())));
+        self.tested =
+            Vec::from_iter(Kind::ALL.into_iter().filter(|kind| self.was_exercised(kind.property())));
         self.is_undecided = self.is_undecided();
         if let Some(losses) = &mut self.power_losses {
             self.checker = losses.lose_power(at, &|| self.settings.checker());

@@ -1,7 +1,7 @@
 //! The rate of answers returns once the faults have ended. A cluster that stays slow for good answers every request in time
 //! for all other checkers.
 //!
-//! The checker compares two **periods** in which no fault or mishap touches any host or link. The first is the earliest with
+//! The checker compares two **periods** in which no lasting or transient fault touches any host or link. The first is the earliest with
 //! enough writes. The second begins a while after a fault has ended. It is a violation if the cluster answers less than half as
 //! many writes per second in the second. Clients may just ask less often, and another leader may have slower links. So the mean
 //! write, and at least a quarter of all, must also wait much longer than before, and longer than latencies and syncs explain.
@@ -31,7 +31,7 @@ pub(crate) struct AnswerRate {
     /// The first period, once a fault has ended it.
     before: Option<Period>,
     current: Option<Period>,
-    /// When a fault or mishap last began or ended anywhere.
+    /// When a lasting or transient fault last began or ended anywhere.
     changed_at: Time,
     /// No period can begin before this time.
     next_attempt: Time,
@@ -65,7 +65,7 @@ impl AnswerRate {
         }
     }
 
-    /// A fault has begun or ended, or there was a mishap.
+    /// A fault has begun or ended, or there was a transient fault.
     pub(crate) fn on_change(&mut self, at: Time, excuse: Excuse) {
         if self.current.is_some() {
             self.attempts.count(at, Err(excuse));

@@ -1,7 +1,7 @@
 //! Catch-up (thesis §4.2.1, §5.1): a member gets the leader's log while clients keep writing. One that catches up only when
 //! the writes end never counts for a quorum, and never becomes a voter.
 //!
-//! A member is **watched** while one leader commits entries, no fault or mishap touches their two hosts and links, and the
+//! A member is **watched** while one leader commits entries, no lasting or transient fault touches their two hosts and links, and the
 //! member has never lost its disk. It may lag for any time, because its window may be too narrow for the load. A violation is
 //! reported in three cases:
 //!

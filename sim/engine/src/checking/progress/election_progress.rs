@@ -4,7 +4,7 @@
 //! A **group** is a set of nodes that respond, and exchange no message with any other. A violation needs all of this to be
 //! true:
 //!
-//! - For many election timeouts no fault or mishap has touched the group, none of its nodes has led, and none of their
+//! - For many election timeouts no lasting or transient fault has touched the group, none of its nodes has led, and none of their
 //!   logs has changed.
 //! - Its hosts and links are so fast that an election usually ends before another one begins (Raft §5.6).
 //! - One of its nodes **can win**: it may campaign, and the members of the group whose logs are not newer are a quorum of

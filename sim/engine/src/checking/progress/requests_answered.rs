@@ -1,7 +1,7 @@
 //! Requests are answered or refused. A client that gets no reply tries again after its timeout, and one that is refused tries
 //! another node. Both hide a node that loses requests from all other checkers.
 //!
-//! A violation is reported only while no fault or mishap touches the nodes that respond and the links between them, and only once the
+//! A violation is reported only while no lasting or transient fault touches the nodes that respond and the links between them, and only once the
 //! cluster is known to **work**: it has carried out a write that arrived after the last change of the environment, or the
 //! node leads and all nodes have applied its log.
 //!
@@ -13,7 +13,7 @@
 use super::repeated_refusals::Refusals;
 use crate::base::cluster::node_sets::{NodeSet, only};
 use crate::base::excuse::{Attempts, Excuse};
-use crate::base::health::{Health, LastFault, Mishap};
+use crate::base::health::{Health, LastFault, TransientFault};
 use crate::base::observation::View;
 use crate::base::property::{Evidence, Violation, rule};
 use crate::base::time::{Span, Time};
@@ -42,7 +42,7 @@ pub(crate) struct RequestsAnswered {
     refusals: Refusals,
     /// The nodes that respond, if they and their links are all reliable. Otherwise the set is empty.
     healthy: NodeSet,
-    /// When the health or a configuration last changed, or the last mishap ends.
+    /// When the health or a configuration last changed, or the last transient fault ends.
     changed_at: Time,
     /// The change at `changed_at`, or the fault that is still active.
     fault: LastFault,
@@ -116,10 +116,10 @@ impl RequestsAnswered {
         self.begin_again(if fault.lasts() { at } else { self.fault.until });
     }
 
-    pub(crate) fn on_mishap(&mut self, mishap: Mishap, until: Time) {
-        if mishap.hosts().is_some_and(|hosts| hosts & !self.healthy == 0) {
+    pub(crate) fn on_transient_fault(&mut self, transient_fault: TransientFault, until: Time) {
+        if transient_fault.hosts().is_some_and(|hosts| hosts & !self.healthy == 0) {
             self.cancel_debts(true);
-            self.fault = self.fault.max(LastFault::at(until, mishap.excuse()));
+            self.fault = self.fault.max(LastFault::at(until, transient_fault.excuse()));
             self.begin_again(until);
         }
     }

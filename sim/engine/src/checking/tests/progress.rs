@@ -4,7 +4,7 @@ use super::scripted_cluster::ScriptedCluster;
 use crate::base::declarations::capabilities::{Capabilities, Shows};
 use crate::base::declarations::declaration::Declaration;
 use crate::base::excuse::Excuse;
-use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap};
+use crate::base::health::{Grades, HostGrade, LinkGrade, TransientFault};
 use crate::base::observation::{CarriedEntries, Promise, RequestKind};
 use crate::base::property::Property;
 use crate::base::time::{Span, Time};
@@ -45,8 +45,8 @@ fn change(mut cluster: ScriptedCluster, grades: Grades) -> ScriptedCluster {
 
 /// A message between these nodes is lost now.
 fn lose(cluster: &mut ScriptedCluster, from: u64, to: u64) {
-    cluster.checkers.on_mishap(
-        Mishap::LostMessage { from: NodeId::new(from), to: NodeId::new(to) },
+    cluster.checkers.on_transient_fault(
+        TransientFault::LostMessage { from: NodeId::new(from), to: NodeId::new(to) },
         cluster.now,
         cluster.now,
     );

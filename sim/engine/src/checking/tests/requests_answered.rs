@@ -1,7 +1,7 @@
 //! A node is accused of a missing reply or of endless refusals only if it has no excuse.
 
 use super::progress::lossy;
-use crate::base::health::{Grades, Health, Mishap};
+use crate::base::health::{Grades, Health, TransientFault};
 use crate::base::history::ClientId;
 use crate::base::observation::View;
 use crate::base::time::{Span, Time};
@@ -100,8 +100,8 @@ fn a_node_without_a_role_owes_a_reply_in_a_calm_cluster_in_which_it_takes_writes
 #[test]
 fn a_fault_a_lag_and_a_cluster_that_stands_still_are_excuses() {
     assert_eq!(ignores(Role::Leader, |it| it.change(&lossy())), [false, false]);
-    let loss = Mishap::LostMessage { from: NodeId::new(1), to: NodeId::new(2) };
-    assert_eq!(ignores(Role::Leader, |it| it.checker.on_mishap(loss, Time(it.now))), [false, true]);
+    let loss = TransientFault::LostMessage { from: NodeId::new(1), to: NodeId::new(2) };
+    assert_eq!(ignores(Role::Leader, |it| it.checker.on_transient_fault(loss, Time(it.now))), [false, true]);
     assert_eq!(ignores(Role::Leader, |it| it.view.last.index.0 += 1), [false, false]);
     let crashes =
         |it: &mut Cluster| it.checker.observe(&Observation::Crashed { node: it.view.node }).unwrap();

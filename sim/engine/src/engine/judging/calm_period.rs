@@ -3,7 +3,7 @@
 //! This period checks the properties that must stay true. It also gives a system without clients time to recover, because
 //! no answer can show that it has.
 
-use super::{Judge, Situation, Stop};
+use super::{Judge, Stop, WorldView};
 use crate::base::property::Violation;
 use crate::base::time::Time;
 use crate::interface::custom_property::When;
@@ -21,7 +21,7 @@ impl<R: Replica> Judge<R> {
     /// If the run ends now, with or without a violation.
     pub(crate) fn end_of_calm_period(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
         has_answers: bool,
     ) -> Result<Time, Stop> {
         if self.cannot_recover {
@@ -51,7 +51,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Checks the properties that must become true and stay true. Until the deadline they may change any number of times.
-    pub(super) fn check_lasting_properties(&mut self, run: &Situation<'_, R>) -> Result<(), Violation> {
+    pub(super) fn check_lasting_properties(&mut self, run: &WorldView<'_, R>) -> Result<(), Violation> {
         let verdict = self.check_custom(run, When::EventuallyAlways);
         let now = run.now;
         let Some(custom) = self.custom.as_mut().filter(|custom| custom.has(When::EventuallyAlways)) else {

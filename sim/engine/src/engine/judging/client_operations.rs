@@ -162,8 +162,8 @@ impl<A: Application> ClientOperations<A> {
         self.checkers.iter_mut().for_each(|checker| checker.on_clock(ahead));
     }
 
-    pub(super) fn was_fed(&self, property: Property) -> bool {
-        self.checkers.iter().any(|checker| checker.was_fed(property))
+    pub(super) fn was_exercised(&self, property: Property) -> bool {
+        self.checkers.iter().any(|checker| checker.was_exercised(property))
     }
 
     pub(super) fn excused(&self) -> Vec<(Rule, Excuse)> {

@@ -1,6 +1,6 @@
 //! Connects an eventually consistent system to its checkers, by giving them the nodes' values and the clients' history.
 
-use super::{Answer, ClientEvent, Judge, Situation};
+use super::{Answer, ClientEvent, Judge, WorldView};
 use crate::base::cluster::node_role::NodeRoles;
 use crate::base::declarations::declaration::Declaration;
 use crate::base::excuse::Excuse;
@@ -64,7 +64,7 @@ impl<R: Replica> Judge<R> {
     /// Checks what a client has learned against what it was promised.
     pub(super) fn check_guarantees(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
         event: &ClientEvent<R::Application>,
     ) -> Result<(), Violation> {
         let Some(convergence) =
@@ -86,25 +86,25 @@ impl<R: Replica> Judge<R> {
         crashed.push_back((node, at, replica));
     }
 
-    pub(super) fn have_values_converged(&self, run: &Situation<'_, R>) -> bool {
+    pub(super) fn have_values_converged(&self, run: &WorldView<'_, R>) -> bool {
         self.convergent(run)
             .is_none_or(|(history, nodes)| history.has_converged(&nodes, &run.declaration.unchecked))
     }
 
     /// Whether the values have converged even by the properties that are switched off.
-    pub(super) fn have_values_converged_by_all_rules(&self, run: &Situation<'_, R>) -> bool {
+    pub(super) fn have_values_converged_by_all_rules(&self, run: &WorldView<'_, R>) -> bool {
         self.convergent(run)
             .is_none_or(|(history, nodes)| history.has_converged(&nodes, &Unchecked::default()))
     }
 
-    pub(super) fn check_convergence(&self, run: &Situation<'_, R>) -> Result<(), Violation> {
+    pub(super) fn check_convergence(&self, run: &WorldView<'_, R>) -> Result<(), Violation> {
         self.convergent(run)
             .map_or(Ok(()), |(history, nodes)| history.check_convergence(&nodes, &run.declaration.unchecked))
     }
 
     pub(super) fn was_guarantee_judged(
         &self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
         property: Property,
     ) -> Result<(), Excuse> {
         self.convergent(run)
@@ -112,13 +112,13 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Describes two values that differ. Returns `None` if all values are equal, or the system is not convergent.
-    pub(super) fn difference_of_values(&self, run: &Situation<'_, R>) -> Option<Sentence> {
+    pub(super) fn difference_of_values(&self, run: &WorldView<'_, R>) -> Option<Sentence> {
         let (_, nodes) = self.convergent(run)?;
         Some(difference(&nodes, unequal(&nodes, &nodes.running())?))
     }
 
     /// For each running node of a convergent system, a hash that is equal for equal values.
-    pub(crate) fn hashes_of_values(&self, run: &Situation<'_, R>) -> Vec<(NodeId, u64)> {
+    pub(crate) fn hashes_of_values(&self, run: &WorldView<'_, R>) -> Vec<(NodeId, u64)> {
         let Some(convergence) = &self.convergence else { return Vec::new() };
         let nodes = Nodes { hosts: run.hosts, states: &convergence.states };
         let running = nodes.running();
@@ -132,7 +132,7 @@ impl<R: Replica> Judge<R> {
 
     fn convergent<'a>(
         &'a self,
-        run: &Situation<'a, R>,
+        run: &WorldView<'a, R>,
     ) -> Option<(&'a ConvergentHistory<R::Application>, Nodes<'a, R>)> {
         let Convergence { history, states } =
             self.convergence.as_deref().filter(|_| self.checkers.is_some())?;

@@ -1,6 +1,6 @@
 //! Checks a user's custom properties against the current state of the cluster.
 
-use super::{Judge, Situation, Stop};
+use super::{Judge, Stop, WorldView};
 use crate::base::declarations::declaration::Declaration;
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
@@ -52,7 +52,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Checks the properties after a step.
-    pub(crate) fn check_custom_properties(&mut self, run: &Situation<'_, R>) -> Result<(), Stop> {
+    pub(crate) fn check_custom_properties(&mut self, run: &WorldView<'_, R>) -> Result<(), Stop> {
         self.check_custom(run, When::Always)?;
         let Some(custom) = &mut self.custom else { return Ok(()) };
         for (checked, host) in custom.checked_states.iter_mut().zip(run.hosts) {
@@ -66,7 +66,7 @@ impl<R: Replica> Judge<R> {
         Ok(())
     }
 
-    pub(super) fn check_custom(&mut self, run: &Situation<'_, R>, when: When) -> Result<(), Violation> {
+    pub(super) fn check_custom(&mut self, run: &WorldView<'_, R>, when: When) -> Result<(), Violation> {
         if self.grading.due_at == Time::ZERO {
             self.find_faults(run, run.now);
         }

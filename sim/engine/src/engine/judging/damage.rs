@@ -3,7 +3,7 @@
 //! No server can tell a log whose end was cut off from a shorter one. So unless other nodes have all updates, some may be lost,
 //! and only the rules against invented values stay in force.
 
-use super::{Judge, Situation};
+use super::{Judge, WorldView};
 use crate::base::cluster::quorums::Quorum;
 use crate::base::excuse::Excuse;
 use crate::base::property::Property;
@@ -28,7 +28,7 @@ fn waived_rules() -> impl Iterator<Item = Rule> {
 
 impl<R: Replica> Judge<R> {
     /// Waives the rules against lost updates if the cluster cannot spare the disk that has just been damaged.
-    pub(crate) fn on_damage(&mut self, run: &Situation<'_, R>) {
+    pub(crate) fn on_damage(&mut self, run: &WorldView<'_, R>) {
         if run.declaration.detects_damage() && !tolerates_damaged_nodes(run) {
             self.has_lost_needed_data = true;
             waived_rules().for_each(|rule| self.operations.waive(rule));
@@ -36,7 +36,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Whether the cluster depends on a node that may refuse to answer.
-    pub fn is_held_up_by_damage(&self, run: &Situation<'_, R>) -> bool {
+    pub fn is_held_up_by_damage(&self, run: &WorldView<'_, R>) -> bool {
         let leads = |host: &Host<R>| host.replica.is_some() && host.view.role == Role::Leader;
         self.has_lost_needed_data
             || run.declaration.detects_damage()
@@ -46,7 +46,7 @@ impl<R: Replica> Judge<R> {
     /// The rules and properties that damage has waived.
     pub(super) fn excused_by_damage(
         &self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
     ) -> Vec<(&'static str, Result<(), Excuse>)> {
         if !self.has_lost_needed_data {
             return Vec::new();
@@ -62,7 +62,7 @@ impl<R: Replica> Judge<R> {
 }
 
 /// Whether the undamaged nodes hold every acknowledged update, and form a quorum. That is unknown if the nodes have roles.
-fn tolerates_damaged_nodes<R: Replica>(run: &Situation<'_, R>) -> bool {
+fn tolerates_damaged_nodes<R: Replica>(run: &WorldView<'_, R>) -> bool {
     let system = run.declaration;
     let nodes = run.scenario.cluster.nodes as usize;
     let damaged = run.hosts.iter().filter(|host| host.disk.faults.is_damaged).count();

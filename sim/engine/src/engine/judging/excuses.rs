@@ -1,6 +1,6 @@
 //! Collects the excuses of a run: the properties and rules that apply to the system, and that the run has not judged.
 
-use super::{Judge, Situation, Stop};
+use super::{Judge, Stop, WorldView};
 use crate::base::control_runs::served_requests::FinalAnswers;
 use crate::base::declarations::capabilities::Shows;
 use crate::base::declarations::declaration::Declaration;
@@ -43,7 +43,7 @@ pub struct FurtherChecks {
 struct Ending<'a, R: Replica> {
     judge: &'a Judge<R>,
     checkers: &'a Checkers,
-    run: &'a Situation<'a, R>,
+    run: &'a WorldView<'a, R>,
     stop: &'a Stop,
     last_requests: LastRequests,
 }
@@ -61,7 +61,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Whether a run that has ended with `stop` has waited for the cluster to recover after its last fault.
-    pub fn was_recovery_judged(&self, run: &Situation<'_, R>, stop: &Stop) -> Judged {
+    pub fn was_recovery_judged(&self, run: &WorldView<'_, R>, stop: &Stop) -> Judged {
         match stop {
             _ if !run.scenario.liveness.check => Err(Excuse::Settings),
             _ if self.cannot_recover && self.is_held_up_by_damage(run) => Err(Excuse::Damage),
@@ -74,7 +74,7 @@ impl<R: Replica> Judge<R> {
     /// Lists what the run left unjudged, given that it ended with `stop`.
     pub(crate) fn not_judged(
         &self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
         stop: &Stop,
         last_requests: LastRequests,
     ) -> NotJudged {
@@ -134,13 +134,17 @@ impl<R: Replica> Ending<'_, R> {
                 Err(Excuse::NotApplicable)
             }
             _ if Kind::of(property).is_some() && judge.operations.is_undecided() => Err(Excuse::Undecided),
-            _ if Kind::of(property).is_some() => Excuse::unless_fed(judge.operations.was_fed(property)),
+            _ if Kind::of(property).is_some() => {
+                Excuse::unless_exercised(judge.operations.was_exercised(property))
+            }
             Property::Linearizability if judge.operations.is_undecided() => Err(Excuse::Undecided),
             Property::Linearizability
             | Property::StaleReads
             | Property::DeterministicApplication
-            | Property::CompleteEncoding => Excuse::unless_fed(judge.operations.was_fed(property)),
-            Property::FACTS_AGREE => Excuse::unless_fed(!judge.facts.is_empty()),
+            | Property::CompleteEncoding => {
+                Excuse::unless_exercised(judge.operations.was_exercised(property))
+            }
+            Property::FACTS_AGREE => Excuse::unless_exercised(!judge.facts.is_empty()),
             Property::READ_YOUR_WRITES | Property::MONOTONIC_READS => {
                 judge.was_guarantee_judged(run, property)
             }
@@ -198,7 +202,7 @@ impl<R: Replica> Ending<'_, R> {
         } else if self.run.scenario.workload.is_none() {
             Err(Excuse::NoWorkload)
         } else {
-            Excuse::unless_fed(self.last_requests.of_clients)
+            Excuse::unless_exercised(self.last_requests.of_clients)
         }
     }
 

@@ -1,7 +1,7 @@
 //! Checks the expectations of a scenario when they are due.
 
 use super::time_limits::Waits;
-use super::{Judge, Situation, Stop};
+use super::{Judge, Stop, WorldView};
 use crate::base::collections::shared_sort::tree_of;
 use crate::base::history::{ClientId, Completion};
 use crate::base::property::About;
@@ -53,7 +53,7 @@ impl<R: Replica> Judge<R> {
         self.expectations.missed
     }
 
-    pub(crate) fn check_expectation(&mut self, run: &Situation<'_, R>, position: usize) -> Result<(), Stop> {
+    pub(crate) fn check_expectation(&mut self, run: &WorldView<'_, R>, position: usize) -> Result<(), Stop> {
         self.expectations.checked[position] = true;
         let that = &run.scenario.expect[position].that;
         let verdict = self.scenario_use.has_occurred(run, that).unwrap_or_else(|| self.holds(run, that));
@@ -71,7 +71,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Whether an expectation would be missed if the run ended now.
-    pub(super) fn would_miss_expectation(&self, run: &Situation<'_, R>) -> bool {
+    pub(super) fn would_miss_expectation(&self, run: &WorldView<'_, R>) -> bool {
         let mut open =
             run.scenario.expect.iter().zip(&self.expectations.checked).filter(|(_, checked)| !**checked);
         open.any(|(Expectation { that, .. }, _)| match that {
@@ -81,11 +81,11 @@ impl<R: Replica> Judge<R> {
         })
     }
 
-    pub fn on_final_reads(&mut self, run: &Situation<'_, R>) {
+    pub fn on_final_reads(&mut self, run: &WorldView<'_, R>) {
         self.expectations.before_final_reads = Some(self.answers(run));
     }
 
-    fn answers(&self, run: &Situation<'_, R>) -> Answers {
+    fn answers(&self, run: &WorldView<'_, R>) -> Answers {
         self.expectations.before_final_reads.clone().unwrap_or_else(|| {
             let as_text =
                 self.last_completions.iter().map(|(client, last)| (*client, last.map(self.text.answer)));
@@ -93,7 +93,7 @@ impl<R: Replica> Judge<R> {
         })
     }
 
-    fn holds(&self, run: &Situation<'_, R>, that: &Predicate) -> Result<(), Missed> {
+    fn holds(&self, run: &WorldView<'_, R>, that: &Predicate) -> Result<(), Missed> {
         // A node without state counts as down, so that it need not converge.
         let counts =
             |node| !matches!(that, Predicate::Converged(_)) || run.declaration.roles.of(node).has_state;

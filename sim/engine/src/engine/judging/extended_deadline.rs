@@ -3,7 +3,7 @@
 //! Progress is an answer to a client, or an index of a node that rises towards the end of the longest log. Entries that were
 //! appended after the last answer don't count, because a cluster that elects one leader after another appends them for ever.
 
-use super::{Judge, Situation};
+use super::{Judge, WorldView};
 use crate::base::time::{Span, Time};
 use crate::checking::Checkers;
 use crate::engine::host::Host;
@@ -37,7 +37,7 @@ struct Indexes {
 }
 
 impl Indexes {
-    fn of<R: Replica>(host: &Host<R>, run: &Situation<'_, R>) -> Self {
+    fn of<R: Replica>(host: &Host<R>, run: &WorldView<'_, R>) -> Self {
         let followers = run.hosts.iter().flat_map(|leader| &leader.view.followers);
         let matched = followers.filter(|follower| follower.node == host.id).map(|follower| follower.matched);
         Self {
@@ -58,7 +58,7 @@ impl Indexes {
 
 impl<R: Replica> Judge<R> {
     /// Begins to follow the progress of a cluster whose faults have just ended, unless its deadline is exact.
-    pub(crate) fn watch_progress(&mut self, run: &Situation<'_, R>) {
+    pub(crate) fn watch_progress(&mut self, run: &WorldView<'_, R>) {
         self.recovery_progress = run.scenario.liveness.within.is_none().then(|| RecoveryProgress {
             healed_at: run.now,
             advanced_at: run.now,
@@ -70,7 +70,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Notes the progress since the last call.
-    pub(crate) fn look_for_progress(&mut self, run: &Situation<'_, R>) {
+    pub(crate) fn look_for_progress(&mut self, run: &WorldView<'_, R>) {
         let Some(progress) = &mut self.recovery_progress else { return };
         if progress.answers < run.counts.operations.ok {
             progress.answers = run.counts.operations.ok;
@@ -85,7 +85,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Returns a later deadline for a cluster that has missed its deadline, if it has made progress recently.
-    pub(crate) fn extend_deadline(&mut self, run: &Situation<'_, R>) -> Option<Time> {
+    pub(crate) fn extend_deadline(&mut self, run: &WorldView<'_, R>) -> Option<Time> {
         self.look_for_progress(run);
         let within = run.scenario.time_to_recover();
         let patience = within / 2 + self.time_for_snapshot(run);
@@ -95,13 +95,13 @@ impl<R: Replica> Judge<R> {
     }
 
     /// The time to recover, with its extensions.
-    pub(crate) fn time_given(&self, run: &Situation<'_, R>) -> Span {
+    pub(crate) fn time_given(&self, run: &WorldView<'_, R>) -> Span {
         let extended = self.recovery_progress.as_ref().and_then(|it| Some(it.extended_to? - it.healed_at));
         extended.unwrap_or_else(|| run.scenario.time_to_recover())
     }
 
     /// How long it may take to encode, send and decode the largest snapshot so far. No index rises in that time.
-    fn time_for_snapshot(&self, run: &Situation<'_, R>) -> Span {
+    fn time_for_snapshot(&self, run: &WorldView<'_, R>) -> Span {
         let bytes = self.checkers.as_ref().map_or(0, Checkers::largest_snapshot);
         let chunks = bytes / u64::from(run.scenario.cluster.max_chunk_bytes);
         let work = run.hosts.iter().map(|host| host.cpu.state_duration(bytes)).max().unwrap_or_default();
@@ -110,7 +110,7 @@ impl<R: Replica> Judge<R> {
     }
 }
 
-impl<R: Replica> Situation<'_, R> {
+impl<R: Replica> WorldView<'_, R> {
     fn highest_index(&self) -> LogIndex {
         let highest = self.hosts.iter().map(|host| host.view.last.index.max(host.view.applied));
         highest.max().expect("a cluster has a node")

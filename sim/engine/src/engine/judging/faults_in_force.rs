@@ -1,6 +1,6 @@
 //! Tracks which faults are active in a run. Custom properties and a server's excuses need this, and other runs skip it.
 
-use super::{Judge, Situation};
+use super::{Judge, WorldView};
 use crate::base::time::{Span, Time};
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::host::base_sync;
@@ -24,14 +24,14 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Notes a fault if something that begins now takes too long.
-    pub(crate) fn note_if_slow(&mut self, run: &Situation<'_, R>, fault: ActiveFault, end: Time) {
+    pub(crate) fn note_if_slow(&mut self, run: &WorldView<'_, R>, fault: ActiveFault, end: Time) {
         if run.now + self.grading.thresholds.custom_delay < end {
             self.note_fault(fault, end);
         }
     }
 
     /// Notes what happens to a single message. A late one is still under way when its cause is repaired.
-    pub(super) fn note_route(&mut self, run: &Situation<'_, R>, from: NodeId, to: NodeId, route: Route) {
+    pub(super) fn note_route(&mut self, run: &WorldView<'_, R>, from: NodeId, to: NodeId, route: Route) {
         if route.arrival == Err(LossCause::Rule) {
             self.note_fault(ActiveFault::LossyLink(from, to), run.now);
         }
@@ -43,7 +43,7 @@ impl<R: Replica> Judge<R> {
     /// Whether any host or link has had a fault that `matters` within this time. A drift lasts for the whole run, and does not count.
     pub fn has_had_fault(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
         within: Span,
         matters: impl Fn(ActiveFault) -> bool,
     ) -> bool {
@@ -59,7 +59,7 @@ impl<R: Replica> Judge<R> {
 
     /// Scans all hosts and links, and records the faults that are active at `at`.
     #[inline(never)]
-    pub(super) fn find_faults(&mut self, run: &Situation<'_, R>, at: Time) {
+    pub(super) fn find_faults(&mut self, run: &WorldView<'_, R>, at: Time) {
         let Some(custom) = &mut self.custom else { return };
         let limit = self.grading.thresholds.custom_delay;
         let mut found = Vec::new();

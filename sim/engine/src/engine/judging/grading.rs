@@ -1,10 +1,10 @@
 //! Grades the health of hosts and links, and reports transient faults, so that the progress checkers know when they may
 //! require progress.
 
-use super::{Judge, Situation, Stop};
+use super::{Judge, Stop, WorldView};
 use crate::base::cluster::node_sets::NodeSet;
 use crate::base::excuse::Excuse;
-use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap, Thresholds};
+use crate::base::health::{Grades, HostGrade, LinkGrade, Thresholds, TransientFault};
 use crate::base::time::{Span, Time};
 use crate::checking::Observation;
 use crate::engine::host::{Host, position};
@@ -68,7 +68,7 @@ impl Grading {
     }
 
     /// Grades all hosts and links as they are at `at`.
-    fn grade<R: Replica>(&mut self, run: &Situation<'_, R>, at: Time) {
+    fn grade<R: Replica>(&mut self, run: &WorldView<'_, R>, at: Time) {
         // A blocking sync also holds up the links to its host.
         self.grades.has_same_links = at < self.links_due_at && !run.declaration.design.blocking_sync;
         if !self.grades.has_same_links {
@@ -98,7 +98,7 @@ impl Grading {
         self.healthy_since = unrest.is_none().then(|| self.healthy_since.unwrap_or(at));
     }
 
-    fn grade_links<R: Replica>(&mut self, run: &Situation<'_, R>, at: Time) {
+    fn grade_links<R: Replica>(&mut self, run: &WorldView<'_, R>, at: Time) {
         let limits = self.thresholds;
         let count = run.hosts.len();
         let rule_changes = run.scenario.rules.iter().flat_map(|rule| [rule.after, rule.before]).flatten();
@@ -122,7 +122,7 @@ impl Grading {
 
     fn grade_link<R: Replica>(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
         at: Time,
         (from, to): (NodeId, NodeId),
         place: usize,
@@ -202,7 +202,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// When the last fault ended and the last node started. This lies in the future if a fault is still in effect.
-    pub fn undisturbed_since(&self, run: &Situation<'_, R>) -> Time {
+    pub fn undisturbed_since(&self, run: &WorldView<'_, R>) -> Time {
         let end_of_faults = Time::ZERO + run.scenario.duration;
         let healthy_since =
             self.grading.healthy_since.map_or(end_of_faults, |since| since.min(end_of_faults));
@@ -210,7 +210,7 @@ impl<R: Replica> Judge<R> {
     }
 
     #[inline(never)]
-    pub(super) fn regrade(&mut self, run: &Situation<'_, R>, at: Time) -> Result<(), Stop> {
+    pub(super) fn regrade(&mut self, run: &WorldView<'_, R>, at: Time) -> Result<(), Stop> {
         self.find_faults(run, at);
         self.grading.grade(run, at);
         let observation = Observation::Graded { at, grades: &self.grading.grades };
@@ -233,7 +233,7 @@ impl<R: Replica> Judge<R> {
     #[inline(never)]
     pub(crate) fn on_route(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
         (from, to): (NodeId, NodeId),
         sent: Time,
         route: Route,
@@ -249,11 +249,11 @@ impl<R: Replica> Judge<R> {
                 if cause != LossCause::Random {
                     self.grading.interfere(place, sent, None, timeout);
                 }
-                return self.on_mishap(Mishap::LostMessage { from, to }, sent, sent);
+                return self.on_transient_fault(TransientFault::LostMessage { from, to }, sent, sent);
             }
         };
         if let Some(again) = route.second_arrival.filter(|_| route.decided_by_rule) {
-            self.on_mishap(Mishap::SlowHeartbeat, sent, again)?;
+            self.on_transient_fault(TransientFault::SlowHeartbeat, sent, again)?;
         }
         let delay = arrival - sent;
         if delay <= run.network.link_state(from, to).usual_latency {
@@ -263,9 +263,9 @@ impl<R: Replica> Judge<R> {
             self.grading.interfere(place, sent, Some(arrival), timeout);
         }
         if limits.delay < delay {
-            self.on_mishap(Mishap::LateMessage { from, to }, sent, arrival)
+            self.on_transient_fault(TransientFault::LateMessage { from, to }, sent, arrival)
         } else if limits.heartbeat_delay < delay {
-            self.on_mishap(Mishap::SlowHeartbeat, sent, arrival)
+            self.on_transient_fault(TransientFault::SlowHeartbeat, sent, arrival)
         } else {
             Ok(())
         }
@@ -279,8 +279,8 @@ impl<R: Replica> Judge<R> {
         if takes <= limits.delay || limits.usual_sync < host.disk.sync.usual_longest() {
             return Ok(());
         }
-        self.on_mishap(
-            Mishap::LateHost(host.id),
+        self.on_transient_fault(
+            TransientFault::LateHost(host.id),
             Time(host.sync_due.0.saturating_sub(takes.0)),
             host.sync_due,
         )
@@ -291,16 +291,21 @@ impl<R: Replica> Judge<R> {
         if takes <= self.grading.thresholds.work {
             Ok(())
         } else {
-            self.on_mishap(Mishap::LateHost(node), now, now + takes)
+            self.on_transient_fault(TransientFault::LateHost(node), now, now + takes)
         }
     }
 
-    fn on_mishap(&mut self, mishap: Mishap, at: Time, until: Time) -> Result<(), Stop> {
-        self.observe(&Observation::Mishap { mishap, at, until })
+    fn on_transient_fault(
+        &mut self,
+        transient_fault: TransientFault,
+        at: Time,
+        until: Time,
+    ) -> Result<(), Stop> {
+        self.observe(&Observation::TransientFault { transient_fault, at, until })
     }
 }
 
-impl<R: Replica> Situation<'_, R> {
+impl<R: Replica> WorldView<'_, R> {
     fn grade_of(&self, host: &Host<R>, limits: &Thresholds) -> HostGrade {
         if host.replica.is_none() || host.paused {
             HostGrade::Stopped

@@ -2,7 +2,7 @@
 
 use super::client_operations::ClientOperations;
 use super::late_answers::{CheckerInput, LateAnswer, LateAnswers};
-use super::{Judge, Situation, setup};
+use super::{Judge, WorldView, setup};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Violation, rule};
 use crate::engine::report::LateAnswerCounts;
@@ -106,7 +106,7 @@ impl<A: Application> LateAnswers<A> {
 
 impl<R: Replica> Judge<R> {
     /// Checks the late answers. Call this last, and only if nothing else in the run has failed.
-    pub(crate) fn check_late_answers(&mut self, run: &Situation<'_, R>) -> Result<(), Violation> {
+    pub(crate) fn check_late_answers(&mut self, run: &WorldView<'_, R>) -> Result<(), Violation> {
         let is_on =
             self.operations.has_checkers() && !run.declaration.unchecked.names(rule::LATE_READS_ARE_RIGHT);
         let Some(late) = self.operations.late_answers.as_deref_mut().filter(|_| is_on) else { return Ok(()) };

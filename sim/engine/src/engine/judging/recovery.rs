@@ -1,6 +1,6 @@
 //! Decides whether a cluster has recovered after the last fault.
 
-use super::{Judge, Situation};
+use super::{Judge, WorldView};
 use crate::base::cluster::quorums::Quorum;
 use crate::base::declarations::capabilities::Feature;
 use crate::base::property::{Property, PropertyRule, Sentence, Violation, rule};
@@ -10,7 +10,7 @@ use crate::interface::replica::Replica;
 
 impl<R: Replica> Judge<R> {
     /// Whether the nodes have converged, and no property waits to become true.
-    pub(crate) fn has_converged(&self, run: &Situation<'_, R>) -> bool {
+    pub(crate) fn has_converged(&self, run: &WorldView<'_, R>) -> bool {
         self.checkers.as_ref().is_none_or(Checkers::has_converged)
             && !self.has_custom(When::Eventually)
             && self.have_values_converged(run)
@@ -23,7 +23,7 @@ impl<R: Replica> Judge<R> {
 
     /// Whether the run should continue although it has converged by the enabled rules. That is the case if it would fail
     /// now, and a disabled rule would have given it more time. Switching off a rule must not make a run fail.
-    pub(crate) fn needs_full_recovery(&mut self, run: &Situation<'_, R>) -> bool {
+    pub(crate) fn needs_full_recovery(&mut self, run: &WorldView<'_, R>) -> bool {
         let is_complete = self.checkers.as_ref().is_none_or(Checkers::has_converged_by_all_rules)
             && self.have_values_converged_by_all_rules(run);
         !is_complete && (self.would_miss_expectation(run) || self.check_custom(run, When::AtEnd).is_err())
@@ -33,7 +33,7 @@ impl<R: Replica> Judge<R> {
     /// an operator's instruction that was not carried out.
     pub(crate) fn check_recovery(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
         open: usize,
         instruction: Option<Sentence>,
     ) -> Result<(), Violation> {
@@ -49,13 +49,13 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Judges a request that the clients gave up on during the final reads or the final node check.
-    pub fn on_standstill(&mut self, run: &Situation<'_, R>, standstill: Violation) -> Result<(), Violation> {
+    pub fn on_standstill(&mut self, run: &WorldView<'_, R>, standstill: Violation) -> Result<(), Violation> {
         let verdict = run.declaration.unchecked.filter(Err(standstill));
         if self.checkers.is_none() || self.excuses_standstill(run) { Ok(()) } else { verdict }
     }
 
     /// Excuses a standstill if too few members have kept their disks. Returns whether it is excused.
-    pub(crate) fn excuses_standstill(&mut self, run: &Situation<'_, R>) -> bool {
+    pub(crate) fn excuses_standstill(&mut self, run: &WorldView<'_, R>) -> bool {
         let declaration = run.declaration;
         let newest = run.hosts.iter().map(|host| &host.view).max_by_key(|view| view.commit);
         let voters = &newest.expect("a cluster has a node").membership.voters;

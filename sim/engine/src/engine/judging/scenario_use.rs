@@ -1,7 +1,7 @@
 //! Watches whether a run tests what its scenario says: whether rules match and actions change something, and whether the
 //! marks, messages and snapshots that it expects occur.
 
-use super::{Judge, Situation};
+use super::{Judge, WorldView};
 use crate::base::declarations::capabilities::Shows;
 use crate::base::fault::FaultKind;
 use crate::base::observation::LogFacts;
@@ -89,7 +89,7 @@ impl ScenarioUse {
     }
 
     /// Notes the rules that have had no effect. Call it before they are removed at the end of the faults.
-    pub(crate) fn note_unmatched_rules<R: Replica>(&mut self, run: &Situation<'_, R>) {
+    pub(crate) fn note_unmatched_rules<R: Replica>(&mut self, run: &WorldView<'_, R>) {
         let has_begun =
             |position: &usize| Time(run.scenario.rules[*position].after.unwrap_or_default().0) <= run.now;
         let unmatched = run.network.unmatched_rules().filter(has_begun);
@@ -99,7 +99,7 @@ impl ScenarioUse {
 
     /// Notes whether the step that a node has just taken writes a snapshot of entries that it has not applied itself.
     #[cold]
-    pub(crate) fn note_installed_snapshot<R: Replica>(&mut self, run: &Situation<'_, R>, node: usize) {
+    pub(crate) fn note_installed_snapshot<R: Replica>(&mut self, run: &WorldView<'_, R>, node: usize) {
         let host = &run.hosts[node];
         for (_, write) in &run.effects.writes {
             if let WriteFacts::Snapshot { snapshot, .. } = R::describe_write(write, &mut LogFacts::default())
@@ -114,7 +114,7 @@ impl ScenarioUse {
     /// Checks an expectation about a mark, a delivery or an installed snapshot. Returns `None` for any other expectation.
     pub(super) fn has_occurred<R: Replica>(
         &self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
         that: &Predicate,
     ) -> Option<Result<(), Missed>> {
         let ScenarioUse { unused, kinds_delivered, installed, .. } = self;
@@ -155,7 +155,7 @@ impl ScenarioUse {
     }
 
     /// What the run has not used of its scenario, at its end.
-    pub(crate) fn take_unused<R: Replica>(&mut self, run: &Situation<'_, R>) -> Unused {
+    pub(crate) fn take_unused<R: Replica>(&mut self, run: &WorldView<'_, R>) -> Unused {
         self.note_unmatched_rules(run);
         let mut unused = std::mem::take(&mut self.unused);
         unused.roles = run.declaration.roles;
@@ -204,7 +204,7 @@ impl ScenarioUse {
 
 impl<R: Replica> Judge<R> {
     /// Whether the run checked nothing at all. Returns `None` for a system that has clients or shows its Raft state.
-    pub(crate) fn has_checked_nothing(&self, run: &Situation<'_, R>) -> Option<bool> {
+    pub(crate) fn has_checked_nothing(&self, run: &WorldView<'_, R>) -> Option<bool> {
         let declaration = run.declaration;
         (!declaration.has_clients && !declaration.capabilities.shows_raft_state()).then(|| {
             self.facts.is_empty()
@@ -215,7 +215,7 @@ impl<R: Replica> Judge<R> {
     }
 }
 
-impl<R: Replica> Situation<'_, R> {
+impl<R: Replica> WorldView<'_, R> {
     /// Returns advice if the system doesn't show what `predicate` is about, which makes the expectation meaningless.
     fn not_shown(&self, predicate: &Predicate) -> Option<&'static str> {
         use Predicate::*;

@@ -1,6 +1,6 @@
 //! Collects the suspects of a run. A suspect ends the run only if the scenario asks for that, as the saved run of a suspect does.
 
-use super::{Judge, Situation};
+use super::{Judge, WorldView};
 use crate::base::property::{About, Property, Violation, rule};
 use crate::engine::report::{Suspect, Suspects, former_suspect_id, suspect_id};
 use crate::interface::replica::Replica;
@@ -14,7 +14,7 @@ impl<R: Replica> Judge<R> {
     ///
     /// # Errors
     /// With the same violation, if the scenario's `fail_on_suspects` names it.
-    pub fn suspect(&mut self, run: &Situation<'_, R>, violation: Violation) -> Result<(), Violation> {
+    pub fn suspect(&mut self, run: &WorldView<'_, R>, violation: Violation) -> Result<(), Violation> {
         assert_eq!(violation.property, Property::SUSPECT, "any other violation fails the run");
         let rule = violation.rule.expect("each suspect has a rule");
         if self.checkers.is_none() || run.declaration.unchecked.excuses(rule) {
@@ -43,7 +43,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Two leaders of one term are a violation only if the system declares that a term has one leader.
-    pub(crate) fn suspect_two_leaders(&mut self, run: &Situation<'_, R>) -> Result<(), Violation> {
+    pub(crate) fn suspect_two_leaders(&mut self, run: &WorldView<'_, R>) -> Result<(), Violation> {
         let Some((term, [first, second])) = self.checkers.as_ref().and_then(|it| it.two_leaders()) else {
             return Ok(());
         };

@@ -1,6 +1,6 @@
 //! Checks the expectations `answered_within` and `leaderless_at_most` at every step.
 
-use super::{Judge, Situation, Stop};
+use super::{Judge, Stop, WorldView};
 use crate::base::cluster::quorums::Quorum;
 use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
@@ -75,7 +75,7 @@ impl<R: Replica> Judge<R> {
     /// With the time at which a limit was exceeded, which lies between two events.
     pub(crate) fn check_time_limits(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &WorldView<'_, R>,
         since: Time,
     ) -> Result<(), (Time, Stop)> {
         let Some(waits) = &mut self.expectations.waits else { return Ok(()) };
@@ -95,7 +95,7 @@ impl<R: Replica> Judge<R> {
     }
 }
 
-impl<R: Replica> Situation<'_, R> {
+impl<R: Replica> WorldView<'_, R> {
     /// Whether `leader` leads, and can exchange messages with a commit quorum of nodes that would follow it.
     fn leads_majority(&self, leader: &Host<R>, at: Time) -> bool {
         let passes = |from, to| from == to || !self.network.is_blocked(at, from, to);

@@ -109,7 +109,7 @@ impl FinalNodeCheck {
         }
         Some(Box::new(Self {
             stages: stages.into(),
-            demanded: declaration.calm_services.of(&scenario.calm_cluster()).unwrap_or_default(),
+            demanded: declaration.fault_free_services.of(&scenario.fault_free_cluster()).unwrap_or_default(),
             checks_members: !declaration.unchecked.excuses(rule::MEMBERS_SERVE),
             checks_old_keys: !declaration.unchecked.excuses(rule::OLD_KEYS_CHANGE),
             time_limit: declaration.final_reads_time_limit(scenario.time_to_recover()),

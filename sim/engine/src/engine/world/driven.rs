@@ -1,6 +1,6 @@
 //! Implements [`LiveRun`] for the world, so that a test's [`Driver`] can control a run step by step.
 
-use super::{Nodes, Step, Stop, World};
+use super::{Nodes, StepResult, Stop, World};
 use crate::base::history::{ClientId, Completion};
 use crate::base::observation::View;
 use crate::base::time::Time;
@@ -31,7 +31,10 @@ struct DrivenWorld<'a, N: Nodes> {
 }
 
 impl<'a, N: Nodes> DrivenWorld<'a, N> {
-    fn unless_ended(&mut self, work: &mut dyn FnMut(&mut World<'a, N>) -> Step) -> Result<(), RunEnded> {
+    fn unless_ended(
+        &mut self,
+        work: &mut dyn FnMut(&mut World<'a, N>) -> StepResult,
+    ) -> Result<(), RunEnded> {
         if self.stop.is_none() {
             self.stop = self.world.catching_panic(work).err();
         }

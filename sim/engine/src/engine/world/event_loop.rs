@@ -7,13 +7,13 @@
 //! When the scenario's duration is over, the world heals all faults. The same loop then goes on until the cluster has
 //! recovered, or until its time for that has run out.
 
-use super::nodes::Occasion;
+use super::nodes::SettleReason;
 use super::waits::Scheduled;
-use super::{Nodes, Phase, Step, Stop, World, limits};
+use super::{Nodes, Phase, StepResult, Stop, World, limits};
 use crate::base::execution::catch_panic::{Panic, catch_panic};
 use crate::base::execution::interruption::RunDeadline;
-use crate::engine::agenda::Due;
 use crate::engine::event::Event;
+use crate::engine::pending_events::Due;
 use crate::engine::report::{Cutoff, RunReport};
 use crate::engine::trace::Recording;
 use crate::interface::replica::{InputOf, Replica};
@@ -29,7 +29,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Like [`Self::run`], but calls `before_event` each time round the loop.
-    pub fn run_with(mut self, mut before_event: impl FnMut(&mut Self) -> Step) -> (RunReport, Recording) {
+    pub fn run_with(
+        mut self,
+        mut before_event: impl FnMut(&mut Self) -> StepResult,
+    ) -> (RunReport, Recording) {
         let deadline = RunDeadline::from_now();
         let stop = self.until_panic(|world| {
             loop {
@@ -53,7 +56,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Like [`Self::until_panic`], for work after which the run may go on.
-    pub(super) fn catching_panic(&mut self, work: &mut dyn FnMut(&mut Self) -> Step) -> Step {
+    pub(super) fn catching_panic(&mut self, work: &mut dyn FnMut(&mut Self) -> StepResult) -> StepResult {
         catch_panic(|| work(self)).unwrap_or_else(|panic| Err(self.stop_after(&panic)))
     }
 
@@ -67,17 +70,17 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     ///
     /// # Errors
     /// When the run has ended. Do not call it again then.
-    pub fn step(&mut self) -> Step {
+    pub fn step(&mut self) -> StepResult {
         match self.next_event() {
             Err(Stop::Ended) if self.phase == Phase::Healed && self.scenario.liveness.check => {
-                N::settle(self, Occasion::BeforeEnd)
+                N::settle(self, SettleReason::BeforeEnd)
             }
             result => result,
         }
     }
 
     #[inline(always)]
-    fn next_event(&mut self) -> Step {
+    fn next_event(&mut self) -> StepResult {
         let (now, event) = self.queue.pop().expect("the end of the run is in the queue");
         assert!(self.now <= now, "virtual time never goes back");
         let before = self.now;
@@ -96,7 +99,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
 
         // The built-in checkers have seen each step as it happened. The user's properties look at the whole cluster now.
-        self.let_judge_look(steps < self.observers.steps)?;
+        self.check_after_event(steps < self.observers.steps)?;
 
         if self.options.max_steps <= self.observers.steps + limits::LAST_STEPS {
             self.near_limit_of_steps()?;
@@ -106,15 +109,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
 
         if self.phase == Phase::Healed && !self.observers.judge.is_in_calm_period() {
-            N::settle(self, Occasion::AfterEvent)?;
+            N::settle(self, SettleReason::AfterEvent)?;
             // The recovery check may have sent an instruction, which the leader may carry out in the next event.
-            self.let_judge_look(false)?;
+            self.check_after_event(false)?;
         }
         Ok(())
     }
 
     /// Passes an event to the part of the world that it concerns.
-    pub fn handle(&mut self, event: Due<R, N::Event>) -> Step {
+    pub fn handle(&mut self, event: Due<R, N::Event>) -> StepResult {
         let event = match event {
             Due::OfWorld(event) => event,
             Due::OfNodes(event) => return N::handle(self, *event),
@@ -147,12 +150,12 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             Event::Expect { position } => self.check_expectation(position),
             Event::DurationElapsed if self.postpones(Scheduled::EndOfFaults) => Ok(()),
             Event::DurationElapsed => self.end_fault_phase(),
-            Event::LivenessDeadline => N::settle(self, Occasion::Deadline),
+            Event::LivenessDeadline => N::settle(self, SettleReason::Deadline),
         }
     }
 
     /// Lets a node handle one input.
-    pub fn step_node(&mut self, node: usize, input: InputOf<R>) -> Step {
+    pub fn step_node(&mut self, node: usize, input: InputOf<R>) -> StepResult {
         N::step(self, node, input);
         self.check_and_carry_out(node)
     }
@@ -160,7 +163,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Shows the checkers the step that a node has just taken, and then carries out its effects. In this order, a
     /// violation ends the run in the step of the mistake, before it has spread to other nodes.
     #[inline(always)]
-    pub fn check_and_carry_out(&mut self, node: usize) -> Step {
+    pub fn check_and_carry_out(&mut self, node: usize) -> StepResult {
         self.observe_marks_and_firings();
         self.observe_step(node)?;
         if !self.effects.facts.is_empty() {
@@ -170,7 +173,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// The scenario's duration is over. The cluster is healed, unless nothing is checked afterwards.
-    pub(super) fn end_fault_phase(&mut self) -> Step {
+    pub(super) fn end_fault_phase(&mut self) -> StepResult {
         if self.phase == Phase::Healed {
             Ok(())
         } else if self.scenario.liveness.check || self.scenario.has_final_reads() {

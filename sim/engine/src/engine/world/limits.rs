@@ -3,8 +3,8 @@
 use super::{Nodes, Stop, World};
 use crate::base::collections::shared_sort::SharedSort;
 use crate::base::text::short_text::grouped;
-use crate::engine::agenda::Due;
 use crate::engine::event::Event;
+use crate::engine::pending_events::Due;
 use crate::engine::report::Cutoff;
 use crate::engine::trace::{Record, whole_kind};
 use crate::interface::replica::Replica;

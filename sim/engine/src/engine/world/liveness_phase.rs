@@ -1,7 +1,7 @@
 //! The second phase of a run: all faults have ended, and the world runs until the cluster has recovered or missed its
 //! deadline.
 
-use super::{Nodes, Step, Stop, World};
+use super::{Nodes, StepResult, Stop, World};
 use crate::base::declarations::declaration::FINAL_READS_TIME_LIMIT;
 use crate::base::property::{Property, Sentence, Violation, rule};
 use crate::base::time::Span;
@@ -26,7 +26,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Continues with the recovery check, or ends the run, if all operations are answered and the nodes have converged.
     /// The nodes only count as converged if they `are_steady`.
-    pub fn check_settled(&mut self, are_steady: bool) -> Step {
+    pub fn check_settled(&mut self, are_steady: bool) -> StepResult {
         if !self.scenario.liveness.check {
             return if self.clients.open() == 0 { Err(Stop::Ended) } else { Ok(()) };
         }
@@ -39,7 +39,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if are_answered && judge.has_converged(&run) { self.continue_recovery_check() } else { Ok(()) }
     }
 
-    pub(super) fn on_liveness_deadline(&mut self) -> Step {
+    pub(super) fn on_liveness_deadline(&mut self) -> StepResult {
         if !self.is_recovery_due()? {
             return Ok(());
         }
@@ -73,7 +73,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Fails the run, unless the faults have left too few nodes, or the cluster deserves more time.
-    pub fn on_missed_recovery(&mut self, violation: Violation) -> Step {
+    pub fn on_missed_recovery(&mut self, violation: Violation) -> StepResult {
         let within = self.scenario.time_to_recover();
         let (judge, run) = self.judge();
         let may_follow_damage = violation.property != Property::NoPanic && judge.is_held_up_by_damage(&run);
@@ -99,7 +99,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Ends a run that waits for nothing else, unless the judge wants to see more. See `Judge::end_of_calm_period`.
     #[cold]
-    pub fn extend_calm_period(&mut self, has_answers: bool) -> Step {
+    pub fn extend_calm_period(&mut self, has_answers: bool) -> StepResult {
         let (judge, run) = self.judge();
         let end = judge.end_of_calm_period(&run, has_answers)?;
         self.queue.schedule_last(end, Event::LivenessDeadline);

@@ -1,6 +1,6 @@
 //! The boundary between the world and the kind of nodes that live in it.
 
-use super::{Step, Stop, World};
+use super::{StepResult, Stop, World};
 use crate::engine::network::Owner;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Ending, Recording};
@@ -28,39 +28,39 @@ pub trait Nodes: Sized {
     const SHOW_TERMS_AND_MEMBERS: bool;
 
     /// Begins the run, by booting the first nodes and starting the clients and the faults.
-    fn start(world: &mut World<'_, Self>) -> Step;
+    fn start(world: &mut World<'_, Self>) -> StepResult;
 
     /// Starts one node from its disk. That counts as a step, whose effects are checked and carried out like any others.
-    fn boot(world: &mut World<'_, Self>, node: usize, begins_run: bool) -> Step;
+    fn boot(world: &mut World<'_, Self>, node: usize, begins_run: bool) -> StepResult;
 
     /// Lets a node handle an input, and leaves what it asks for in [`World::effects`].
     fn step(world: &mut World<'_, Self>, node: usize, input: InputOf<Self::Replica>);
 
     /// Carries out those effects, once the checkers have seen them.
-    fn carry_out(world: &mut World<'_, Self>, node: usize) -> Step;
+    fn carry_out(world: &mut World<'_, Self>, node: usize) -> StepResult;
 
     /// Ends a node's life, by a power loss or in a way that spares its host.
-    fn stop(world: &mut World<'_, Self>, node: usize, how: Ending) -> Step;
+    fn stop(world: &mut World<'_, Self>, node: usize, how: Ending) -> StepResult;
 
-    fn handle(world: &mut World<'_, Self>, event: Self::Event) -> Step;
+    fn handle(world: &mut World<'_, Self>, event: Self::Event) -> StepResult;
 
     /// Does what a client asks for, such as sending a request or adding to the history.
     fn on_client(
         world: &mut World<'_, Self>,
         effect: ClientEffect<<Self::Replica as Replica>::Application>,
-    ) -> Step;
+    ) -> StepResult;
 
     /// Decides which of these actions may happen now. Their targets are already node numbers.
     fn admit(world: &mut World<'_, Self>, aimed: Vec<Action>) -> Admission;
 
     /// Applies an action that was admitted.
-    fn apply(world: &mut World<'_, Self>, owner: Owner, action: &Action) -> Step;
+    fn apply(world: &mut World<'_, Self>, owner: Owner, action: &Action) -> StepResult;
 
     /// Ends all faults, restarts the nodes, and sets the time by which the cluster must have recovered.
-    fn heal(world: &mut World<'_, Self>) -> Step;
+    fn heal(world: &mut World<'_, Self>) -> StepResult;
 
     /// Decides whether a healed run goes on, passes or fails.
-    fn settle(world: &mut World<'_, Self>, occasion: Occasion) -> Step;
+    fn settle(world: &mut World<'_, Self>, reason: SettleReason) -> StepResult;
 
     /// Makes the last checks and the report of a run that has come to this `stop`.
     fn finish(world: &mut World<'_, Self>, stop: Stop) -> (RunReport, Recording);
@@ -75,7 +75,7 @@ pub struct Admission {
 
 /// Why the world asks whether a healed run is over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Occasion {
+pub enum SettleReason {
     /// An event was handled, so the cluster may have recovered by now.
     AfterEvent,
     /// The time to recover is over.

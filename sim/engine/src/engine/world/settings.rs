@@ -1,6 +1,6 @@
 //! How a run is observed. The caller chooses this, and the scenario has no say in it.
 
-use super::construction::Blueprint;
+use super::construction::WorldConfig;
 use super::{Nodes, Options, World};
 use crate::base::declarations::declaration::Declaration;
 use crate::base::randomness::Randomness;
@@ -76,15 +76,15 @@ impl<'a> Settings<'a> {
         }
     }
 
-    pub fn blueprint<'w, 's, R: Replica>(
+    pub fn world_config<'w, 's, R: Replica>(
         &self,
         replica_type: &'static ReplicaType<R>,
         context: &'w dyn Any,
         specification: &'s Specification<R::Application>,
         scenario: &'w Scenario,
         random: &'w mut Randomness,
-    ) -> Blueprint<'w, 's, R> {
-        Blueprint {
+    ) -> WorldConfig<'w, 's, R> {
+        WorldConfig {
             replica_type,
             declaration: self.declaration.clone(),
             context,

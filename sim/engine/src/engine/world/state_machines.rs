@@ -1,7 +1,7 @@
 //! The engine's own kind of nodes: state machines that send messages and write records.
 
-use super::nodes::{Admission, Occasion};
-use super::{Nodes, Step, Stop, World};
+use super::nodes::{Admission, SettleReason};
+use super::{Nodes, StepResult, Stop, World};
 use crate::base::time::Span;
 use crate::engine::network::Owner;
 use crate::engine::report::RunReport;
@@ -22,12 +22,12 @@ impl<R: Replica> Nodes for StateMachines<R> {
 
     const SHOW_TERMS_AND_MEMBERS: bool = true;
 
-    fn start(world: &mut World<'_, Self>) -> Step {
+    fn start(world: &mut World<'_, Self>) -> StepResult {
         world.boot_first_nodes()?;
         world.start_clients_and_faults()
     }
 
-    fn boot(world: &mut World<'_, Self>, node: usize, begins_run: bool) -> Step {
+    fn boot(world: &mut World<'_, Self>, node: usize, begins_run: bool) -> StepResult {
         let Some(start) = world.load_disk(node, begins_run)? else { return Ok(()) };
         world.bring_up(node, start)?;
         world.check_and_carry_out(node)
@@ -39,12 +39,12 @@ impl<R: Replica> Nodes for StateMachines<R> {
     }
 
     #[inline(always)]
-    fn carry_out(world: &mut World<'_, Self>, node: usize) -> Step {
+    fn carry_out(world: &mut World<'_, Self>, node: usize) -> StepResult {
         assert!(world.effects.attachment.is_empty(), "only a server can make calls: see `Replica::RUNTIME`");
         world.apply_effects(node)
     }
 
-    fn stop(world: &mut World<'_, Self>, node: usize, how: Ending) -> Step {
+    fn stop(world: &mut World<'_, Self>, node: usize, how: Ending) -> StepResult {
         world.observers.steps += 1;
         let pending = world.hosts[node].disk.pending_len();
         if matches!(how, Ending::PowerLoss) {
@@ -56,12 +56,12 @@ impl<R: Replica> Nodes for StateMachines<R> {
         world.observe_crash(node, replica, pending, None)
     }
 
-    fn handle(_: &mut World<'_, Self>, event: Infallible) -> Step {
+    fn handle(_: &mut World<'_, Self>, event: Infallible) -> StepResult {
         match event {}
     }
 
     #[inline(always)]
-    fn on_client(world: &mut World<'_, Self>, effect: ClientEffect<R::Application>) -> Step {
+    fn on_client(world: &mut World<'_, Self>, effect: ClientEffect<R::Application>) -> StepResult {
         world.apply_client_effect(effect)
     }
 
@@ -69,11 +69,11 @@ impl<R: Replica> Nodes for StateMachines<R> {
         Admission { actions: aimed, refusal: UnusedPart::NoChange }
     }
 
-    fn apply(world: &mut World<'_, Self>, owner: Owner, action: &Action) -> Step {
+    fn apply(world: &mut World<'_, Self>, owner: Owner, action: &Action) -> StepResult {
         world.apply_common_action(owner, action)
     }
 
-    fn heal(world: &mut World<'_, Self>) -> Step {
+    fn heal(world: &mut World<'_, Self>) -> StepResult {
         world.end_faults();
         let leaves_minority_down = world.scenario.liveness.surviving_quorum;
         if leaves_minority_down {
@@ -93,11 +93,11 @@ impl<R: Replica> Nodes for StateMachines<R> {
     }
 
     #[inline]
-    fn settle(world: &mut World<'_, Self>, occasion: Occasion) -> Step {
-        match occasion {
-            Occasion::AfterEvent => world.check_settled(true),
-            Occasion::Deadline => world.on_liveness_deadline(),
-            Occasion::BeforeEnd => world.extend_calm_period(world.declaration.has_clients),
+    fn settle(world: &mut World<'_, Self>, reason: SettleReason) -> StepResult {
+        match reason {
+            SettleReason::AfterEvent => world.check_settled(true),
+            SettleReason::Deadline => world.on_liveness_deadline(),
+            SettleReason::BeforeEnd => world.extend_calm_period(world.declaration.has_clients),
         }
     }
 

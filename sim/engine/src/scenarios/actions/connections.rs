@@ -1,7 +1,7 @@
 //! Faults of a server's TCP connections.
 
 use super::description::{Description, describe};
-use super::facts::{ActionFacts as Facts, Lasting};
+use super::facts::{ActionFacts as Facts, OngoingFault};
 use super::fields::Field;
 use super::notation::name;
 use crate::base::fault::FaultKind;
@@ -22,7 +22,7 @@ pub(super) const RESET_CONNECTION: Description = describe! {
 
 pub(super) const LIMIT_BANDWIDTH: Description = describe! {
     LimitBandwidth { node, bytes_per_second, duration },
-    facts: Facts::fault(FaultKind::LimitBandwidth).lasting(Lasting::Timed),
+    facts: Facts::fault(FaultKind::LimitBandwidth).lasting(OngoingFault::Timed),
     fields: [
         "node" => Field::Node(node),
         "for" => Field::Span(duration),

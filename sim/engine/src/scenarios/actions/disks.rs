@@ -1,7 +1,7 @@
 //! Faults of a whole disk, which fails, fills up, slows down or loses its data.
 
 use super::description::{Description, describe};
-use super::facts::{ActionFacts as Facts, Lasting, Purpose};
+use super::facts::{ActionFacts as Facts, OngoingFault, Purpose};
 use super::fields::Field;
 use super::notation::{durations, name};
 use crate::base::fault::FaultKind;
@@ -15,14 +15,14 @@ pub(super) const FAIL_SYNC: Description = describe! {
 
 pub(super) const HANG_SYNC: Description = describe! {
     HangSync { node, duration },
-    facts: Facts::fault(FaultKind::HangSync).lasting(Lasting::Timed),
+    facts: Facts::fault(FaultKind::HangSync).lasting(OngoingFault::Timed),
     fields: ["node" => Field::Node(node), "for" => Field::Span(duration)],
     text: format!("the next sync of {} will hang for {duration}", name(node)),
 };
 
 pub(super) const SLOW_DISK: Description = describe! {
     SlowDisk { node, sync },
-    facts: Facts::setting(FaultKind::SlowDisk, Lasting::SlowDisk(*node)),
+    facts: Facts::setting(FaultKind::SlowDisk, OngoingFault::SlowDisk(*node)),
     fields: ["node" => Field::Node(node), "sync" => Field::Distribution(sync)],
     text: format!("{} syncs take {}", name(node), durations(sync)),
 };
@@ -31,7 +31,7 @@ pub(super) const FILL_DISK: Description = describe! {
     FillDisk(node),
     facts: Facts::fault(FaultKind::FillDisk)
         .ending_process()
-        .lasting(Lasting::FullDisk(*node))
+        .lasting(OngoingFault::FullDisk(*node))
         .needing_files()
         .unless("the disk was already full"),
     fields: ["" => Field::Node(node)],
@@ -39,7 +39,7 @@ pub(super) const FILL_DISK: Description = describe! {
 
 pub(super) const FREE_DISK: Description = describe! {
     FreeDisk(node),
-    facts: Facts::repair(Lasting::FullDisk(*node)).needing_files().unless("the disk was not full"),
+    facts: Facts::repair(OngoingFault::FullDisk(*node)).needing_files().unless("the disk was not full"),
     fields: ["" => Field::Node(node)],
 };
 

@@ -12,9 +12,9 @@ pub struct ActionFacts<'a> {
     /// The kind that reports count the action as, and that a system must support.
     pub(crate) kind: Option<FaultKind>,
     /// What stays in force after the action.
-    pub begins: Option<Lasting<'a>>,
+    pub begins: Option<OngoingFault<'a>>,
     /// What the action ends, if it is a repair.
-    pub(crate) ends: Option<Lasting<'a>>,
+    pub(crate) ends: Option<OngoingFault<'a>>,
     /// Whether the action can end a node's process, at once or later.
     pub can_end_process: bool,
     /// Whether the action waits for one of a node's calls, so that it must be armed before the node's first step.
@@ -53,7 +53,7 @@ pub enum Purpose {
 
 /// A change that stays in force after its action.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Lasting<'a> {
+pub enum OngoingFault<'a> {
     Down(&'a [Target]),
     Paused(Target),
     FullDisk(Target),
@@ -98,12 +98,12 @@ impl<'a> ActionFacts<'a> {
         Self::of(Purpose::Request).counted_as(kind)
     }
 
-    pub(super) const fn repair(ended: Lasting<'a>) -> Self {
+    pub(super) const fn repair(ended: OngoingFault<'a>) -> Self {
         Self { ends: Some(ended), ..Self::of(Purpose::Repair) }
     }
 
     /// A setting begins or ends its change, depending on its value.
-    pub(super) const fn setting(kind: FaultKind, change: Lasting<'a>) -> Self {
+    pub(super) const fn setting(kind: FaultKind, change: OngoingFault<'a>) -> Self {
         Self { ends: Some(change), ..Self::of(Purpose::Setting).counted_as(kind).lasting(change) }
     }
 
@@ -111,7 +111,7 @@ impl<'a> ActionFacts<'a> {
         Self { kind: Some(kind), ..self }
     }
 
-    pub(super) const fn lasting(self, change: Lasting<'a>) -> Self {
+    pub(super) const fn lasting(self, change: OngoingFault<'a>) -> Self {
         Self { begins: Some(change), ..self }
     }
 
@@ -125,7 +125,7 @@ impl<'a> ActionFacts<'a> {
 
     /// The action may end the process of this node, which then stays down until a restart.
     pub(super) const fn taking_down(self, node: &'a Target) -> Self {
-        self.ending_process().lasting(Lasting::Down(std::slice::from_ref(node)))
+        self.ending_process().lasting(OngoingFault::Down(std::slice::from_ref(node)))
     }
 
     pub(super) const fn awaiting_call(self) -> Self {
@@ -154,7 +154,7 @@ impl<'a> ActionFacts<'a> {
     }
 }
 
-impl Lasting<'_> {
+impl OngoingFault<'_> {
     /// The action that ends this change, and others of its kind. Disk speed and latency have none, because only the
     /// scenario knows their normal values.
     pub fn repair(self) -> Option<Action> {

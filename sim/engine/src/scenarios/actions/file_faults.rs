@@ -1,7 +1,7 @@
 //! Faults that wait for a file operation of a server.
 
 use super::description::{Description, describe};
-use super::facts::{ActionFacts as Facts, Lasting};
+use super::facts::{ActionFacts as Facts, OngoingFault};
 use super::fields::Field;
 use super::notation::name;
 use crate::base::fault::FaultKind;
@@ -15,7 +15,7 @@ pub(super) const FILE_FAULT: Description = describe! {
             .awaiting_call()
             .needing("`file_fault`, which is only for servers", |system| system.server.is_some());
         match fault {
-            FileFault::FillDisk => armed.ending_process().lasting(Lasting::FullDisk(*node)),
+            FileFault::FillDisk => armed.ending_process().lasting(OngoingFault::FullDisk(*node)),
             _ => armed.taking_down(node).ending_process_if(*fault != FileFault::HangSync),
         }
     },

@@ -1,14 +1,14 @@
 //! The `interrupt_exchange` action, which injects a fault into a request from one node to another.
 
 use super::description::{Description, describe};
-use super::facts::{ActionFacts as Facts, Lasting};
+use super::facts::{ActionFacts as Facts, OngoingFault};
 use super::fields::Field;
 use crate::base::fault::FaultKind;
 use serde::{Deserialize, Serialize};
 
 pub(super) const INTERRUPT_EXCHANGE: Description = describe! {
     InterruptExchange { callers, callees, fault, nth, duration, .. },
-    facts: Facts::fault(FaultKind::InterruptExchange).needing_fault(fault.kind()).lasting(Lasting::Timed),
+    facts: Facts::fault(FaultKind::InterruptExchange).needing_fault(fault.kind()).lasting(OngoingFault::Timed),
     fields: [
         "callers" => Field::Nodes(callers),
         "callees" => Field::Nodes(callees),

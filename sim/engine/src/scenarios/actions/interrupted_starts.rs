@@ -1,7 +1,7 @@
 //! The `interrupt_start` action, which injects a fault at a system call while a node is starting.
 
 use super::description::{Description, describe};
-use super::facts::{ActionFacts as Facts, Lasting};
+use super::facts::{ActionFacts as Facts, OngoingFault};
 use super::fields::Field;
 use super::notation::name;
 use crate::base::fault::FaultKind;
@@ -13,7 +13,7 @@ pub(super) const INTERRUPT_START: Description = describe! {
     facts: Facts::fault(FaultKind::InterruptStart)
         .awaiting_call()
         .acting_as(fault.kind())
-        .lasting(Lasting::Timed)
+        .lasting(OngoingFault::Timed)
         .ending_process_if(*fault != StartFault::Pause),
     fields: ["node" => Field::Node(node), "nth" => Field::NthCall(nth), "for" => Field::Span(duration)],
     text: format!("{} will hit the fault {} during its next start", name(node), serialized_name(fault)),

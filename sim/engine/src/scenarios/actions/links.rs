@@ -2,7 +2,7 @@
 
 use super::Action;
 use super::description::{Description, describe};
-use super::facts::{ActionFacts as Facts, Lasting};
+use super::facts::{ActionFacts as Facts, OngoingFault};
 use super::fields::{Field, Mistake};
 use super::notation::{name, names};
 use crate::base::fault::FaultKind;
@@ -51,7 +51,7 @@ pub(super) const CUT_CLIENT: Description = describe! {
 
 pub(super) const HEAL: Description = describe! {
     Heal {},
-    facts: Facts::repair(Lasting::Cut)
+    facts: Facts::repair(OngoingFault::Cut)
         .counted_as(FaultKind::Heal)
         .unless("no link was cut; `restart`, `resume`, `unclog` and `release` end other faults"),
     fields: [],
@@ -60,14 +60,14 @@ pub(super) const HEAL: Description = describe! {
 pub(super) const CLOG: Description = describe! {
     Clog(node),
     facts: Facts::fault(FaultKind::Clog)
-        .lasting(Lasting::Clogged)
+        .lasting(OngoingFault::Clogged)
         .unless("its messages were already held back"),
     fields: ["" => Field::Node(node)],
 };
 
 pub(super) const UNCLOG: Description = describe! {
     Unclog {},
-    facts: Facts::repair(Lasting::Clogged).unless("no node was clogged"),
+    facts: Facts::repair(OngoingFault::Clogged).unless("no node was clogged"),
     fields: [],
 };
 
@@ -82,7 +82,7 @@ impl Action {
 }
 
 const fn cut(kind: FaultKind) -> Facts<'static> {
-    Facts::fault(kind).lasting(Lasting::Cut).unless("these links were already cut")
+    Facts::fault(kind).lasting(OngoingFault::Cut).unless("these links were already cut")
 }
 
 fn link_to_itself(from: &[Target], to: &[Target]) -> Option<Mistake> {

@@ -30,7 +30,7 @@ mod load;
 mod ordering;
 
 pub use crash_points::{CRASH_POINTS, CrashPoint};
-pub use facts::{Lasting, Purpose};
+pub use facts::{OngoingFault, Purpose};
 pub use fields::Field;
 pub use file_faults::FileFault;
 pub use interrupted_exchanges::ExchangeFault;

@@ -1,7 +1,7 @@
 //! The actions by which an operator asks something of a cluster, such as a membership change or a snapshot.
 
 use super::description::{Description, describe};
-use super::facts::{ActionFacts as Facts, Lasting, WAS_DOWN};
+use super::facts::{ActionFacts as Facts, OngoingFault, WAS_DOWN};
 use super::fields::Field;
 use super::notation::{name, names};
 use crate::base::fault::FaultKind;
@@ -16,7 +16,7 @@ pub(super) const CHANGE_MEMBERSHIP: Description = describe! {
     ChangeMembership { add, learn, remove, node },
     facts: {
         let change = Facts::request(FaultKind::ChangeMembership)
-            .lasting(Lasting::Permanent)
+            .lasting(OngoingFault::Permanent)
             .unless("the node was down, or had nothing to change");
         if learn.is_empty() && node.is_none() {
             change

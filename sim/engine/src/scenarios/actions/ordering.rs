@@ -1,7 +1,7 @@
 //! The actions that choose the order of a state machine's messages, syncs and timers.
 
 use super::description::{Description, describe};
-use super::facts::{ActionFacts as Facts, Lasting, Purpose};
+use super::facts::{ActionFacts as Facts, OngoingFault, Purpose};
 use super::fields::{Field, Mistake};
 use super::messages::Messages;
 use super::notation::name;
@@ -11,7 +11,7 @@ const NO_SUCH_MESSAGE: &str = "no such message was held or on its way";
 
 pub(super) const HOLD: Description = describe! {
     Hold(messages),
-    facts: not_for_servers(Facts::fault(FaultKind::Clog).lasting(Lasting::HeldMessages)),
+    facts: not_for_servers(Facts::fault(FaultKind::Clog).lasting(OngoingFault::HeldMessages)),
     fields: ["" => Field::Messages(messages)],
     text: format!("hold {messages}"),
     mistakes: single_message(messages),
@@ -19,7 +19,7 @@ pub(super) const HOLD: Description = describe! {
 
 pub(super) const RELEASE: Description = describe! {
     Release(messages),
-    facts: not_for_servers(Facts::repair(Lasting::HeldMessages).unless("no `hold` was in force")),
+    facts: not_for_servers(Facts::repair(OngoingFault::HeldMessages).unless("no `hold` was in force")),
     fields: ["" => Field::Messages(messages)],
     text: format!("release {messages}"),
     mistakes: single_message(messages),
@@ -48,14 +48,14 @@ pub(super) const DROP: Description = describe! {
 
 pub(super) const HOLD_SYNCS: Description = describe! {
     HoldSyncs(node),
-    facts: not_for_servers(Facts::fault(FaultKind::SlowDisk).lasting(Lasting::HeldSyncs(*node))),
+    facts: not_for_servers(Facts::fault(FaultKind::SlowDisk).lasting(OngoingFault::HeldSyncs(*node))),
     fields: ["" => Field::Node(node)],
     text: format!("hold the syncs of {}", name(node)),
 };
 
 pub(super) const RELEASE_SYNCS: Description = describe! {
     ReleaseSyncs(node),
-    facts: not_for_servers(Facts::repair(Lasting::HeldSyncs(*node)).unless("its syncs were not held")),
+    facts: not_for_servers(Facts::repair(OngoingFault::HeldSyncs(*node)).unless("its syncs were not held")),
     fields: ["" => Field::Node(node)],
     text: format!("release the syncs of {}", name(node)),
 };

@@ -1,13 +1,13 @@
 //! Faults that freeze a node, and their repair.
 
 use super::description::{Description, describe};
-use super::facts::{ActionFacts as Facts, Lasting};
+use super::facts::{ActionFacts as Facts, OngoingFault};
 use super::fields::Field;
 use crate::base::fault::FaultKind;
 
 pub(super) const PAUSE: Description = describe! {
     Pause(node),
-    facts: Facts::fault(FaultKind::Pause).lasting(Lasting::Paused(*node)).unless(WAS_PAUSED),
+    facts: Facts::fault(FaultKind::Pause).lasting(OngoingFault::Paused(*node)).unless(WAS_PAUSED),
     fields: ["" => Field::Node(node)],
 };
 
@@ -19,7 +19,7 @@ pub(super) const PAUSE_FOR: Description = describe! {
 
 pub(super) const RESUME: Description = describe! {
     Resume(node),
-    facts: Facts::repair(Lasting::Paused(*node))
+    facts: Facts::repair(OngoingFault::Paused(*node))
         .unless("the node was not paused; a role may now refer to a different node than it did at the `pause`"),
     fields: ["" => Field::Node(node)],
 };

@@ -1,7 +1,7 @@
 //! The actions that restart nodes on a newer or an older version of the system.
 
 use super::description::{Description, describe};
-use super::facts::{ActionFacts as Facts, Lasting};
+use super::facts::{ActionFacts as Facts, OngoingFault};
 use super::fields::Field;
 use super::notation::names;
 use crate::base::fault::FaultKind;
@@ -23,6 +23,6 @@ pub(super) const DOWNGRADE: Description = describe! {
 const fn change_of_version(kind: FaultKind) -> Facts<'static> {
     Facts::fault(kind)
         .ending_process()
-        .lasting(Lasting::Permanent)
+        .lasting(OngoingFault::Permanent)
         .unless("the node was shut down permanently")
 }

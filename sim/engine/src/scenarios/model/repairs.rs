@@ -1,7 +1,7 @@
 //! Decides which actions are repairs, and which faults they end. For a setting such as the latency, that depends on what
 //! is normal in the scenario.
 
-use super::{Action, Lasting, Purpose, Scenario};
+use super::{Action, OngoingFault, Purpose, Scenario};
 use crate::scenarios::scalar::Target;
 
 #[doc(hidden)]
@@ -18,12 +18,12 @@ impl Action {
     }
 
     /// The lasting change that the action begins in a run of `scenario`, if any.
-    pub fn begins(&self, scenario: &Scenario) -> Option<Lasting<'_>> {
+    pub fn begins(&self, scenario: &Scenario) -> Option<OngoingFault<'_>> {
         self.facts().begins.filter(|_| !self.is_repair(scenario))
     }
 }
 
-impl Lasting<'_> {
+impl OngoingFault<'_> {
     /// Whether `action` may end this change in a run of `scenario`.
     pub fn is_ended_by(self, action: &Action, scenario: &Scenario) -> bool {
         let Some(ended) = action.facts().ends.filter(|_| action.is_repair(scenario)) else { return false };
@@ -31,13 +31,13 @@ impl Lasting<'_> {
         let may_be_same =
             |one: &Target, other: &Target| one == other || !(one.is_fixed() && other.is_fixed());
         match (self, ended) {
-            (Self::Down(nodes), Lasting::Down(started)) => {
+            (Self::Down(nodes), OngoingFault::Down(started)) => {
                 nodes.iter().any(|node| started.iter().any(|other| may_be_same(node, other)))
             }
-            (Self::Paused(node), Lasting::Paused(other))
-            | (Self::FullDisk(node), Lasting::FullDisk(other))
-            | (Self::HeldSyncs(node), Lasting::HeldSyncs(other))
-            | (Self::SlowDisk(node), Lasting::SlowDisk(other)) => may_be_same(&node, &other),
+            (Self::Paused(node), OngoingFault::Paused(other))
+            | (Self::FullDisk(node), OngoingFault::FullDisk(other))
+            | (Self::HeldSyncs(node), OngoingFault::HeldSyncs(other))
+            | (Self::SlowDisk(node), OngoingFault::SlowDisk(other)) => may_be_same(&node, &other),
             _ => self == ended,
         }
     }

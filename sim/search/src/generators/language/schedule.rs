@@ -12,7 +12,7 @@ use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::MessageKind;
 use seaworthy_engine::scenarios::model::{
-    Action, Lasting, Purpose, ReadModeName, Rule, TimelineEvent, Verdict,
+    Action, OngoingFault, Purpose, ReadModeName, Rule, TimelineEvent, Verdict,
 };
 use seaworthy_engine::scenarios::random_operations::COLD_KEY;
 use seaworthy_engine::scenarios::scalar::Target;
@@ -225,7 +225,7 @@ impl<'a> Schedule<'a> {
         let repair = fault
             .facts()
             .begins
-            .and_then(Lasting::repair)
+            .and_then(OngoingFault::repair)
             .expect("only a fault with a repair is given an end");
         self.act(fault);
         self.at(millis).act(repair);

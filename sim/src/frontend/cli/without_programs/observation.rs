@@ -39,7 +39,7 @@ impl<'a> Observation<'a> {
 
     pub(super) fn add_run(&mut self, _: &str, _: u64, _: &RunFeatures) {}
 
-    pub(super) fn make_calm_runs(&mut self, _: Option<u64>) {}
+    pub(super) fn make_fault_free_runs(&mut self, _: Option<u64>) {}
 
     pub(super) fn finish(self) -> Option<Arc<dyn Observed>> {
         None

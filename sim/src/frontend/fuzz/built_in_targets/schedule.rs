@@ -10,7 +10,7 @@ use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::{RunReport, Verdict, headline};
-use seaworthy_engine::engine::world::{Blueprint, Options, ReplicaWorld};
+use seaworthy_engine::engine::world::{Options, ReplicaWorld, WorldConfig};
 use seaworthy_engine::interface::replica::{MessageKind, ReplicaType};
 use seaworthy_engine::scenarios::model::{
     Action, CRASH_POINTS, Cluster, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Scenario,
@@ -65,7 +65,7 @@ fn assert_holds<S: Simulated>(
 ) -> RunReport {
     let options = Options { max_steps, ..Options::default() };
     let mut random = Randomness::from_bytes(randomness);
-    let mut world = ReplicaWorld::from_blueprint(Blueprint {
+    let mut world = ReplicaWorld::from_config(WorldConfig {
         replica_type: ReplicaType::<S::Replica>::OWN,
         declaration: system.declaration(),
         context: &(),

@@ -8,12 +8,12 @@ use crate::base::collections::shared_sort::SharedSort;
 use crate::base::collections::sorted_map::SortedMap;
 use crate::base::fault::FaultKind;
 use crate::checking::Moment;
-use crate::engine::agenda::Due;
 use crate::engine::event::Event;
 use crate::engine::event_queue::Key;
 use crate::engine::network::LossCause;
+use crate::engine::pending_events::Due;
 use crate::engine::trace::{Record, whole_kind};
-use crate::engine::world::Step;
+use crate::engine::world::StepResult;
 use crate::interface::replica::{MessageFacts, MessageKind, Replica};
 use crate::scenarios::model::Messages;
 use seaworthy_core::types::NodeId;
@@ -65,7 +65,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.counts.fault(FaultKind::Clog);
     }
 
-    pub(super) fn release_messages(&mut self, messages: &Messages) -> Step {
+    pub(super) fn release_messages(&mut self, messages: &Messages) -> StepResult {
         if self.network.holds.is_empty() {
             return Ok(());
         }
@@ -95,7 +95,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Delivers the held messages that nothing holds any more. Those of a clogged link wait, or they would end up behind the
     /// newer messages that the clog has caught.
-    pub(crate) fn deliver_released(&mut self) -> Step {
+    pub(crate) fn deliver_released(&mut self) -> StepResult {
         for (number, envelope) in std::mem::take(&mut self.faults.held) {
             let Envelope { from, to, .. } = envelope;
             if self.network.is_clogged(from, to) || self.must_hold(from, to, &envelope.message) {
@@ -128,7 +128,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Delivers, copies or drops the pending messages that `messages` selects. On an ordered link, earlier messages are
     /// delivered first.
-    pub(super) fn decide_fate(&mut self, messages: &Messages, fate: Fate) -> Step {
+    pub(super) fn decide_fate(&mut self, messages: &Messages, fate: Fate) -> StepResult {
         let pending = self.pending_messages();
         let mut selected =
             Vec::from_iter((0..pending.len()).filter(|at| messages.matches(&pending[*at].facts)));
@@ -158,7 +158,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.deliver_released()
     }
 
-    fn deliver_copy(&mut self, place: Place) -> Step {
+    fn deliver_copy(&mut self, place: Place) -> StepResult {
         let (from, to, message, sent) = match place {
             Place::Held(number) => {
                 let Envelope { from, to, message, sent } = &self.faults.held[&number];
@@ -201,7 +201,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Delivers a message as one of several steps in the current event, even if its link has been cut since it was sent. It may be
     /// old, so it counts as a disturbance for the progress checkers.
-    fn deliver_out_of_turn(&mut self, Envelope { from, to, message, sent }: Envelope<R>) -> Step {
+    fn deliver_out_of_turn(&mut self, Envelope { from, to, message, sent }: Envelope<R>) -> StepResult {
         self.show_passing_state()?;
         self.observers.touch(to);
         self.handle_node_event(to, Event::Deliver { from, to, message, sent })

@@ -6,7 +6,7 @@ use crate::base::time::Time;
 use crate::engine::event::Event;
 use crate::engine::host::position;
 use crate::engine::trace::Record;
-use crate::engine::world::Step;
+use crate::engine::world::StepResult;
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 
@@ -24,7 +24,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.counts.fault_at(&[node], FaultKind::SlowDisk);
     }
 
-    pub(super) fn release_syncs(&mut self, node: NodeId) -> Step {
+    pub(super) fn release_syncs(&mut self, node: NodeId) -> StepResult {
         if !std::mem::take(&mut self.hosts[position(node)].holds_syncs) {
             return Ok(());
         }
@@ -33,7 +33,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Ends the sync in progress, if there is one. A node that is paused or busy learns of that later.
-    pub(super) fn finish_sync(&mut self, node: NodeId) -> Step {
+    pub(super) fn finish_sync(&mut self, node: NodeId) -> StepResult {
         let host = &mut self.hosts[position(node)];
         if !host.disk.is_syncing() {
             return Ok(());

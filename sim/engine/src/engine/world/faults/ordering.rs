@@ -2,7 +2,7 @@
 
 use super::held_messages::Fate;
 use super::{Nodes, World};
-use crate::engine::world::Step;
+use crate::engine::world::StepResult;
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
@@ -11,7 +11,7 @@ use seaworthy_core::types::NodeId;
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Applies an action whose targets have already been replaced by node numbers.
     #[cold]
-    pub(super) fn apply_ordering_action(&mut self, action: &Action) -> Step {
+    pub(super) fn apply_ordering_action(&mut self, action: &Action) -> StepResult {
         match *action {
             Action::Hold(ref messages) => self.hold_messages(messages),
             Action::Release(ref messages) => self.release_messages(messages)?,

@@ -12,7 +12,7 @@ use seaworthy_servers::recording::ServerRecording;
 use seaworthy_systems::process::can_observe_code;
 pub(super) use seaworthy_systems::process::features::collecting;
 use seaworthy_systems::process::features::{
-    CalmRuns, MarkedPrograms, SweepFeatures, remove_abandoned_copies,
+    FaultFreeRuns, MarkedPrograms, SweepFeatures, remove_abandoned_copies,
 };
 use seaworthy_wire::blocks::ProgramId;
 use serde::{Deserialize, Serialize};
@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 /// The coverage that a sweep has collected so far.
 pub(super) struct Observation<'a> {
-    calm_runs: CalmRuns<'a>,
+    fault_free_runs: FaultFreeRuns<'a>,
     /// The copies of the programs with breakpoints in them, if code coverage is being collected.
     marked: Option<MarkedPrograms<'a>>,
     /// `None` unless the system is a system file.
@@ -93,7 +93,7 @@ impl<'a> Observation<'a> {
         // Install the signal handler first, because an unhandled signal would leave the marked copies behind.
         interrupt::watch_and_end_long_runs();
         let mut observation =
-            Self { calm_runs: CalmRuns { simulator, batches }, marked: None, features: None };
+            Self { fault_free_runs: FaultFreeRuns { simulator, batches }, marked: None, features: None };
         if simulator.system().is_file() {
             remove_abandoned_copies();
             observation.features = Some(SweepFeatures::new(observes_code));
@@ -121,10 +121,10 @@ impl<'a> Observation<'a> {
         }
     }
 
-    /// See [`CalmRuns::make_at_end`].
-    pub(super) fn make_calm_runs(&mut self, made: Option<u64>) {
+    /// See [`FaultFreeRuns::make_at_end`].
+    pub(super) fn make_fault_free_runs(&mut self, made: Option<u64>) {
         if let Some(features) = &mut self.features {
-            self.calm_runs.make_at_end(features, made);
+            self.fault_free_runs.make_at_end(features, made);
         }
     }
 

@@ -174,7 +174,7 @@ impl<'a> RunningSweep<'a> {
         }
         save_suspects(suspects, self.simulator, summary, out);
         if self.can_repeat() {
-            observation.make_calm_runs(Some(summary.tally.runs).filter(|made| *made < total));
+            observation.make_fault_free_runs(Some(summary.tally.runs).filter(|made| *made < total));
         }
         summary.hash_in_order();
         summary.interrupted = is_interrupted() && summary.tally.runs < total;

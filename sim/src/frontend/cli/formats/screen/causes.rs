@@ -2,7 +2,7 @@
 //! reproduces it.
 
 use super::Screen;
-use super::room::{Room, paragraph, rows_of_all};
+use super::row_budget::{RowBudget, paragraph, rows_of_all};
 use crate::frontend::cli::description::{Description, Problem};
 use crate::frontend::cli::formats::human_output::{cause_lines, counted};
 use crate::frontend::cli::formats::text::style_of;
@@ -64,16 +64,16 @@ pub(super) fn all(screen: &Screen<'_>, description: &Description<'_>) -> Vec<Cau
 }
 
 /// Divides the remaining rows among the causes. Even if there are many, each gets its headline, its id and its command.
-pub(super) fn lines(causes: &[Cause], room: &mut Room) -> Vec<String> {
+pub(super) fn lines(causes: &[Cause], budget: &mut RowBudget) -> Vec<String> {
     let shown = &causes[..causes.len().min(CAUSES_MAX)];
     let mut lines = Vec::new();
     if shown.len() < causes.len() {
         let text = format!("These are the first {CAUSES_MAX} of {} causes (see --all-rows).", causes.len());
-        lines.extend(room.force(vec![text]));
+        lines.extend(budget.force(vec![text]));
     }
     for (position, cause) in shown.iter().enumerate() {
-        let share = (room.rows() / (shown.len() - position)).max(cause.least_rows());
-        lines.extend(room.force(cause.lines(&mut Room::new(share), causes.len() == 1)));
+        let share = (budget.rows() / (shown.len() - position)).max(cause.least_rows());
+        lines.extend(budget.force(cause.lines(&mut RowBudget::new(share), causes.len() == 1)));
     }
     lines
 }
@@ -124,27 +124,27 @@ impl Cause {
     }
 
     fn first_id(&self) -> Vec<String> {
-        self.ids.first().map_or_else(Vec::new, |line| Room::new(2).line(line, 2))
+        self.ids.first().map_or_else(Vec::new, |line| RowBudget::new(2).line(line, 2))
     }
 
     /// Allocates rows to the parts in order of importance, and then returns them in reading order.
-    fn lines(&self, room: &mut Room, is_alone: bool) -> Vec<String> {
-        let gap = room.force(vec![String::new()]);
-        let command = room.force(Vec::from_iter(self.command.clone()));
-        let id = room.force(self.first_id());
-        let headline = room.line(&self.headline[0], HEADLINE_ROWS);
+    fn lines(&self, budget: &mut RowBudget, is_alone: bool) -> Vec<String> {
+        let gap = budget.force(vec![String::new()]);
+        let command = budget.force(Vec::from_iter(self.command.clone()));
+        let id = budget.force(self.first_id());
+        let headline = budget.line(&self.headline[0], HEADLINE_ROWS);
         let faint = |text: &str| format!("{FAINT}{}{FAINT:#}", printable(text, usize::MAX));
-        let run = self.run.as_ref().map_or_else(Vec::new, |text| room.line(&faint(text), 1));
-        let further_ids = fitting_lines(self.ids.get(1..).unwrap_or_default(), FURTHER_ID_ROWS, room);
+        let run = self.run.as_ref().map_or_else(Vec::new, |text| budget.line(&faint(text), 1));
+        let further_ids = fitting_lines(self.ids.get(1..).unwrap_or_default(), FURTHER_ID_ROWS, budget);
         let brief = self.brief.as_ref().filter(|_| !is_quiet());
         let details = &self.headline[1..];
-        let lead = room.part(usize::MAX, rows_of_all(details).min(DETAIL_ROWS_BESIDE_LEAD), |room| {
-            brief.map_or_else(Vec::new, |brief| sentences(&brief.lead, room))
+        let lead = budget.part(usize::MAX, rows_of_all(details).min(DETAIL_ROWS_BESIDE_LEAD), |budget| {
+            brief.map_or_else(Vec::new, |brief| sentences(&brief.lead, budget))
         });
-        let details = fitting_lines(details, DETAIL_ROWS, room);
+        let details = fitting_lines(details, DETAIL_ROWS, budget);
         let has_hint = is_alone && self.is_saved && !is_quiet();
-        let hint = if has_hint { room.take(vec![faint(FULL_REPORT)]) } else { Vec::new() };
-        let steps = brief.map_or_else(Vec::new, |brief| notes_and_steps(brief, room));
+        let hint = if has_hint { budget.take(vec![faint(FULL_REPORT)]) } else { Vec::new() };
+        let steps = brief.map_or_else(Vec::new, |brief| notes_and_steps(brief, budget));
         [gap, headline, details, run, lead, steps, hint, id, further_ids, command].concat()
     }
 }
@@ -155,52 +155,54 @@ fn headline(start: &str, text: &str) -> Vec<String> {
 }
 
 /// Takes as many lines as fit into `max_rows`. The last is always included, because it says how a stack or a test ended.
-fn fitting_lines(lines: &[String], max_rows: usize, room: &mut Room) -> Vec<String> {
+fn fitting_lines(lines: &[String], max_rows: usize, budget: &mut RowBudget) -> Vec<String> {
     let Some((last, others)) = lines.split_last() else { return Vec::new() };
-    room.part(max_rows, 0, |room| {
-        if rows_of_all(lines) <= room.rows() {
-            return room.force(lines.to_vec());
+    budget.part(max_rows, 0, |budget| {
+        if rows_of_all(lines) <= budget.rows() {
+            return budget.force(lines.to_vec());
         }
-        let last = room.line(last, 2);
-        let first = room
-            .part(usize::MAX, 1, |room| Vec::from_iter(others.iter().flat_map(|line| room.line(line, 2))));
-        let omission = if first.len() < others.len() { room.take(vec!["  …".into()]) } else { Vec::new() };
+        let last = budget.line(last, 2);
+        let first = budget.part(usize::MAX, 1, |budget| {
+            Vec::from_iter(others.iter().flat_map(|line| budget.line(line, 2)))
+        });
+        let omission =
+            if first.len() < others.len() { budget.take(vec!["  …".into()]) } else { Vec::new() };
         [first, omission, last].concat()
     })
 }
 
 /// Allocates rows first to the steps that prove the failure, then to the notes, and then to the steps that led to it.
-fn notes_and_steps(brief: &Brief, room: &mut Room) -> Vec<String> {
+fn notes_and_steps(brief: &Brief, budget: &mut RowBudget) -> Vec<String> {
     let steps = &brief.steps[..brief.steps.len().min(STEPS_MAX)];
     let (facts, causes) = steps.split_at(steps.iter().take_while(|(_, step)| step.is_fact).count());
-    let mut shown = fitting_steps(facts, room);
-    let notes = room.part(NOTE_ROWS, 0, |room| whole_sentences(&brief.notes, room));
-    shown.extend(fitting_steps(causes, room));
+    let mut shown = fitting_steps(facts, budget);
+    let notes = budget.part(NOTE_ROWS, 0, |budget| whole_sentences(&brief.notes, budget));
+    shown.extend(fitting_steps(causes, budget));
     shown.sort_by_key(|(position, _)| *position);
     notes.into_iter().chain(shown.into_iter().flat_map(|(_, lines)| lines)).collect()
 }
 
 /// Lays out the summary of what happened. The first text is shortened if necessary, and its later lines are a table of steps.
-fn sentences(texts: &[String], room: &mut Room) -> Vec<String> {
+fn sentences(texts: &[String], budget: &mut RowBudget) -> Vec<String> {
     let Some((first, others)) = texts.split_first() else { return Vec::new() };
     let table = further_lines(first);
     let opening = first.lines().next().unwrap_or_default();
-    let opening = room.part(usize::MAX, table.len().min(room.rows() / 2), |room| {
-        room.paragraph("  ", 2, opening, usize::MAX)
+    let opening = budget.part(usize::MAX, table.len().min(budget.rows() / 2), |budget| {
+        budget.paragraph("  ", 2, opening, usize::MAX)
     });
     if opening.is_empty() {
         return opening;
     }
-    [opening, fitting_lines(&table, usize::MAX, room), whole_sentences(others, room)].concat()
+    [opening, fitting_lines(&table, usize::MAX, budget), whole_sentences(others, budget)].concat()
 }
 
 /// The texts that fit without being shortened.
-fn whole_sentences(texts: &[String], room: &mut Room) -> Vec<String> {
+fn whole_sentences(texts: &[String], budget: &mut RowBudget) -> Vec<String> {
     let lines = |text: &String| {
         let opening = printable(text.lines().next().unwrap_or_default(), usize::MAX);
         [paragraph("  ", 2, &opening), further_lines(text)].concat()
     };
-    texts.iter().flat_map(|text| room.take(lines(text))).collect()
+    texts.iter().flat_map(|text| budget.take(lines(text))).collect()
 }
 
 fn further_lines(text: &str) -> Vec<String> {
@@ -208,13 +210,13 @@ fn further_lines(text: &str) -> Vec<String> {
     lines.filter(|line| !line.is_empty()).map(|line| format!("  {line}")).collect()
 }
 
-fn fitting_steps(steps: &[(usize, ShownStep)], room: &mut Room) -> Vec<(usize, Vec<String>)> {
+fn fitting_steps(steps: &[(usize, ShownStep)], budget: &mut RowBudget) -> Vec<(usize, Vec<String>)> {
     let lines = |(position, step): &(usize, ShownStep)| {
         let columns = step.columns();
         let input = step.message.iter().map(|message| format!("; input: {message}"));
         let text = step.text.clone() + &String::from_iter(input);
         let mut lines =
-            room.take(Room::new(STEP_ROWS).paragraph(&columns, columns.len() + 3, &text, STEP_ROWS));
+            budget.take(RowBudget::new(STEP_ROWS).paragraph(&columns, columns.len() + 3, &text, STEP_ROWS));
         if let Some(first) = lines.first_mut().filter(|_| step.is_fact) {
             *first = format!("{BAD}{first}{BAD:#}");
         }

@@ -1,6 +1,6 @@
 //! Lays out the "Not tested" part of the one-screen report, which shows the few gaps that the user should close first.
 
-use super::room::{Room, SHORTENING, paragraph, rows_of_all};
+use super::row_budget::{RowBudget, SHORTENING, paragraph, rows_of_all};
 use crate::frontend::cli::description::sections::gaps::{TITLE, without_verdict};
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::output::{FAINT, UNSURE, is_quiet};
@@ -17,26 +17,26 @@ const GAP_ROWS: usize = 3;
 /// The minimum width of a gap's description. Any shorter, it would no longer say what was not tested.
 const WHAT_WIDTH_MIN: usize = 100;
 
-pub(super) fn of_sweep(summary: &Summary, room: &mut Room) -> Vec<String> {
+pub(super) fn of_sweep(summary: &Summary, budget: &mut RowBudget) -> Vec<String> {
     let findings = summary.findings();
     let actionable = without_verdict(summary.actionable_gaps(Lists::Short), &findings);
     let all = without_verdict(summary.not_tested(Lists::Whole), &findings);
     if all.is_empty() || (is_quiet() && actionable.is_empty()) {
         return Vec::new();
     }
-    lines(&actionable, all.len(), room)
+    lines(&actionable, all.len(), budget)
 }
 
 /// The gaps for a sweep that runs as a test. If there is none to act on, the test passes without any output.
-pub(super) fn of_test(summary: &Summary, room: &mut Room) -> Vec<String> {
+pub(super) fn of_test(summary: &Summary, budget: &mut RowBudget) -> Vec<String> {
     let gaps = summary.gaps_of_test();
-    if gaps.is_empty() { Vec::new() } else { lines(&gaps, summary.not_tested(Lists::Whole).len(), room) }
+    if gaps.is_empty() { Vec::new() } else { lines(&gaps, summary.not_tested(Lists::Whole).len(), budget) }
 }
 
 /// The first few `gaps`, below a title that says how many of the `total` are not shown.
-fn lines(gaps: &[Gap], total: usize, room: &mut Room) -> Vec<String> {
+fn lines(gaps: &[Gap], total: usize, budget: &mut RowBudget) -> Vec<String> {
     let gaps = &gaps[..gaps.len().min(if is_quiet() { 1 } else { GAPS_MAX })];
-    let items = room.part(usize::MAX, 1, |room| items(gaps, room));
+    let items = budget.part(usize::MAX, 1, |budget| items(gaps, budget));
     let hidden = total.saturating_sub(items.len()) as u64;
     let rest = match (items.len(), hidden) {
         (_, 0) => String::new(),
@@ -44,16 +44,16 @@ fn lines(gaps: &[Gap], total: usize, room: &mut Room) -> Vec<String> {
         (0, _) => format!(" {} (see --all-rows)", counted(hidden, "gap")),
         _ => format!(" (and {hidden} more, see --all-rows)"),
     };
-    let title = room.force(vec![format!("{UNSURE}{TITLE}:{UNSURE:#}{FAINT}{rest}{FAINT:#}")]);
+    let title = budget.force(vec![format!("{UNSURE}{TITLE}:{UNSURE:#}{FAINT}{rest}{FAINT:#}")]);
     [title, items.concat()].concat()
 }
 
-fn items(gaps: &[Gap], room: &mut Room) -> Vec<Vec<String>> {
+fn items(gaps: &[Gap], budget: &mut RowBudget) -> Vec<Vec<String>> {
     let mut items = Vec::new();
     for (position, gap) in gaps.iter().enumerate() {
         let reserved_for_later = (gaps.len() - position - 1) * GAP_ROWS;
-        let max_rows = room.rows().saturating_sub(reserved_for_later).max(GAP_ROWS);
-        let item = room.part(max_rows, 0, |room| item(gap, room));
+        let max_rows = budget.rows().saturating_sub(reserved_for_later).max(GAP_ROWS);
+        let item = budget.part(max_rows, 0, |budget| item(gap, budget));
         if item.is_empty() {
             break;
         }
@@ -64,14 +64,14 @@ fn items(gaps: &[Gap], room: &mut Room) -> Vec<Vec<String>> {
 
 /// Lays out one gap. If it is too long, we first drop all but the first sentence of its remedy, and then shorten its
 /// description.
-fn item(Gap { what, remedy }: &Gap, room: &mut Room) -> Vec<String> {
+fn item(Gap { what, remedy }: &Gap, budget: &mut RowBudget) -> Vec<String> {
     let first_sentence = remedy.split_inclusive(". ").next().unwrap_or_default();
     let text = |width, remedy| format!("{}. {}", printable(what, width), printable(remedy, usize::MAX));
-    let widths = (WHAT_WIDTH_MIN..=room.rows() * SCREEN_COLUMNS).rev().step_by(SHORTENING);
+    let widths = (WHAT_WIDTH_MIN..=budget.rows() * SCREEN_COLUMNS).rev().step_by(SHORTENING);
     let texts = [text(usize::MAX, remedy)].into_iter().chain(widths.map(|width| text(width, first_sentence)));
-    match texts.map(|text| paragraph("  - ", 4, &text)).find(|lines| rows_of_all(lines) <= room.rows()) {
-        Some(lines) => room.force(lines),
-        None if GAP_ROWS <= room.rows() => room.paragraph("  - ", 4, &text(usize::MAX, remedy), GAP_ROWS),
+    match texts.map(|text| paragraph("  - ", 4, &text)).find(|lines| rows_of_all(lines) <= budget.rows()) {
+        Some(lines) => budget.force(lines),
+        None if GAP_ROWS <= budget.rows() => budget.paragraph("  - ", 4, &text(usize::MAX, remedy), GAP_ROWS),
         None => Vec::new(),
     }
 }

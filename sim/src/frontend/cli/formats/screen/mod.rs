@@ -1,9 +1,9 @@
 //! The result of a sweep on one screen. `--all-rows` prints the full report instead.
 //!
 //! A sweep without a cause ends with its verdict. Any other begins with the verdict, and ends with a cause and the command that
-//! repeats it. Each part takes its rows from a [`Room`], the most important first, so that no text can make the screen longer.
+//! repeats it. Each part takes its rows from a [`RowBudget`], the most important first, so that no text can make the screen longer.
 
-mod room;
+mod row_budget;
 mod causes;
 mod gaps;
 mod remarks;
@@ -14,7 +14,7 @@ mod tests;
 use super::human_output::{coloured, counted, short_duration};
 use crate::frontend::cli::description::Description;
 use crate::frontend::cli::terminal::output::{Output, is_quiet, note, rows_on_stderr};
-use room::Room;
+use row_budget::RowBudget;
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::fault::FAULT_KINDS;
 use seaworthy_engine::base::fault::counted_faults::{CountedAs, injected_faults};
@@ -37,8 +37,8 @@ const PASSED: Size = Size { rows: 15, stderr_rows: 4, result_rows: 6 };
 const NOT_PASSED: Size = Size { rows: 30, stderr_rows: 7, result_rows: 14 };
 
 impl Size {
-    fn room(&self, rows_on_stderr: usize) -> Room {
-        Room::new(self.rows.saturating_sub(self.stderr_rows.max(rows_on_stderr)).max(self.result_rows))
+    fn budget(&self, rows_on_stderr: usize) -> RowBudget {
+        RowBudget::new(self.rows.saturating_sub(self.stderr_rows.max(rows_on_stderr)).max(self.result_rows))
     }
 }
 
@@ -69,32 +69,33 @@ impl Screen<'_> {
     fn lines(&self, rows_on_stderr: usize) -> Vec<String> {
         let summary = self.summary;
         let size = if summary.findings().conclusion() == Conclusion::Ok { PASSED } else { NOT_PASSED };
-        let mut room = size.room(rows_on_stderr);
+        let mut budget = size.budget(rows_on_stderr);
         let description = &Description::new(summary);
-        let verdict = room.force(vec![coloured(&description.verdict)]);
+        let verdict = budget.force(vec![coloured(&description.verdict)]);
         let causes = causes::all(self, description);
         if let Some(first) = causes.first() {
-            let remarks =
-                room.part(REMARKS_ABOVE_CAUSE, first.least_rows(), |room| remarks::lines(description, room));
-            return [verdict, remarks, causes::lines(&causes, &mut room)].concat();
+            let remarks = budget
+                .part(REMARKS_ABOVE_CAUSE, first.least_rows(), |budget| remarks::lines(description, budget));
+            return [verdict, remarks, causes::lines(&causes, &mut budget)].concat();
         }
         let has_gaps = !self.has_noted_gaps && !summary.not_tested(Lists::Short).is_empty();
-        let tried = room.part(TRIED_ROWS, usize::from(has_gaps), |room| tried(description, room));
-        let remarks = room.part(usize::MAX, usize::from(has_gaps), |room| remarks::lines(description, room));
-        let gaps = if has_gaps { gaps::of_sweep(summary, &mut room) } else { Vec::new() };
+        let tried = budget.part(TRIED_ROWS, usize::from(has_gaps), |budget| tried(description, budget));
+        let remarks =
+            budget.part(usize::MAX, usize::from(has_gaps), |budget| remarks::lines(description, budget));
+        let gaps = if has_gaps { gaps::of_sweep(summary, &mut budget) } else { Vec::new() };
         [tried, remarks, gaps, verdict].concat()
     }
 }
 
 /// Prints a passing sweep's gaps to stderr, because that is the only output that the SDKs' tests show.
 pub(crate) fn note_gaps_for_test(summary: &Summary) {
-    let mut room = PASSED.room(rows_on_stderr());
-    let lines = room.part(usize::MAX, TRIED_ROWS + 1, |room| gaps::of_test(summary, room));
+    let mut budget = PASSED.budget(rows_on_stderr());
+    let lines = budget.part(usize::MAX, TRIED_ROWS + 1, |budget| gaps::of_test(summary, budget));
     lines.into_iter().for_each(note);
 }
 
 /// Says what the sweep tried, as in `Tried 2m 5s of virtual time with 700 answers and 31 faults: crash, pause, kill`.
-fn tried(description: &Description<'_>, room: &mut Room) -> Vec<String> {
+fn tried(description: &Description<'_>, budget: &mut RowBudget) -> Vec<String> {
     let tally = &description.summary.tally;
     if is_quiet() || tally.runs == 0 {
         return Vec::new();
@@ -115,5 +116,5 @@ fn tried(description: &Description<'_>, room: &mut Room) -> Vec<String> {
         count => format!("{} and ", counted(count, "answer")),
     };
     let time = short_duration(tally.virtual_time);
-    room.paragraph("", 2, &format!("Tried {time} of virtual time with {answers}{faults}"), TRIED_ROWS)
+    budget.paragraph("", 2, &format!("Tried {time} of virtual time with {answers}{faults}"), TRIED_ROWS)
 }

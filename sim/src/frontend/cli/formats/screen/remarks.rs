@@ -1,6 +1,6 @@
 //! Lays out the remarks in the one-screen report: undecided runs, known causes, and the suspects of a sweep that failed.
 
-use super::room::{Room, rows_of_all};
+use super::row_budget::{RowBudget, rows_of_all};
 use crate::frontend::cli::description::Description;
 use crate::frontend::cli::formats::human_output;
 use crate::frontend::cli::terminal::output::{FAINT, UNSURE};
@@ -10,18 +10,18 @@ const REMARKS_MAX: usize = 4;
 
 const LINE_ROWS_MAX: usize = 4;
 
-pub(super) fn lines(description: &Description<'_>, room: &mut Room) -> Vec<String> {
+pub(super) fn lines(description: &Description<'_>, budget: &mut RowBudget) -> Vec<String> {
     let remarks = all(description);
     let whole = remarks.concat();
-    if rows_of_all(&whole) <= room.rows() {
-        return room.force(whole);
+    if rows_of_all(&whole) <= budget.rows() {
+        return budget.force(whole);
     }
-    let shown = room.part(usize::MAX, 1, |room| first(&remarks, room));
+    let shown = budget.part(usize::MAX, 1, |budget| first(&remarks, budget));
     let rest = match remarks.len() - shown.len() {
         0 => "--all-rows shows the details".to_owned(),
         more => format!("and {more} more (see --all-rows)"),
     };
-    [shown.concat(), room.take(vec![format!("{FAINT}{rest}{FAINT:#}")])].concat()
+    [shown.concat(), budget.take(vec![format!("{FAINT}{rest}{FAINT:#}")])].concat()
 }
 
 /// Each remark is a line, followed by its details. The most important comes first.
@@ -50,13 +50,13 @@ fn all(description: &Description<'_>) -> Vec<Vec<String>> {
 }
 
 /// The first few remarks. All their headlines get rows before any of their details do.
-fn first(remarks: &[Vec<String>], room: &mut Room) -> Vec<Vec<String>> {
-    let most = LINE_ROWS_MAX.min(room.rows().div_ceil(2));
-    let headlines = remarks.iter().take(REMARKS_MAX).map(|lines| room.line(&lines[0], most));
+fn first(remarks: &[Vec<String>], budget: &mut RowBudget) -> Vec<Vec<String>> {
+    let most = LINE_ROWS_MAX.min(budget.rows().div_ceil(2));
+    let headlines = remarks.iter().take(REMARKS_MAX).map(|lines| budget.line(&lines[0], most));
     let mut shown = Vec::from_iter(headlines.take_while(|lines| !lines.is_empty()));
     for (lines, remark) in shown.iter_mut().zip(remarks) {
         // A detail may be a command, which is useless unless it is whole.
-        lines.extend(remark[1..].iter().flat_map(|detail| room.take(vec![detail.clone()])));
+        lines.extend(remark[1..].iter().flat_map(|detail| budget.take(vec![detail.clone()])));
     }
     shown
 }

@@ -1,5 +1,5 @@
 use super::Screen;
-use super::room::{Room, rows_of_all};
+use super::row_budget::{RowBudget, rows_of_all};
 use crate::frontend::cli::terminal::output::BAD;
 use crate::frontend::cli::terminal::screen_size::{clipped, rows_of};
 use seaworthy_engine::engine::report::Verdict;
@@ -24,10 +24,10 @@ fn any_text_is_made_to_fit_and_takes_its_rows() {
     for piece in ["word ", "x", "字", "\u{1b}[1m", "##[a]", "\n", "\u{301}"] {
         let text = format!("start {} end", piece.repeat(900));
         for rows in 1..=4 {
-            let mut room = Room::new(2 * rows);
-            let parts = [room.line(&text, rows), room.paragraph("  - ", 4, &text, rows)];
+            let mut budget = RowBudget::new(2 * rows);
+            let parts = [budget.line(&text, rows), budget.paragraph("  - ", 4, &text, rows)];
             assert!(parts.iter().all(|lines| (1..=rows).contains(&rows_of_all(lines))), "{piece}: {parts:?}");
-            assert_eq!(room.rows(), 2 * rows - rows_of_all(&parts.concat()));
+            assert_eq!(budget.rows(), 2 * rows - rows_of_all(&parts.concat()));
         }
     }
 }

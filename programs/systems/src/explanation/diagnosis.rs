@@ -18,7 +18,7 @@ use seaworthy_servers::recording::{Needs, ServerRecording};
 
 /// The opening sentences, and the evidence for them.
 #[derive(Default)]
-pub(super) struct Lead<'a> {
+pub(super) struct Diagnosis<'a> {
     pub(super) sentences: Vec<String>,
     pub(super) trails: Vec<Trail<'a>>,
     /// Further lines of the trace that they mention.
@@ -58,14 +58,14 @@ impl Mistake {
 }
 
 /// Explains the first of `operations`, which is the wrong one. Returns `None` if no node answered it.
-pub(super) fn lead<'a>(
+pub(super) fn diagnosis<'a>(
     report: &RunReport,
     recording: &'a Recording,
     operations: &[Operation],
-) -> Option<Lead<'a>> {
+) -> Option<Diagnosis<'a>> {
     let (wrong, others) = operations.split_first()?;
     let case = Case::new(recording, wrong)?;
-    let mut lead = Lead::default();
+    let mut diagnosis = Diagnosis::default();
     let evidence = report.evidence();
     let rule = report.evidence().anomaly;
     let mistake = Mistake::of(report.violated()?, rule, wrong);
@@ -86,10 +86,10 @@ pub(super) fn lead<'a>(
     };
     let missed = position.map(|position| missed.swap_remove(position));
     if let Some((_, told)) = loss {
-        lead.sentences = told.sentences;
-        lead.lines = told.lines;
-        lead.tells_loss = true;
-        lead.shows_destroying_fault = told.is_by_fault;
+        diagnosis.sentences = told.sentences;
+        diagnosis.lines = told.lines;
+        diagnosis.tells_loss = true;
+        diagnosis.shows_destroying_fault = told.is_by_fault;
     }
     let returned = match &missed {
         Some(_) => wrong.returned.first().filter(|_| wrong.reads_register),
@@ -97,30 +97,30 @@ pub(super) fn lead<'a>(
     };
     if let Some(returned) = returned.map(|value| Trail::of_value(recording, *value, case.line)) {
         let sentence = match &missed {
-            Some(missed) => case.older_value(&returned, missed, &mut lead.lines),
+            Some(missed) => case.older_value(&returned, missed, &mut diagnosis.lines),
             None => requests(&returned),
         };
-        lead.trails.extend(sentence.is_some().then_some(returned));
-        lead.sentences.extend(sentence);
+        diagnosis.trails.extend(sentence.is_some().then_some(returned));
+        diagnosis.sentences.extend(sentence);
     }
-    if lead.sentences.is_empty() && rule == Some(Rule::QueueLost) {
-        lead.sentences.extend(case.unconfirmed_take(others));
+    if diagnosis.sentences.is_empty() && rule == Some(Rule::QueueLost) {
+        diagnosis.sentences.extend(case.unconfirmed_take(others));
     }
-    if let Some(missed) = missed.as_ref().filter(|_| lead.sentences.is_empty()) {
-        lead.sentences.extend(case.whereabouts(missed, &mut lead.lines));
-        lead.sentences.extend(case.other_copies(missed));
+    if let Some(missed) = missed.as_ref().filter(|_| diagnosis.sentences.is_empty()) {
+        diagnosis.sentences.extend(case.whereabouts(missed, &mut diagnosis.lines));
+        diagnosis.sentences.extend(case.other_copies(missed));
     }
     if mistake == (Mistake::Lacks { is_stale: true }) {
-        lead.sentences.extend(case.later_answer(others));
+        diagnosis.sentences.extend(case.later_answer(others));
     }
     if let Some(found) = duplicate(evidence, recording, operations) {
-        lead.add_duplicate(found, mistake);
+        diagnosis.add_duplicate(found, mistake);
     }
-    lead.trails.splice(..0, missed.map(|missed| missed.trail));
-    Some(lead)
+    diagnosis.trails.splice(..0, missed.map(|missed| missed.trail));
+    Some(diagnosis)
 }
 
-impl Lead<'_> {
+impl Diagnosis<'_> {
     fn add_duplicate(&mut self, found: Duplicate, mistake: Mistake) {
         // For a repeated value, the only earlier sentence counts the client's requests. Two copies say more than that, and one does not.
         if mistake == Mistake::Repeats && found.has_two_copies {

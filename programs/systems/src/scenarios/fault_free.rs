@@ -1,6 +1,6 @@
 //! Builds the scenario without faults that shows whether a server works, and which of its nodes answer clients.
 
-use seaworthy_engine::base::control_runs::served_requests::{CalmServices, Service};
+use seaworthy_engine::base::control_runs::served_requests::{FaultFreeServices, Service};
 use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
@@ -10,11 +10,11 @@ use seaworthy_search::scenarios::SystemDescription;
 /// How long a cluster may need for its first answer.
 const TIME_LIMIT: Span = Span::seconds(60);
 
-#[easy_ext::ext(CalmScenarios)]
+#[easy_ext::ext(FaultFreeScenarios)]
 pub(crate) impl SystemDescription {
     /// A scenario for a cluster of about this many `nodes`. One client sends requests for a few election timeouts, and
     /// then each node gets each kind of request.
-    fn calm_scenario(&self, nodes: u64) -> Scenario {
+    fn fault_free_scenario(&self, nodes: u64) -> Scenario {
         let declaration = &self.declaration;
         let think_time = Distribution::Constant(Span::millis(50));
         let mut scenario = Scenario {
@@ -36,8 +36,8 @@ pub(crate) impl SystemDescription {
 
     /// The declaration with which a run of `scenario` insists that every node serves every kind of request.
     fn demanding_every_service(&self, scenario: &Scenario) -> Declaration {
-        let calm_services = CalmServices::default();
-        calm_services.note(scenario.calm_cluster(), Service::all());
-        Declaration { calm_services, ..self.declaration.clone() }
+        let fault_free_services = FaultFreeServices::default();
+        fault_free_services.note(scenario.fault_free_cluster(), Service::all());
+        Declaration { fault_free_services, ..self.declaration.clone() }
     }
 }

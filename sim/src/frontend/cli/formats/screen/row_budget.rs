@@ -7,11 +7,11 @@ use seaworthy_search::output::wrapping::wrapped;
 /// The number of columns by which a text is shortened at each attempt to make it fit.
 pub(super) const SHORTENING: usize = 10;
 
-pub(super) struct Room {
+pub(super) struct RowBudget {
     rows: usize,
 }
 
-impl Room {
+impl RowBudget {
     pub(super) fn new(rows: usize) -> Self {
         Self { rows }
     }
@@ -69,7 +69,7 @@ impl Room {
     }
 }
 
-/// The whole text, wrapped as in [`Room::paragraph`].
+/// The whole text, wrapped as in [`RowBudget::paragraph`].
 pub(super) fn paragraph(start: &str, indent: usize, text: &str) -> Vec<String> {
     wrapped(start, text.split_inclusive(' '), indent, SCREEN_COLUMNS)
 }

@@ -1,7 +1,7 @@
 //! Decides whether an injected fault excuses a program's failure. It does only if one of the program's calls has just
 //! failed because of it.
 
-use super::{ServerJudge, ServerSituation};
+use super::{ServerJudge, ServerWorldView};
 use crate::machine::failed_calls::CallError;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::{Span, Time};
@@ -23,7 +23,7 @@ const NETWORK_REACTION_TIME: Span = Span::seconds(2);
 
 /// What had happened to a node's process when it reported a failure.
 #[derive(Clone, Debug)]
-pub(super) struct Circumstances {
+pub(super) struct FailureContext {
     is_damaged: bool,
     /// The errors that faults have caused in the process's calls within [`REACTION_TIME`], each with its age.
     failed_calls: Vec<(CallError, Span)>,
@@ -32,7 +32,7 @@ pub(super) struct Circumstances {
     pub(super) may_lack_peer: bool,
 }
 
-impl Circumstances {
+impl FailureContext {
     /// The excuse for a failure with this reason, if there is one.
     pub(super) fn excuse(&self, reason: &Reason) -> Option<EndExcuse> {
         // Damaged data can break any assertion.
@@ -60,7 +60,7 @@ impl Circumstances {
     }
 }
 
-impl<R: Replica> ServerSituation<'_, R> {
+impl<R: Replica> ServerWorldView<'_, R> {
     /// Whether one of the node's connections failed so recently that its process may still be reacting to that.
     pub(super) fn has_lost_connection(&self, node: NodeId) -> bool {
         self.is_within(self.machines[position(node)].process.connection_failed_at, REACTION_TIME)
@@ -86,7 +86,7 @@ impl<R: Replica> ServerSituation<'_, R> {
 
 impl<R: Replica> ServerJudge<'_, R> {
     /// Collects what could excuse a failure of this node right now.
-    pub(super) fn circumstances(&mut self, run: &ServerSituation<'_, R>, node: NodeId) -> Circumstances {
+    pub(super) fn failure_context(&mut self, run: &ServerWorldView<'_, R>, node: NodeId) -> FailureContext {
         let host = &run.hosts[position(node)];
         let process = &run.machine(host).process;
         let has_lost_connection = run.has_lost_connection(node);
@@ -112,7 +112,7 @@ impl<R: Replica> ServerJudge<'_, R> {
                 .filter(is_caused_by_fault),
         );
         failed_calls.retain(|(_, age)| *age <= REACTION_TIME);
-        Circumstances {
+        FailureContext {
             is_damaged: host.disk.faults.is_damaged,
             failed_calls,
             has_lost_connection,

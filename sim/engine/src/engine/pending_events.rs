@@ -6,7 +6,7 @@ use crate::base::time::Time;
 use crate::interface::replica::Replica;
 
 /// The events that are still to come. `E` is the type of the events that only the nodes understand.
-pub struct Agenda<R: Replica, E>(Queue<Due<R, E>>);
+pub struct PendingEvents<R: Replica, E>(Queue<Due<R, E>>);
 
 /// A pending event, together with who handles it.
 pub enum Due<R: Replica, E> {
@@ -15,7 +15,7 @@ pub enum Due<R: Replica, E> {
     OfNodes(Box<E>),
 }
 
-impl<R: Replica, E> Agenda<R, E> {
+impl<R: Replica, E> PendingEvents<R, E> {
     pub(crate) fn new() -> Self {
         Self(Queue::default())
     }

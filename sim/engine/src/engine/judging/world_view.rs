@@ -9,7 +9,7 @@ use crate::interface::replica::{Effects, Replica, ReplicaType};
 use crate::scenarios::model::Scenario;
 
 /// The state of a run at one moment.
-pub struct Situation<'a, R: Replica> {
+pub struct WorldView<'a, R: Replica> {
     pub now: Time,
     /// The number of checked steps so far.
     pub step: u64,
