@@ -233,7 +233,7 @@ impl Health {
         self.last_event(set).is_over_for(span, now)
     }
 
-    /// The last fault, however brief, or change of these hosts and the links between them.
+    /// The last change or fault, however brief, of these hosts and the links between them.
     pub(crate) fn last_event(&self, set: NodeSet) -> LastFault {
         let mut fault = LastFault::default();
         let mut changed_at = Time::ZERO;

@@ -1,7 +1,7 @@
 //! Linearizability (Herlihy & Wing 1990) of the key-value store: the answers that clients got agree with some order of
 //! all operations, in which an operation that ended before another one began comes first.
 //!
-//! The events of this run are given to the [checker of histories](crate::linearizability) as they happen. It reports
+//! The events of this run are given to the [checker of histories](crate::checking::linearizability) as they happen. It reports
 //! the first answer that no order of the operations gives.
 
 use super::application_checker::SeenAnswers;

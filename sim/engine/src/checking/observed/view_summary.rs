@@ -6,7 +6,7 @@ use crate::base::time::Time;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
-/// The fields of a [`View`](crate::observation::View) that the checkers compare with those of the next step.
+/// The fields of a [`View`](crate::base::observation::View) that the checkers compare with those of the next step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ViewSummary {
     pub(crate) role: Role,

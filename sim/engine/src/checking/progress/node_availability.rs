@@ -5,7 +5,7 @@
 //! after each other. From the first trial to the last, all of this was true:
 //!
 //! - The node's term, leader and configuration stayed the same.
-//! - No fault, however brief, or operator touched the node, its leader, a quorum of that leader, or their links to these two. Without
+//! - No operator and no fault, however brief, touched the node, its leader, a quorum of that leader, or their links to these two. Without
 //!   such a leader, that holds for all nodes.
 //! - The node is a member in the configurations of all other members, and has never lost its disk.
 //! - The node keeps up: at each trial it has applied all that the cluster had at the one before.

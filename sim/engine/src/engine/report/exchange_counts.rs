@@ -1,4 +1,4 @@
-//! Reports what a sweep left untested in the exchanges (requests and replies) between services: which ones no fault
+//! Records the exchanges (requests and replies) between services: which ones a fault
 //! interrupted, and which work could not be compared with its fault-free effects.
 
 use super::not_judged::is_zero;

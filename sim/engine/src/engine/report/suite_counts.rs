@@ -1,4 +1,4 @@
-//! Reports what a user's test suite left untested although it passed, for example because it skipped or cached its tests.
+//! Counts what a user's test suite left untested although it passed, for example because it skipped or cached its tests.
 
 use super::not_judged::Gap;
 use crate::base::text::short_text::grouped;

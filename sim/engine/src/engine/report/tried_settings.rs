@@ -1,4 +1,4 @@
-//! Tracks which values of a system file's settings the runs have tried, alone and in pairs, and reports the untried ones.
+//! Tracks which values of a system file's settings the runs have tried, alone and in pairs.
 
 use crate::base::declarations::server_design::DeclaredServer;
 use crate::base::text::safe_text::Shell;

@@ -1,4 +1,4 @@
-//! Warns if a server's periodic work was never tested under faults.
+//! Records how long a server ran before its first fault, which shows whether its periodic work was tested.
 //!
 //! A restart resets a process's timers, so work that is due after a long uptime only happens if the first fault comes late.
 

@@ -1,5 +1,5 @@
-//! Turns the counts of a server's runs into the sentences under "Not tested". The engine only counts, and words the few gaps that can
-//! change a verdict.
+//! Turns the counts of a server's runs into the sentences under "Not tested". The few gaps that can change a
+//! verdict are worded in the engine, beside their counts.
 
 mod test_commands;
 mod suite;
