@@ -3,6 +3,7 @@
 use super::surveyor::Surveyor;
 use crate::files::tested::TestedFiles;
 use crate::strategy::SearchStrategy;
+use seaworthy_engine::base::collections::sorted_map::SortedSet;
 use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::fault::FaultKind;
@@ -163,8 +164,7 @@ impl SystemDescription {
     /// The system's name, followed by the properties and rules that are switched off.
     #[doc(hidden)]
     pub fn name_with_unchecked(&self) -> String {
-        let unchecked: seaworthy_engine::base::collections::sorted_map::SortedSet<_> =
-            self.declaration.unchecked.by_user.iter().collect();
+        let unchecked: SortedSet<_> = self.declaration.unchecked.by_user.iter().collect();
         let text =
             unchecked.iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"));
         let rules = PropertyRule::all().filter(|rule| self.declaration.unchecked.rules.contains(rule));

@@ -1,6 +1,7 @@
 //! Generates the starter scenario that `seaworthy new` writes, using only what the system supports.
 
 use super::validation::MAX_NAME;
+use seaworthy_engine::base::declarations::declaration::Declaration;
 use std::path::Path;
 
 /// The settings that vary between the starter scenarios of different systems.
@@ -102,10 +103,7 @@ pub fn template(name: &str) -> String {
 }
 
 /// Like [`template`], but uses only what `system` supports.
-pub fn template_for(
-    system: &seaworthy_engine::base::declarations::declaration::Declaration,
-    name: &str,
-) -> String {
+pub fn template_for(system: &Declaration, name: &str) -> String {
     use seaworthy_engine::base::cluster::quorums::Quorum;
     use seaworthy_engine::base::fault::FaultKind;
     use seaworthy_engine::base::time::Span;

@@ -4,6 +4,7 @@ use crate::generators::{Generator, LATE_MESSAGES, late_messages};
 use crate::scenarios::{Diagnostics, SystemDescription, warnings_about};
 use crate::sweep::results::checks::Checks;
 use crate::sweep::{Source, Summary};
+use seaworthy_engine::base::declarations::missing_checks::MissingChecks;
 use seaworthy_engine::base::fault::FAULT_KINDS;
 use seaworthy_engine::engine::report::{Reached, RunReport};
 
@@ -19,7 +20,7 @@ impl Summary {
     }
 
     /// The checks that the system does not get.
-    pub fn missing_checks(&self) -> &[seaworthy_engine::base::declarations::missing_checks::MissingChecks] {
+    pub fn missing_checks(&self) -> &[MissingChecks] {
         self.checks.as_ref().map_or(&[], |checks| &checks.missing)
     }
 

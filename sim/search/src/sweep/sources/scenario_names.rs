@@ -4,6 +4,7 @@ use super::scenario_folder::ScenarioFolder;
 use crate::generators::{GENERATORS, Generator};
 use crate::output::artifact::{RESULT, program_of, system_of};
 use crate::scenarios::{Bundled, Diagnostics, SystemDescription, bundled};
+use seaworthy_engine::base::text::nearest_name;
 use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::scenarios::Scenario;
@@ -102,9 +103,6 @@ pub(crate) fn stem(name: &str) -> &str {
 /// The name whose last part is most similar to that of `wanted`, if one is similar.
 pub(crate) fn nearest<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
     let names: Vec<&str> = names.collect();
-    let near = seaworthy_engine::base::text::nearest_name::nearest(
-        stem(wanted),
-        names.iter().map(|name| stem(name)),
-    )?;
+    let near = nearest_name::nearest(stem(wanted), names.iter().map(|name| stem(name)))?;
     names.into_iter().find(|name| stem(name) == near).map(str::to_owned)
 }
