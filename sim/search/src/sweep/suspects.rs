@@ -14,8 +14,9 @@ use crate::engine::trace::Recording;
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{self, SUSPECTS};
 use crate::output::explanation::{Brief, Explanation};
-use crate::scenarios::journal;
+use crate::scenarios::{Scenario, journal};
 use crate::simulator::{RunRequest, Simulator};
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -108,6 +109,14 @@ pub struct SuspectSources {
     sources: BTreeMap<String, Source>,
     /// The runs that were saved during the sweep, by the id of the suspect, the argument and the seed.
     saved_early: BTreeMap<(String, String, u64), (String, Brief)>,
+    /// The first run that was saved. The report usually needs it again, and a server's run takes seconds to repeat.
+    first_recorded: OnceCell<RecordedRun>,
+}
+
+struct RecordedRun {
+    scenario: Scenario,
+    report: RunReport,
+    recording: Recording,
 }
 
 impl SuspectSources {
@@ -201,8 +210,7 @@ impl SuspectSources {
         let mut scenario = source.scenario(seed).into_owned();
         scenario.fail_on_suspects.push(suspect.id.clone());
         let save = || {
-            let (report, mut recording) =
-                simulator.execute(RunRequest::new(&scenario, seed).recorded_within(WHOLE_HISTORY));
+            let (report, mut recording) = self.record(simulator, &scenario, seed);
             if report.violated() != Some(Property::SUSPECT) {
                 return Err("repeating the run did not show it again".to_owned());
             }
@@ -218,6 +226,25 @@ impl SuspectSources {
             Ok((portable_path(folder), if wants_controls() { brief_of(&recording) } else { brief }))
         };
         catch_panic(save).map_err(|panic| panic.to_string())?
+    }
+
+    fn record(&self, simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+        if let Some(first) = self.first_recorded.get()
+            && first.report.seed == seed
+            && first.scenario == *scenario
+        {
+            return (first.report.clone(), first.recording.clone());
+        }
+        let (report, recording) =
+            simulator.execute(RunRequest::new(scenario, seed).recorded_within(WHOLE_HISTORY));
+        if report.violated() == Some(Property::SUSPECT) {
+            self.first_recorded.get_or_init(|| RecordedRun {
+                scenario: scenario.clone(),
+                report: report.clone(),
+                recording: recording.clone(),
+            });
+        }
+        (report, recording)
     }
 }
 
