@@ -18,6 +18,8 @@ use seaworthy_engine::base::text::safe_text::{path_argument, portable_path};
 use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::{RunReport, Suspect};
 use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -111,6 +113,14 @@ pub struct SuspectSources {
     sources: BTreeMap<String, Source>,
     /// The folder and brief of each run that was saved during the sweep, keyed by suspect id, argument and seed.
     saved_early: BTreeMap<(String, String, u64), (String, Brief)>,
+    /// The first run that was saved. The report usually needs it again, and a server's run takes seconds to repeat.
+    first_recorded: OnceCell<RecordedRun>,
+}
+
+struct RecordedRun {
+    scenario: Scenario,
+    report: RunReport,
+    recording: Recording,
 }
 
 impl SuspectSources {
@@ -210,8 +220,7 @@ impl SuspectSources {
         let mut scenario = source.scenario(seed).into_owned();
         scenario.fail_on_suspects.push(suspect.id.clone());
         let save = || {
-            let (report, mut recording) =
-                simulator.execute(RunRequest::new(&scenario, seed).recorded_within(WHOLE_HISTORY));
+            let (report, mut recording) = self.record(simulator, &scenario, seed);
             if report.violated() != Some(Property::SUSPECT) {
                 return Err("repeating the run did not show it again".to_owned());
             }
@@ -227,6 +236,25 @@ impl SuspectSources {
             Ok((portable_path(folder), if wants_controls() { brief_of(&recording) } else { brief }))
         };
         catch_panic(save).map_err(|panic| panic.to_string())?
+    }
+
+    fn record(&self, simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+        if let Some(first) = self.first_recorded.get()
+            && first.report.seed == seed
+            && first.scenario == *scenario
+        {
+            return (first.report.clone(), first.recording.clone());
+        }
+        let (report, recording) =
+            simulator.execute(RunRequest::new(scenario, seed).recorded_within(WHOLE_HISTORY));
+        if report.violated() == Some(Property::SUSPECT) {
+            self.first_recorded.get_or_init(|| RecordedRun {
+                scenario: scenario.clone(),
+                report: report.clone(),
+                recording: recording.clone(),
+            });
+        }
+        (report, recording)
     }
 }
 
