@@ -98,9 +98,9 @@ pub mod host {
     //! `docs/faults.md` describes how the network and the disk behave, and `docs/process-protocol.md` shows how these
     //! types are sent to another process.
 
-    pub use seaworthy_servers::run::runtime;
-    pub use seaworthy_servers::server::{HostCalls, Server, host_of};
-    pub use seaworthy_terms::{HostId, MemberStep};
+    pub use seaworthy_server_run::run::runtime;
+    pub use seaworthy_server_run::server::{HostCalls, Server, host_of};
+    pub use seaworthy_shared_types::{HostId, MemberStep};
     pub use seaworthy_wire::host::{
         Call, Extent, FileKind, HostEvent, HostStart, LingeringPort, ROOT, SEND_BUFFER, StoredFile,
         StreamError, WINDOW,
@@ -227,7 +227,7 @@ pub mod scenario {
             Liveness, Messages, Nemesis, Network, NodeSituation, Operations, Predicate, ReadModeName, Rule,
             Scenario, Setup, SharedStart, StartFault, TimelineEvent, Verdict, Wait, Workload,
         };
-        pub use seaworthy_terms::CodePlace;
+        pub use seaworthy_shared_types::CodePlace;
     }
 
     pub mod scalar {

@@ -54,5 +54,5 @@ pub mod injected_bug_search {
 #[cfg(feature = "process")]
 pub mod process {
     pub use seaworthy_process::host_traps::HostTraps;
-    pub use seaworthy_systems::process::{HOST_ARGUMENT, ProcessSystem, use_this_program_as_host};
+    pub use seaworthy_server_search::process::{HOST_ARGUMENT, ProcessSystem, use_this_program_as_host};
 }

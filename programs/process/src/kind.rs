@@ -15,7 +15,7 @@ use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::engine::world::Settings;
 use seaworthy_engine::interface::replica::ReplicaType;
 use seaworthy_engine::scenarios::{CommandText, Scenario};
-use seaworthy_servers::run::run_server;
+use seaworthy_server_run::run::run_server;
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;

@@ -3,11 +3,11 @@
 use super::opaque::without_payloads;
 use memchr::memmem::Finder;
 use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
-use seaworthy_printed::cause::templates_of_text;
-use seaworthy_printed::log_template::template;
-use seaworthy_printed::panic_signature::signature_of_text;
-use seaworthy_printed::stack::place_of_panic;
-use seaworthy_printed::{printable, python};
+use seaworthy_log_parsers::cause::templates_of_text;
+use seaworthy_log_parsers::log_template::template;
+use seaworthy_log_parsers::panic_signature::signature_of_text;
+use seaworthy_log_parsers::stack::place_of_panic;
+use seaworthy_log_parsers::{printable, python};
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
 use std::sync::LazyLock;

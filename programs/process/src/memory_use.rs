@@ -32,7 +32,7 @@ fn bytes_of_files_in_memory(_: &[u32]) -> u64 {
 
 #[cfg(unix)]
 fn bytes_of_files_in_memory(processes: &[u32]) -> u64 {
-    use seaworthy_servers::machine::files::extent_store;
+    use seaworthy_server_run::machine::files::extent_store;
     use std::os::unix::fs::MetadataExt;
     let descriptors =
         processes.iter().flat_map(|id| fs::read_dir(format!("/proc/{id}/fd"))).flatten().flatten();

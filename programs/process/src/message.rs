@@ -8,7 +8,7 @@ use super::shared_fields::{NodeCount, Number, or_default};
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use seaworthy_engine::base::observation::Promise;
 use seaworthy_engine::interface::replica::{MessageFacts, MessageKind, MessageName};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::de::value::StrDeserializer;
 use serde::de::{Error, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};

@@ -4,7 +4,7 @@
 use super::shared_fields::Number;
 use seaworthy_engine::interface::custom_property::{Cluster, CustomProperty, When};
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::Deserialize;
 use std::time::Duration;
 

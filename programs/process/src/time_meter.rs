@@ -4,7 +4,7 @@
 use super::host_traps::Moment;
 use seaworthy_core::types::{Instant, NodeId};
 use seaworthy_engine::base::collections::sorted_map::SortedMap;
-use seaworthy_terms::HostId;
+use seaworthy_shared_types::HostId;
 use seaworthy_wire::host::Call;
 use std::time::Duration;
 

@@ -15,7 +15,7 @@ pub use setting_value::SettingValue;
 use crate::requests::{Connection, Task};
 use containers::Container;
 use schemars::JsonSchema;
-use seaworthy_terms::STALL_POINTS;
+use seaworthy_shared_types::STALL_POINTS;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;

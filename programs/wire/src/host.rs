@@ -11,7 +11,7 @@ pub mod shared_volumes;
 use super::process_end::ProcessReport;
 use super::test_commands::{TestOrder, TestReport};
 use machine::{FileAttributes, MachineChange, MachineStart};
-use seaworthy_terms::{HostId, MemberStep, host_with_number};
+use seaworthy_shared_types::{HostId, MemberStep, host_with_number};
 use serde::{Deserialize, Deserializer, Serialize};
 use shared_extents::SharedExtent;
 use std::collections::BTreeMap;

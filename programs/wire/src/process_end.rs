@@ -1,6 +1,6 @@
 //! Describes how a server's process ended, as far as its kernel can tell.
 
-use seaworthy_printed::signature::Signature;
+use seaworthy_log_parsers::signature::Signature;
 
 /// The mark of a program that tests itself and has passed. A run counts it once, however often the program is started.
 pub const FINISHED: &str = "the program has finished";

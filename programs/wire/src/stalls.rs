@@ -1,6 +1,6 @@
 //! What the Linux host reports about the threads that it stalls.
 
-use seaworthy_terms::{CodePlace, PlaceUse};
+use seaworthy_shared_types::{CodePlace, PlaceUse};
 use serde::{Deserialize, Serialize};
 
 /// One item of the `stalls` field in a host's output.

@@ -6,7 +6,7 @@
 //! fails in the same way, and [`output`] explains and saves it. [`guided`] is another search, which a fuzzer steers.
 //!
 //! State machines and servers need different generators, shrinkers and explanations. This crate has those for state machines,
-//! and `seaworthy-systems` replaces them for servers through a [`SearchStrategy`](strategy::SearchStrategy).
+//! and `seaworthy_server_search` replaces them for servers through a [`SearchStrategy`](strategy::SearchStrategy).
 //!
 //! This crate's interface changes with every version, so depend on `seaworthy-sim` instead.
 
@@ -14,7 +14,7 @@
 #![allow(
     missing_docs,
     rustdoc::private_intra_doc_links,
-    reason = "most items are public only for `seaworthy-sim` and `seaworthy-systems`"
+    reason = "most items are public only for `seaworthy-sim` and `seaworthy_server_search`"
 )]
 
 pub mod strategy;

@@ -18,7 +18,7 @@ use std::sync::Arc;
 /// | [`Controls`](crate::sweep::Controls) | repeats a failure to learn what it depends on |
 /// | [`Shrinker`](crate::shrink::Shrinker) | makes a failing run smaller |
 ///
-/// `seaworthy-systems` replaces all five for servers.
+/// `seaworthy_server_search` replaces all five for servers.
 #[derive(Clone, Copy)]
 pub struct SearchStrategy(&'static [&'static (dyn Any + Sync)]);
 

@@ -270,7 +270,7 @@ impl Switches {
 }
 
 #[cfg(feature = "servers")]
-use seaworthy_systems::strategy_for;
+use seaworthy_server_search::strategy_for;
 
 #[cfg(not(feature = "servers"))]
 fn strategy_for(declaration: &Declaration) -> seaworthy_search::strategy::SearchStrategy {

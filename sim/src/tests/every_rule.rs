@@ -37,9 +37,11 @@ fn outputs_of_a_process_break_their_rule() {
             r#"read line; echo '{{"protocol":1,"name":"sh"}}'
             while read -r line; do case $line in *reset*) echo {{}};; *) echo '{output}';; esac; done"#
         );
-        let system =
-            seaworthy_systems::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60))
-                .unwrap();
+        let system = seaworthy_server_search::process::ProcessSystem::start(
+            &command,
+            std::time::Duration::from_secs(60),
+        )
+        .unwrap();
         let scenario =
             seaworthy_search::scenarios::parse("a.json", r#"{"name": "a", "claim": "It holds."}"#).unwrap();
         assert_eq!(broken_in(&system.simulator().run(&scenario, 0)), Some(*name));

@@ -126,7 +126,7 @@ fn no_layer_below_the_frontend_assumes_our_raft() {
     let allowed = ["sim/search/src/built_in.rs", "sim/search/src/scenarios/mod.rs"];
     let assumes =
         |text: &str| ["Simulator::default", "SystemDescription::default"].iter().any(|it| text.contains(it));
-    let found = sources(&["sim/src", "sim/search/src", "programs/systems/src"])
+    let found = sources(&["sim/src", "sim/search/src", "programs/server_search/src"])
         .into_iter()
         .filter(|(_, text)| assumes(code(text)));
     let found: Vec<String> =

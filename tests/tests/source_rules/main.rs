@@ -16,14 +16,14 @@ const SIMULATOR: [&str; 12] = [
     "core",
     "history",
     "history/files",
-    "sim/terms",
-    "sim/printed",
+    "sim/shared_types",
+    "sim/log_parsers",
     "sim/engine",
     "sim/search",
     "programs/wire",
-    "programs/servers",
+    "programs/server_run",
     "programs/process",
-    "programs/systems",
+    "programs/server_search",
     "sim",
 ];
 
@@ -121,7 +121,7 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         // A breakpoint pauses a run, and does not change it.
         "sim/engine/src/engine/breakpoint.rs: thread_local!",
         // An inspector changes nothing before a command of the user, after which the run has no report.
-        "programs/servers/src/inspection.rs: thread_local!",
+        "programs/server_run/src/inspection.rs: thread_local!",
         // An injected bug, which the determinism tests must find.
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.

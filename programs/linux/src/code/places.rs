@@ -4,7 +4,7 @@ use super::go::GoTable;
 use super::{Code, demangle};
 use crate::memory::Address;
 use elf::abi::STT_FUNC;
-use seaworthy_terms::CodePlace;
+use seaworthy_shared_types::CodePlace;
 use std::ops::Range;
 
 impl Code<'_> {

@@ -6,8 +6,8 @@ use crate::memory::Address;
 use crate::real::cpu::Registers;
 use crate::real::pages::FileView;
 use crate::signals::frame;
-use seaworthy_printed::signature::Frame;
-use seaworthy_terms::CodePlace;
+use seaworthy_log_parsers::signature::Frame;
+use seaworthy_shared_types::CodePlace;
 use std::os::fd::AsFd;
 
 const FRAMES_MAX: usize = 24;

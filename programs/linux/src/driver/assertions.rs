@@ -3,7 +3,7 @@
 
 use crate::kernel::Kernel;
 use crate::simulator::output::Ending;
-use seaworthy_terms::{NAME_RULE, is_name};
+use seaworthy_shared_types::{NAME_RULE, is_name};
 use seaworthy_wire::host::Call;
 use serde::Deserialize;
 

@@ -3,7 +3,7 @@
 
 use crate::kernel::Kernel;
 use memchr::memmem;
-use seaworthy_terms::{CERTIFICATE_OUT_OF_DATE, CERTIFICATE_REFUSED};
+use seaworthy_shared_types::{CERTIFICATE_OUT_OF_DATE, CERTIFICATE_REFUSED};
 
 /// The messages of OpenSSL, GnuTLS, Go, Java, Node.js, .NET, Erlang and rustls, reduced to their lowercase letters.
 const COMPLAINTS: [&str; 11] = [

@@ -1,7 +1,7 @@
 //! Sends the simulator the parts of a server's output that may report a programming mistake, such as a `KeyError` and its traceback.
 
 use crate::kernel::Kernel;
-use seaworthy_printed::phrases::{Excerpt, PHRASE_BYTES_MAX, may_report_finding, may_report_mistake};
+use seaworthy_log_parsers::phrases::{Excerpt, PHRASE_BYTES_MAX, may_report_finding, may_report_mistake};
 use std::collections::VecDeque;
 
 /// At least this much output is sent before and after each matching phrase. Python prints the stack before its message,

@@ -11,7 +11,7 @@ use crate::kernel::Kernel;
 use crate::simulator::output::Ending;
 use crate::simulator::protocol::Request;
 use seaworthy_history::workloads::OperationType;
-use seaworthy_terms::{NAME_RULE, is_name};
+use seaworthy_shared_types::{NAME_RULE, is_name};
 use seaworthy_wire::commands::Commands;
 use seaworthy_wire::requests::as_text;
 use serde::{Deserialize, Deserializer};

@@ -5,7 +5,7 @@
 //! cannot use up, and the simulator is told when a cap drops a line.
 
 use crate::kernel::Kernel;
-use seaworthy_printed::log_lines::{LineClass, NewLine, Shape};
+use seaworthy_log_parsers::log_lines::{LineClass, NewLine, Shape};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The rest of a longer line is dropped.

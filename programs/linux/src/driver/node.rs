@@ -9,7 +9,7 @@ use crate::kernel::Kernel;
 use crate::process::Exit;
 use crate::simulator::output::Ending;
 use crate::simulator::protocol::Start;
-use seaworthy_terms::RestartPolicy;
+use seaworthy_shared_types::RestartPolicy;
 use seaworthy_wire::commands::services::{JOB_FINISHED, SuiteCommand};
 use seaworthy_wire::commands::{CommandLine, Commands, READY};
 use seaworthy_wire::host::machine::MachineChange;

@@ -9,7 +9,7 @@ use crate::kernel::Kernel;
 use crate::process::Exit;
 use crate::simulator::output::Ending;
 use crate::time::clock::SECOND;
-use seaworthy_terms::{HostId, MemberStep, host_with_number};
+use seaworthy_shared_types::{HostId, MemberStep, host_with_number};
 use seaworthy_wire::commands::Commands;
 use seaworthy_wire::host::Call;
 use std::collections::BTreeMap;

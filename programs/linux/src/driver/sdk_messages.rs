@@ -4,7 +4,7 @@
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
 use crate::simulator::output::Ending;
-use seaworthy_terms::name_of_message;
+use seaworthy_shared_types::name_of_message;
 use seaworthy_wire::host::Call;
 use seaworthy_wire::host::sdk::SdkNotice;
 use serde::Deserialize;

@@ -8,7 +8,7 @@ use crate::outcome::{Errno, Stop};
 use crate::process::{Command, Exit, Pid};
 use crate::simulator::output::Ending;
 use crate::simulator::protocol::Start;
-use seaworthy_terms::HostId;
+use seaworthy_shared_types::HostId;
 use seaworthy_wire::commands::{CommandLine, Commands};
 use seaworthy_wire::requests::as_text;
 use serde_json::Value;

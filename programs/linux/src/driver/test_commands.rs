@@ -5,7 +5,7 @@ use super::test_folder::TestFolder;
 use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::simulator::output::Ending;
-use seaworthy_terms::SUITE;
+use seaworthy_shared_types::SUITE;
 use seaworthy_wire::commands::{CommandLine, Commands};
 use seaworthy_wire::host::Call;
 use seaworthy_wire::test_commands::{SUITE_OUTPUT_BYTES_MAX, TestOrder, TestReport};

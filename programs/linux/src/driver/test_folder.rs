@@ -4,8 +4,8 @@
 use super::shell::Shell;
 use crate::io::{self, EntryKind};
 use crate::kernel::Kernel;
-use seaworthy_terms::TestKind;
-use seaworthy_terms::{NAME_RULE, is_name};
+use seaworthy_shared_types::TestKind;
+use seaworthy_shared_types::{NAME_RULE, is_name};
 use seaworthy_wire::commands::Commands;
 
 /// The default folder for an image's test templates, which are subfolders of commands.

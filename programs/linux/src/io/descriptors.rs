@@ -7,7 +7,7 @@ use super::files::locks::{Owner, WHOLE_FILE};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, OnSignal, Outcome, Result, Stop};
 use crate::process::Pid;
-use seaworthy_terms::OUT_OF_DESCRIPTORS;
+use seaworthy_shared_types::OUT_OF_DESCRIPTORS;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 

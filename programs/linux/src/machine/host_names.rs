@@ -2,8 +2,8 @@
 
 use super::boot::HostFault;
 use crate::simulator::protocol::Start;
-use seaworthy_terms::name_in_role;
-use seaworthy_terms::{HostId, host_with_number};
+use seaworthy_shared_types::name_in_role;
+use seaworthy_shared_types::{HostId, host_with_number};
 use seaworthy_wire::commands::{Commands, Role};
 use seaworthy_wire::host::machine::free_address_of;
 use std::collections::BTreeMap;

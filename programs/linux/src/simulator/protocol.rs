@@ -1,8 +1,8 @@
 //! Defines the messages of the server protocol, which `docs/process-protocol.md#servers` describes. Times are in
 //! microseconds, and the calls and events come from `seaworthy_wire::host`.
 
-use seaworthy_printed::signature::Frame;
-use seaworthy_terms::CodePlace;
+use seaworthy_log_parsers::signature::Frame;
+use seaworthy_shared_types::CodePlace;
 use seaworthy_wire::blocks::MarkedCopies;
 use seaworthy_wire::host::{HostEvent, HostStart};
 use seaworthy_wire::inspection::Order;

@@ -11,7 +11,7 @@ use super::sites::{Function, Kind};
 use super::visits::{Spot, Visits};
 use crate::machine::random::Random;
 use crate::memory::{CodePage, PAGE};
-use seaworthy_terms::CodePlace;
+use seaworthy_shared_types::CodePlace;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// How often a thread that no other could overtake passes a selected site before it stalls there.

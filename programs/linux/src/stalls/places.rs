@@ -2,7 +2,7 @@
 
 use super::Stalls;
 use crate::kernel::Kernel;
-use seaworthy_terms::PlaceUse;
+use seaworthy_shared_types::PlaceUse;
 use seaworthy_wire::stalls::StallReport;
 
 impl Kernel {

@@ -8,7 +8,7 @@ use crate::code::{Code, Unindexed, decode, is_all_code};
 use crate::memory::{Address, CodePage, MappedFile, Memory, PAGE};
 use crate::real::pages::FileView;
 use iced_x86::{Instruction, Mnemonic, OpKind, Register};
-use seaworthy_terms::CodePlace;
+use seaworthy_shared_types::CodePlace;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::os::fd::AsFd;

@@ -3,14 +3,14 @@
 //! Servers also print panics and exceptions that they caught. A printed one therefore counts only if the process has
 //! the exit code that its runtime uses for panics, or printed nothing after it.
 
-use seaworthy_printed as printed;
-use seaworthy_printed::cause::templates_of_text;
-use seaworthy_printed::log_template::DualTemplates;
-use seaworthy_printed::panic_signature::signature_of_text;
-use seaworthy_printed::signature::Signature;
-use seaworthy_printed::vocabulary::is_connection_error;
-use seaworthy_printed::{Form, go, is_crash, javascript, jvm, native, panics, python, rust};
-use seaworthy_servers::panic_kind::common_words;
+use seaworthy_log_parsers as printed;
+use seaworthy_log_parsers::cause::templates_of_text;
+use seaworthy_log_parsers::log_template::DualTemplates;
+use seaworthy_log_parsers::panic_signature::signature_of_text;
+use seaworthy_log_parsers::signature::Signature;
+use seaworthy_log_parsers::vocabulary::is_connection_error;
+use seaworthy_log_parsers::{Form, go, is_crash, javascript, jvm, native, panics, python, rust};
+use seaworthy_server_run::panic_kind::common_words;
 use seaworthy_wire::process_end::EndKind;
 
 /// The exit code that stands for SIGABRT.
@@ -128,7 +128,7 @@ pub(super) fn is_uncaught(panic: &printed::Panic<'_>, writes: &[String], code: i
 mod tests {
     use super::EndKind::{Crash, Panic};
     use super::*;
-    use seaworthy_printed::python::TRACEBACK;
+    use seaworthy_log_parsers::python::TRACEBACK;
 
     fn kind(writes: &[&str], code: i64) -> Option<EndKind> {
         fatal_panic(&Vec::from_iter(writes.iter().map(ToString::to_string)), code).map(|panic| panic.kind)

@@ -24,10 +24,10 @@ use seaworthy_engine::interface::replica::guarantees::{ClientCommand, CommandAnd
 use seaworthy_engine::interface::replica::{
     Boot, Effects, Input, InputOf, MessageFacts, MessageKind, Replica, ReplyOf,
 };
-use seaworthy_servers::features::StepFeatures;
-use seaworthy_servers::inspection;
-use seaworthy_servers::server::{Server, ServerEffects, host_of};
-use seaworthy_terms::HostId;
+use seaworthy_server_run::features::StepFeatures;
+use seaworthy_server_run::inspection;
+use seaworthy_server_run::server::{Server, ServerEffects, host_of};
+use seaworthy_shared_types::HostId;
 use seaworthy_wire::blocks::MarkedCopies;
 use seaworthy_wire::host::{Call, HostEvent, HostStart};
 use serde_json::value::RawValue;

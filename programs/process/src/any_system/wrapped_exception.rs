@@ -2,9 +2,9 @@
 //! as a cause, or as a suppressed exception.
 
 use super::fatal_panic::{FatalPanic, fatal_panic, is_uncaught};
-use seaworthy_printed::stack::place_in_stack;
-use seaworthy_printed::{Exception, Form, Panic, last_traceback, panics, python, with_causes};
-use seaworthy_servers::panic_kind::common_words;
+use seaworthy_log_parsers::stack::place_in_stack;
+use seaworthy_log_parsers::{Exception, Form, Panic, last_traceback, panics, python, with_causes};
+use seaworthy_server_run::panic_kind::common_words;
 use seaworthy_wire::process_end::EndKind;
 
 /// The exception that a process printed last, with the lines that it spans.

@@ -2,7 +2,7 @@
 
 use super::{CommandLine, Commands, Role};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use seaworthy_terms::{HostId, Milestone, RestartPolicy};
+use seaworthy_shared_types::{HostId, Milestone, RestartPolicy};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;

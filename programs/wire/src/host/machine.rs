@@ -3,7 +3,7 @@
 
 use super::shared_volumes::{FileLock, VolumeUse};
 use super::{Call, StoredFile};
-use seaworthy_terms::HostId;
+use seaworthy_shared_types::HostId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The content of a [`Call::Sdk`](super::Call::Sdk). Every text obeys the [`NAME_RULE`](seaworthy_terms::NAME_RULE).
+/// The content of a [`Call::Sdk`](super::Call::Sdk). Every text obeys the [`NAME_RULE`](seaworthy_shared_types::NAME_RULE).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]

@@ -4,7 +4,7 @@
 //! and start a shell that prints the file when its pipe from this process closes.
 
 use seaworthy_engine::base::text::program::{command_of_test, test_name};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::fs::File;
 use std::process::{Child, Command, Stdio};
 use std::sync::Mutex;

@@ -9,7 +9,7 @@ use seaworthy_engine::base::text::safe_text::safe_text;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::FoundViolation;
 use seaworthy_search::simulator::Simulator;
-use seaworthy_systems::process::system_file::{FILE_TIMEOUT, SystemFile};
+use seaworthy_server_search::process::system_file::{FILE_TIMEOUT, SystemFile};
 use std::path::Path;
 
 /// A [`Sweep`] of the programs in a system file. It requires the `seaworthy` executable, which must be on the `PATH` or

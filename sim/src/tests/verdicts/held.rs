@@ -80,7 +80,7 @@ fn process(hello: &str, output: &str, reply: &str) -> Simulator {
             *) echo '{{"deadline":null{output}}}';;
         esac; done"#
     );
-    seaworthy_systems::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60))
+    seaworthy_server_search::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60))
         .unwrap()
         .simulator()
 }

@@ -48,7 +48,7 @@ fn quoted_codes(path: &Path) -> Vec<String> {
 
 #[test]
 fn every_code_in_the_source_is_explained() {
-    let found = ["sim/src", "sim/search/src", "sim/engine/src", "programs/systems/src"]
+    let found = ["sim/src", "sim/search/src", "sim/engine/src", "programs/server_search/src"]
         .map(|folder| quoted_codes(&Path::new(ROOT).join(folder)));
     assert_eq!(explained_codes(), BTreeSet::from_iter(found.concat()));
 }

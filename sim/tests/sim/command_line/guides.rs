@@ -82,7 +82,8 @@ fn messages(folder: &Path) -> String {
 #[test]
 fn messages_point_to_guides_that_the_program_prints() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let of_programs = ["wire", "servers", "process", "systems"].map(|name| format!("../programs/{name}"));
+    let of_programs =
+        ["wire", "server_run", "process", "server_search"].map(|name| format!("../programs/{name}"));
     let crates =
         [".", "terms", "printed", "engine", "search"].map(str::to_owned).into_iter().chain(of_programs);
     let text = String::from_iter(crates.map(|folder| messages(&root.join(folder).join("src"))));

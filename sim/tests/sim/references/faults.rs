@@ -6,7 +6,7 @@ mod fault_table;
 use super::{NOTICE, table};
 use crate::generated_files::assert_section_current;
 use fault_table::{FaultRow, STALLS, rows};
-use seaworthy_terms::STALL_POINTS;
+use seaworthy_shared_types::STALL_POINTS;
 
 #[test]
 fn each_fault_is_listed() {

@@ -8,7 +8,7 @@ const VARIABLES: [&str; 7] = [
     "sim/src/frontend/cargo_test/environment.rs",
     "sim/src/frontend/fuzz/fuzz_target/environment.rs",
     "sim/search/src/output/artifact/mod.rs",
-    "programs/systems/src/process/system_file/mod.rs",
+    "programs/server_search/src/process/system_file/mod.rs",
     "sim/src/frontend/cli/mod.rs",
     "sim/src/frontend/cli/supervisor/mod.rs",
     "sim/src/frontend/cli/formats/progress.rs",
@@ -65,14 +65,14 @@ const OBJECTS: &[Section] = &[
     section(
         "Lines under faults",
         &[
-            "programs/systems/src/process/features/log_lines.rs::LineUnderFaults",
-            "programs/systems/src/process/features/log_lines.rs::Occurrences",
-            "programs/systems/src/process/features/log_lines.rs::Occurrence",
+            "programs/server_search/src/process/features/log_lines.rs::LineUnderFaults",
+            "programs/server_search/src/process/features/log_lines.rs::Occurrences",
+            "programs/server_search/src/process/features/log_lines.rs::Occurrence",
         ],
     ),
-    section("Code coverage", &["programs/systems/src/process/features/code_report.rs::CodeReport"]),
-    section("Programs", &["programs/systems/src/process/features/code_report.rs::ProgramReport"]),
-    section("Functions", &["programs/systems/src/process/features/code_report.rs::FunctionReport"]),
+    section("Code coverage", &["programs/server_search/src/process/features/code_report.rs::CodeReport"]),
+    section("Programs", &["programs/server_search/src/process/features/code_report.rs::ProgramReport"]),
+    section("Functions", &["programs/server_search/src/process/features/code_report.rs::FunctionReport"]),
     section("`trace`", &["sim/search/src/output/artifact/record.rs::TraceRecord"]),
     section("`shrink`", &["sim/src/frontend/cli/formats/json_output.rs::ShrinkObject"]),
     section(
@@ -113,7 +113,7 @@ const OBJECTS: &[Section] = &[
     section("Evidence", &["sim/engine/src/base/property/evidence.rs::Evidence"]).without(&["has_exact_id"]),
     section("Lasting errors", &["sim/engine/src/base/property/evidence.rs::LastingError"]),
     section("`history.jsonl`", &["sim/search/src/output/artifact/record.rs::HistoryRecord"]),
-    section("`inputs.json`", &["programs/systems/src/inputs.rs::Inputs"]),
+    section("`inputs.json`", &["programs/server_search/src/inputs.rs::Inputs"]),
 ];
 
 #[test]

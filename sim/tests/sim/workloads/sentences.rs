@@ -8,7 +8,7 @@ use seaworthy_engine::engine::run::run_replica;
 use seaworthy_engine::engine::specification::TestedApplication;
 use seaworthy_engine::engine::trace::{Ending, TraceEvent};
 use seaworthy_engine::engine::world::Settings;
-use seaworthy_servers::recording::{NeededFaults, Needs, ServerRecording};
+use seaworthy_server_run::recording::{NeededFaults, Needs, ServerRecording};
 use seaworthy_sim::ServerDesign;
 use seaworthy_sim::internal::output::Explanation;
 use seaworthy_sim::internal::trace::Recording;
@@ -107,7 +107,7 @@ pub(super) fn run_recorded(scenario: &serde_json::Value, seed: u64) -> (RunRepor
         &mut Randomness::seeded(seed),
         settings,
     );
-    seaworthy_systems::strategy_for(&declaration).attach_to(&mut recording);
+    seaworthy_server_search::strategy_for(&declaration).attach_to(&mut recording);
     let is_fault =
         |event: &TraceEvent| matches!(event, TraceEvent::Ended(Ending::PowerLoss | Ending::Killed));
     if let Some(last) =

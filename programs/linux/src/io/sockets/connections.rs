@@ -9,7 +9,7 @@ use crate::io::errors::require;
 use crate::io::wait_queue::{ANY_CHANGE, READABLE};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result, unsupported};
-use seaworthy_terms::host_with_number;
+use seaworthy_shared_types::host_with_number;
 use seaworthy_wire::host::Call;
 use std::net::SocketAddr;
 use std::rc::Rc;

@@ -13,7 +13,7 @@ use crate::io::files::mappings::report_mapped_writes;
 use crate::io::wait_queue::WRITABLE;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
-use seaworthy_terms::host_with_number;
+use seaworthy_shared_types::host_with_number;
 use seaworthy_wire::host::Call;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::rc::{Rc, Weak};

@@ -8,7 +8,7 @@ use super::socket::{Socket, State};
 use crate::io::wait_queue::{ANY_CHANGE, WRITABLE};
 use crate::kernel::Kernel;
 use crate::outcome::Errno;
-use seaworthy_terms::HostId;
+use seaworthy_shared_types::HostId;
 use seaworthy_wire::host::{Call, HostEvent, StreamError};
 use std::net::SocketAddr;
 

@@ -1,7 +1,7 @@
 //! What a system file says about the nodes of one role: their supervisor, their faults, and their place in the order of starts.
 
 use crate::base::fault::{FaultKind, Scope};
-use seaworthy_terms::{Milestone, RestartPolicy};
+use seaworthy_shared_types::{Milestone, RestartPolicy};
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 

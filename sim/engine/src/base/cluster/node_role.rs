@@ -4,7 +4,7 @@ use super::deployment::Deployment;
 use super::node_sets::position;
 use super::quorums::MAX_NODES;
 use seaworthy_core::types::NodeId;
-use seaworthy_terms::name_in_role;
+use seaworthy_shared_types::name_in_role;
 use std::ops::Range;
 
 /// How many nodes the fixed roles may use in total, unless the system is a server. Random scenarios have small clusters.

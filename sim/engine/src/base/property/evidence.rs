@@ -8,7 +8,7 @@ use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::Rule;
 use seaworthy_history::{CycleStep, FailedOrder};
-use seaworthy_printed::signature::Signature;
+use seaworthy_log_parsers::signature::Signature;
 use serde::{Deserialize, Serialize};
 
 /// The facts behind a violation. Fields that don't apply stay empty, and only the fields that distinguish causes are

@@ -3,8 +3,8 @@
 use super::{DiskFault, Evidence, FormerFailure, Property, PropertyRule, Sentence};
 use crate::base::history::OperationId;
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::log_template::DualTemplates;
-use seaworthy_printed::signature::Signature;
+use seaworthy_log_parsers::log_template::DualTemplates;
+use seaworthy_log_parsers::signature::Signature;
 
 /// A checker's finding that a property does not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]

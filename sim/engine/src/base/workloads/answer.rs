@@ -6,7 +6,7 @@ use seaworthy_history::workloads::AnswerKind;
 use seaworthy_history::workloads::json::Access;
 use seaworthy_history::workloads::json::values::{from_json, to_json};
 use seaworthy_history::{Value, workloads as checked};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 use std::num::NonZeroU64;

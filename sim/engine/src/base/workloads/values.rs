@@ -5,7 +5,7 @@
 
 use seaworthy_history::Value;
 use seaworthy_history::workloads::json::values::number;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The maximum size of a value, in bytes.

@@ -1,7 +1,7 @@
 //! Formats a server's commands and answers for people to read, as in `write b 7`.
 
 use super::{Answer, Command, Start};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 /// How many characters of a key are shown.
 const KEY_MAX: usize = 32;

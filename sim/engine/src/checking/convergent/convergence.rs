@@ -9,7 +9,7 @@ use crate::base::property::{About, Property, Quoted, Sentence, Unchecked, Violat
 use crate::base::time::Time;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 /// The number of bytes that a report quotes before the first difference of two values.
 const CONTEXT_BYTES: usize = 40;

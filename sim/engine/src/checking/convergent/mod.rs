@@ -16,7 +16,7 @@ use crate::base::property::{About, Property, Quoted, Sentence, Violation};
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::collections::BTreeMap;
 
 /// The most characters of a command or an answer in a report.

@@ -4,8 +4,8 @@ use crate::base::property::{About, Evidence, Property, Quoted, Violation};
 use crate::base::time::Time;
 use crate::checking::violation;
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::log_template::{Masks, is_non_latin, with_non_latin_words};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::log_template::{Masks, is_non_latin, with_non_latin_words};
+use seaworthy_log_parsers::printable;
 use std::collections::BTreeMap;
 
 /// The most characters of a key or a value in a line.

@@ -9,7 +9,7 @@ use crate::engine::report::LateAnswerCounts;
 use crate::interface::replica::Replica;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::collections::BTreeMap;
 
 /// How many characters of a command or an answer a report quotes.

@@ -16,7 +16,7 @@ use crate::scenarios::message_wording::quoted;
 use crate::scenarios::model::{Predicate, Scenario, Workload};
 use crate::scenarios::{Unused, UnusedPart, instead_of};
 use seaworthy_core::types::NodeId;
-use seaworthy_terms::PlaceUse;
+use seaworthy_shared_types::PlaceUse;
 use std::fmt::Debug;
 
 /// What a run has used of its scenario so far.

@@ -5,7 +5,7 @@ use crate::base::declarations::declaration::Declaration;
 use crate::base::property::Violation;
 use crate::checking::{Disagreement, Statement, kind_of_fact};
 use crate::interface::replica::Replica;
-use seaworthy_printed::log_template::Masks;
+use seaworthy_log_parsers::log_template::Masks;
 
 impl<R: Replica> Judge<R> {
     /// Whether a node has stated this fact before.

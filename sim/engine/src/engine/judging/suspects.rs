@@ -4,7 +4,7 @@ use super::{Judge, WorldView};
 use crate::base::property::{About, Property, Violation, rule};
 use crate::engine::report::{Suspect, Suspects, former_suspect_id, suspect_id};
 use crate::interface::replica::Replica;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 /// The most characters in a suspect's headline.
 const HEADLINE_MAX: usize = 600;

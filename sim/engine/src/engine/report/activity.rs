@@ -10,7 +10,7 @@ use super::unclear_checks::UnclearChecks;
 use super::uptime::Uptime;
 use crate::base::control_runs::served_requests::{FinalAnswers, Tries};
 use crate::base::text::short_text::{grouped, listed};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,6 @@
 //! Counts the log lines that size limits kept out of a sweep's list of lines that appear only under faults.
 
-use seaworthy_printed::log_lines::LineClass;
+use seaworthy_log_parsers::log_lines::LineClass;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 //! interrupted, and which work could not be compared with its fault-free effects.
 
 use super::not_judged::is_zero;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

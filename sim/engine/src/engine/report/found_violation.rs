@@ -4,10 +4,10 @@ use crate::base::execution::catch_panic::{Panic, UNKNOWN_LOCATION};
 use crate::base::property::{About, Evidence, Property, PropertyRule, Quoted, Subjects, Violation};
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::cause::templates_of_text;
-use seaworthy_printed::log_template::template;
-use seaworthy_printed::panic_signature::signature_of;
-use seaworthy_printed::stack::place_of_panic;
+use seaworthy_log_parsers::cause::templates_of_text;
+use seaworthy_log_parsers::log_template::template;
+use seaworthy_log_parsers::panic_signature::signature_of;
+use seaworthy_log_parsers::stack::place_of_panic;
 use serde::Deserialize;
 use std::fmt;
 

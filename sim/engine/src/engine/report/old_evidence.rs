@@ -10,8 +10,8 @@ use crate::base::property::{
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::kind_of_fact;
-use seaworthy_printed::log_template::Masks;
-use seaworthy_printed::stack::place_in_violation;
+use seaworthy_log_parsers::log_template::Masks;
+use seaworthy_log_parsers::stack::place_in_violation;
 
 const DISK_FAULTS: [(&str, DiskFault); 5] = [
     ("A disk had been damaged.", DiskFault::Damage),

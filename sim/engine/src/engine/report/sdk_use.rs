@@ -3,7 +3,7 @@
 
 use super::not_judged::{Gap, is_zero};
 use crate::base::text::short_text::{first_items, grouped};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

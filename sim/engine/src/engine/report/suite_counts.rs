@@ -2,7 +2,7 @@
 
 use super::not_judged::Gap;
 use crate::base::text::short_text::grouped;
-use seaworthy_printed::TestTally;
+use seaworthy_log_parsers::TestTally;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -5,8 +5,8 @@ use super::not_judged::Gap;
 use super::suite_counts::SuiteCounts;
 use crate::base::control_runs::served_requests::Tries;
 use crate::base::text::short_text::first_items;
-use seaworthy_printed::printable;
-use seaworthy_terms::{SUITE, TestKind};
+use seaworthy_log_parsers::printable;
+use seaworthy_shared_types::{SUITE, TestKind};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

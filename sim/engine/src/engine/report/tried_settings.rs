@@ -3,7 +3,7 @@
 use crate::base::declarations::server_design::DeclaredServer;
 use crate::base::text::safe_text::Shell;
 use crate::base::text::short_text::listed;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

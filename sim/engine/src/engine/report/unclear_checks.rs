@@ -4,7 +4,7 @@
 //! has had time to recover, the run is undecided. The counts here also cover the runs in which the node did not have to recover.
 
 use super::not_judged::Gap;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

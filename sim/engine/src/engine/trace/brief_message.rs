@@ -5,7 +5,7 @@ use super::shortened::{Width, fitted};
 use super::value_names::{field, is_body, split_type, wrapped_kind};
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 /// The first of these that has room for all the fields of a message is used.
 const WIDTHS: [Width; 2] = [Width { bare: 56, named: 140 }, Width { bare: 100, named: 300 }];

@@ -2,7 +2,7 @@
 //! a lost value.
 
 use seaworthy_core::types::NodeId;
-use seaworthy_terms::HostId;
+use seaworthy_shared_types::HostId;
 
 /// What happened to some values at the preceding line of the trace.
 #[derive(Clone, Debug)]

@@ -4,7 +4,7 @@
 use super::bracketed_text::{Group, Outline, Part, request_text, requests};
 use super::value_names::{Names, are_fields, is_body, split_type};
 use crate::base::collections::shared_sort::SharedSort;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 /// How much of a value is left out.
 struct Level {

@@ -7,7 +7,7 @@ use crate::base::execution::catch_panic::catch_panic;
 use crate::base::text::short_text::{debug_up_to, entry_count, ordinal};
 use crate::interface::replica::MessageName;
 use seaworthy_core::types::{NodeId, Term};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::fmt::Debug;
 
 /// How many characters a value may take in a line.

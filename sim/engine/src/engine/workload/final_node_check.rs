@@ -16,7 +16,7 @@ use crate::base::text::short_text::listed;
 use crate::base::time::{Span, Time};
 use crate::scenarios::Scenario;
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::collections::VecDeque;
 
 /// The pauses before a call is repeated.

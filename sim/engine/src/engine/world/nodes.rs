@@ -14,7 +14,7 @@ use crate::scenarios::model::Action;
 /// The world owns what all kinds share: time, the queue of events, the network, the clients and the judge. It calls these
 /// methods whenever something happens to a node, and they do their work by calling the world back. For example,
 /// [`StateMachines`](super::StateMachines) turn a step into messages and disk writes, while the servers of
-/// `seaworthy-servers` turn it into packets and files.
+/// `seaworthy_server_run` turn it into packets and files.
 ///
 /// The calls are static, so a world is compiled without the code for other kinds of nodes. A node is named by its position
 /// in [`World::hosts`].

@@ -8,7 +8,7 @@
 
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
-use seaworthy_terms::{CodePlace, PlaceUse};
+use seaworthy_shared_types::{CodePlace, PlaceUse};
 use std::ops::Range;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

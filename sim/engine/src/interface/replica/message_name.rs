@@ -1,7 +1,7 @@
 //! The name of a kind of message that Raft does not have.
 
 use crate::base::text::interned_text::interned;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::fmt::{self, Write};

@@ -2,7 +2,7 @@
 
 use crate::base::time::Span;
 use crate::scenarios::scalar::Ppm;
-use seaworthy_terms::CodePlace;
+use seaworthy_shared_types::CodePlace;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

@@ -7,7 +7,7 @@ use crate::scenarios::SystemDescription;
 use seaworthy_engine::base::property::Evidence;
 use seaworthy_engine::engine::report::{VERSION, check_schema_version};
 use seaworthy_engine::scenarios::Scenario;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};

@@ -11,7 +11,7 @@ use seaworthy_engine::base::history::{
 };
 use seaworthy_engine::base::observation::RequestKind;
 use seaworthy_engine::base::property::Subjects;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::collections::BTreeMap;
 
 /// How many such writes an explanation names, at most.

@@ -7,7 +7,7 @@ use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{AnnotationKind, Group, Level, Origin, Renderer, Report, Snippet};
 use seaworthy_engine::base::text::safe_text::safe_text;
 use seaworthy_engine::scenarios::shown;
-use seaworthy_printed::printable_character;
+use seaworthy_log_parsers::printable_character;
 use serde::Serialize;
 use std::fmt;
 use std::ops::Range;

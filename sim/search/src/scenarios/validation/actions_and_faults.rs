@@ -7,7 +7,7 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::message_wording::{count, quoted, shown};
 use seaworthy_engine::scenarios::model::{Action, Fault, Field, Messages, Nemesis};
 use seaworthy_engine::scenarios::scalar::Target;
-use seaworthy_terms::{TestKind, template_of};
+use seaworthy_shared_types::{TestKind, template_of};
 
 impl Validator<'_> {
     pub(super) fn timeline(&mut self) {

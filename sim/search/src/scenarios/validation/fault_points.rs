@@ -6,7 +6,7 @@ use crate::scenarios::diagnostic::json_path::Path;
 use seaworthy_engine::base::text::nearest_name::nearest;
 use seaworthy_engine::scenarios::message_wording::{alternatives, quoted};
 use seaworthy_engine::scenarios::scalar::Ppm;
-use seaworthy_terms::STALL_POINTS;
+use seaworthy_shared_types::STALL_POINTS;
 
 impl Validator<'_> {
     pub(super) fn fault_points(&mut self) {

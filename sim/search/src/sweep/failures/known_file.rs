@@ -2,7 +2,7 @@
 
 use super::cause_id::{EXACT, is_id};
 use seaworthy_history::formats::decode_text;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read;

@@ -7,7 +7,7 @@ use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::Gap;
 use seaworthy_engine::scenarios::message_wording::count;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 const REASON_MAX: usize = 300;
 const LINE_MAX: usize = 600;

@@ -13,8 +13,8 @@ use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::fault::counted_faults::{CountedAs, injected_faults};
 use seaworthy_engine::base::text::short_text::{first_items, grouped};
 use seaworthy_engine::engine::report::Gap;
-use seaworthy_printed::printable;
-use seaworthy_terms::{ADVICE_ON_MARKS, STALL_POINTS};
+use seaworthy_log_parsers::printable;
+use seaworthy_shared_types::{ADVICE_ON_MARKS, STALL_POINTS};
 use std::collections::BTreeMap;
 
 /// The prefix of the mark that the Linux host sets when a program asks for a feature that it does not simulate.

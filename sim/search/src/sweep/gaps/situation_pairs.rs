@@ -8,7 +8,7 @@ use crate::scenarios::SystemDescription;
 use crate::sweep::{Batch, Lists, Summary};
 use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_engine::engine::report::Gap;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 /// A move's label is cut off after this many characters.
 const LABEL_MAX: usize = 60;

@@ -1,5 +1,5 @@
 //! An interface for what a sweep observes besides its verdicts, such as the lines in a server's logs. This crate only
-//! passes the observations on, and `seaworthy-systems` implements them.
+//! passes the observations on, and `seaworthy_server_search` implements them.
 
 use seaworthy_engine::engine::report::Gap;
 use serde::Serialize;

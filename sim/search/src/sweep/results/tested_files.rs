@@ -5,7 +5,7 @@ use crate::files::tested::{Differences, FileState, TestedFiles, TestedProgram};
 use crate::scenarios::{SystemDescription, UsedImage};
 use crate::sweep::Summary;
 use seaworthy_engine::base::text::short_text::first_items;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::collections::BTreeSet;
 use std::path::Path;
 

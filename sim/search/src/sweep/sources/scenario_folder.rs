@@ -2,7 +2,7 @@
 
 use crate::output::artifact::{RESULT, SCENARIO};
 use seaworthy_engine::base::text::safe_text::portable_path;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use walkdir::{DirEntry, WalkDir};

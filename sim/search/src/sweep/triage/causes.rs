@@ -6,7 +6,7 @@ use seaworthy_engine::base::collections::sorted_map::SortedMap;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::engine::report::kind_of_panic;
 use seaworthy_history::workloads::Rule;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::Serialize;
 
 /// How many characters of the lasting errors fit into the title of a cause.

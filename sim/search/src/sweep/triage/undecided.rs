@@ -5,8 +5,8 @@ use crate::sweep::results::summary::UNDECIDED_KEPT;
 use crate::sweep::{Summary, UndecidedRun};
 use seaworthy_engine::base::text::short_text::first_items;
 use seaworthy_engine::engine::report::{Gap, RunReport};
-use seaworthy_printed::log_template::template;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::log_template::template;
+use seaworthy_log_parsers::printable;
 
 /// Roughly how many characters a list of files may take.
 const FILES_WIDTH: usize = 300;

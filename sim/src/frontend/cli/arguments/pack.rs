@@ -4,7 +4,7 @@ use super::FailureArguments;
 use super::headings::OUTPUT;
 use super::system_changes::WithoutArguments;
 use clap::Args;
-use seaworthy_systems::process::pack::Checks;
+use seaworthy_server_search::process::pack::Checks;
 use std::path::PathBuf;
 
 const DETAILS: &str = "\

@@ -8,10 +8,10 @@ use crate::frontend::cli::terminal::{interrupt, output};
 use clap::{Args, Subcommand};
 use seaworthy_engine::base::text::safe_text::shell_quoted;
 use seaworthy_engine::base::time::Span;
-use seaworthy_systems::process::pack::Unpacked;
-pub(crate) use seaworthy_systems::process::pack::is_pack;
-use seaworthy_systems::process::system_file::{FILE_TIMEOUT, FileError, PackedFile, SystemFile};
-use seaworthy_systems::process::{ProcessSystem, StartError, TIMEOUT};
+use seaworthy_server_search::process::pack::Unpacked;
+pub(crate) use seaworthy_server_search::process::pack::is_pack;
+use seaworthy_server_search::process::system_file::{FILE_TIMEOUT, FileError, PackedFile, SystemFile};
+use seaworthy_server_search::process::{ProcessSystem, StartError, TIMEOUT};
 use std::path::Path;
 
 const DETAILS: &str = "\

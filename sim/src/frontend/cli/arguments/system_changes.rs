@@ -9,7 +9,7 @@ use seaworthy_engine::base::text::safe_text::shell_quoted;
 use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_search::simulator::Simulator;
 use seaworthy_search::sweep::Source;
-use seaworthy_terms::name_of_message;
+use seaworthy_shared_types::name_of_message;
 use serde_json::Value;
 
 #[derive(Debug, Args)]

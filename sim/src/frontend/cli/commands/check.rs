@@ -16,7 +16,7 @@ use seaworthy_history_files::report::{
     FileError, FileOptions, FileReport, NamedFile, ReportedVerdict, check_file, check_joined,
     check_with_interpreter, notice_shared_runs,
 };
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::output::viewer;
 use seaworthy_search::scenarios::Diagnostics;
 use std::collections::BTreeSet;

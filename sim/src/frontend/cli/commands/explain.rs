@@ -12,7 +12,7 @@ use seaworthy_engine::base::text::nearest_name::nearest;
 use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_search::scenarios::SystemDescription;
-use seaworthy_terms::SUITE;
+use seaworthy_shared_types::SUITE;
 
 /// One section per code, which begins with `# E0106: title`. A test runs the examples.
 const ERROR_CODES: &str = concat!("\n", include_str!("error_codes.txt"));

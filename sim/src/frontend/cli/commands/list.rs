@@ -17,7 +17,7 @@ use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_engine::engine::report::SCHEMA_VERSION;
 use seaworthy_engine::interface::custom_property::When;
 use seaworthy_history::workloads::Workload;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::generators::{GENERATORS, Generator, SINGLE_WINDOWS};
 use seaworthy_search::output::explanation::{rule_text, statement_for};
 use seaworthy_search::scenarios::SystemDescription;

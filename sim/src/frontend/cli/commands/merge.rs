@@ -14,7 +14,7 @@ use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, report_error};
 use seaworthy_engine::base::execution::catch_panic::catch_panic;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::output::artifact::long_runs::WHOLE_HISTORY;
 use seaworthy_search::output::artifact::{self, RESULT, SCENARIO};
 use seaworthy_search::simulator::{RunRequest, Simulator};

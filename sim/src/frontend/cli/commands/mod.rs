@@ -47,7 +47,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
     super::terminal::interrupt::keep_exit_statuses();
     check_output_file(&arguments.command)?;
     #[cfg(feature = "servers")]
-    seaworthy_servers::machine::limits::ServerLimits::of_environment().map_err(Error::Input)?;
+    seaworthy_server_run::machine::limits::ServerLimits::of_environment().map_err(Error::Input)?;
     let pack = process::unpack(&mut arguments)?;
     #[cfg(all(unix, feature = "process"))]
     super::inspection::prepare(&mut arguments)?;

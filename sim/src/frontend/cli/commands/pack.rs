@@ -15,8 +15,8 @@ use seaworthy_search::files::{Readers, rename_to_new, temporary_folder, write_dr
 use seaworthy_search::output::artifact::long_runs::WHOLE_HISTORY;
 use seaworthy_search::output::artifact::{self, Artifact};
 use seaworthy_search::simulator::{RunRequest, Simulator};
-use seaworthy_servers::recording::ServerRecording;
-use seaworthy_systems::process::pack::{Collection, EXTENSION, Unpacked};
+use seaworthy_server_run::recording::ServerRecording;
+use seaworthy_server_search::process::pack::{Collection, EXTENSION, Unpacked};
 use std::fs;
 use std::path::PathBuf;
 

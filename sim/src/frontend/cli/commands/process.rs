@@ -12,9 +12,9 @@ use seaworthy_engine::base::text::safe_text::shell_quoted;
 use seaworthy_process::input::HELLO;
 use seaworthy_search::simulator::Simulator;
 use seaworthy_search::sweep::changed_files_text;
-use seaworthy_systems::process::conformance::{self, CheckResult};
-use seaworthy_systems::process::system_file::SystemFile;
-use seaworthy_systems::process::{DeterminismFailure, Exchange, ProcessSystem};
+use seaworthy_server_search::process::conformance::{self, CheckResult};
+use seaworthy_server_search::process::system_file::SystemFile;
+use seaworthy_server_search::process::{DeterminismFailure, Exchange, ProcessSystem};
 use std::time::{Duration, Instant};
 
 /// A sweep's first process works alone for this multiple of its startup time, before more processes are started.

@@ -19,7 +19,7 @@ use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::{Conclusion, Gap, RunReport, Verdict};
 use seaworthy_engine::scenarios::Scenario;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::output::artifact::{
     Artifact, Difference, ReplayOutcome, SCENARIO, find_artifact, read, write,
 };

@@ -11,7 +11,7 @@ use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::{Findings, RunReport, Suspect};
 use seaworthy_engine::engine::trace::RecordingLimit;
 use seaworthy_engine::scenarios::Scenario;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::moved_times::with_varied_times;
 use seaworthy_search::output::artifact::{Artifact, ReplayOutcome, SCENARIO, write};
 use seaworthy_search::simulator::{RunRequest, Simulator};

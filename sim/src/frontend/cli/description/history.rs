@@ -10,7 +10,7 @@ use seaworthy_history_files::formats::Place;
 use seaworthy_history_files::report::{
     Counterexample, Dependence, FileReport, ReportedVerdict, ShownOperation, Workload,
 };
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::Serialize;
 
 /// The maximum length of a field's name, in characters.

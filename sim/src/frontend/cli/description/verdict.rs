@@ -3,7 +3,7 @@
 use super::wording::{LINE_MAX, counted};
 use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::{Conclusion, RunReport, headline};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::sweep::Summary;
 use std::fmt;
 

@@ -2,7 +2,7 @@
 
 use crate::frontend::cli::Output;
 use crate::frontend::cli::description::Description;
-use seaworthy_printed::printable_character;
+use seaworthy_log_parsers::printable_character;
 use seaworthy_search::sweep::{Failure, Summary};
 use std::io;
 

@@ -4,7 +4,7 @@ use crate::frontend::cli::Error;
 use flate2::read::MultiGzDecoder;
 use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::base::text::safe_text::portable_path;
-use seaworthy_printed::printable_character;
+use seaworthy_log_parsers::printable_character;
 use seaworthy_search::output::artifact::{RESULT, TRACE};
 use std::collections::BTreeSet;
 use std::fs::{self, File};

@@ -22,7 +22,7 @@ use seaworthy_engine::base::cluster::node_role::NodeRoles;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_process::debugger::set_least_timeout;
-use seaworthy_systems::process::system_file::FILE_TIMEOUT;
+use seaworthy_server_search::process::system_file::FILE_TIMEOUT;
 use std::ops::ControlFlow;
 use std::rc::Rc;
 

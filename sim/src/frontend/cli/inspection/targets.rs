@@ -7,7 +7,7 @@ use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{Property, rule};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::report::RunReport;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_wire::inspection::{Halt, Purpose, Trigger};
 use std::collections::BTreeSet;
 

@@ -12,7 +12,7 @@ use crate::frontend::cli::formats::text::Layout;
 use crate::frontend::cli::formats::{human_output, suspects_output};
 use crate::frontend::cli::terminal::output::{BAD, UNSURE, is_quiet, is_raft};
 use seaworthy_engine::engine::report::RunReport;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
 use std::io;
 

@@ -7,7 +7,7 @@ use crate::frontend::cli::formats::{github_output, json_output, junit_output};
 use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, stderr_line};
 use seaworthy_engine::engine::report::Fingerprint;
 use seaworthy_engine::scenarios::Scenario;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::scenarios::journal::NotedRun;
 use seaworthy_search::sweep::{Failure, FailureCause};
 use std::io;

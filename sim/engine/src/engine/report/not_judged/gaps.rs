@@ -7,7 +7,7 @@ use crate::base::excuse::Excuse;
 use crate::base::property::{Property, PropertyRule, TABLE};
 use crate::base::text::short_text::{first_items, grouped};
 use crate::engine::report::Extent;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 /// The properties that check the answers that clients receive. A system has one of them, or one per workload.
 const OF_ANSWERS: [Property; 8] = [

@@ -4,7 +4,7 @@ use super::SyncTarget;
 use crate::base::cluster::version::Version;
 use crate::base::time::Span;
 use crate::scenarios::model::ExchangeFault;
-use seaworthy_terms::{HostId, MemberStep};
+use seaworthy_shared_types::{HostId, MemberStep};
 use std::fmt;
 
 /// How the process of a server has ended.

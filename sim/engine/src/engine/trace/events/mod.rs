@@ -18,7 +18,7 @@ pub use test_commands::TestEvent;
 
 use crate::base::history::ClientId;
 use seaworthy_core::types::NodeId;
-use seaworthy_terms::HostId;
+use seaworthy_shared_types::HostId;
 
 pub use loss::{Loss, Zeros};
 

@@ -7,7 +7,7 @@ use crate::base::time::Time;
 use crate::engine::workload::{Clients, Delays};
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::collections::BTreeMap;
 
 /// How many characters of a command a report quotes.

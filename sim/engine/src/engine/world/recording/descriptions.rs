@@ -11,7 +11,7 @@ use crate::engine::trace::{Detail, TraceEvent, UNKNOWN_WRITE};
 use crate::interface::replica::{MessageKind, Replica};
 use seaworthy_core::kv::Store;
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use std::any::Any;
 
 /// How many bytes of a durable state are formatted.

@@ -15,7 +15,7 @@ use seaworthy_engine::base::control_runs::served_requests::Tries;
 use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::activity::{NAME_MAX, of_runs};
 use seaworthy_engine::engine::report::{Activity, Gap};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 /// With fewer tries, faults alone may explain why none succeeded.
 const TRIES_MIN: u64 = 3;

@@ -3,7 +3,7 @@
 use seaworthy_engine::base::text::short_text::{first_items, grouped, listed};
 use seaworthy_engine::engine::report::tried_settings::{LIST_WIDTH, UNDECIDED_MAX, VALUE_MAX, Values, named};
 use seaworthy_engine::engine::report::{Gap, TriedSettings};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 const REMEDY: &str = "A sweep of random scenarios goes through the values and their pairs in turn, so give it more runs. \
                       You can also choose values in a scenario's `settings`.";

@@ -4,7 +4,7 @@ use seaworthy_engine::base::control_runs::served_requests::Tries;
 use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::Gap;
 use seaworthy_engine::engine::report::suite_counts::{NO_CACHE, SuiteCounts, counted};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 
 /// How many characters of a service's name are shown.
 const NAME_MAX: usize = 100;

@@ -5,7 +5,7 @@ use crate::frontend::cli::commands::file_generators::create_file;
 use crate::frontend::cli::output_file::{cannot_create, check_new};
 use crate::frontend::cli::terminal::output::{note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
-use seaworthy_systems::process::compose::{self, Conversion, Converted};
+use seaworthy_server_search::process::compose::{self, Conversion, Converted};
 use std::path::Path;
 
 /// Creates the system file. An existing file is not changed.

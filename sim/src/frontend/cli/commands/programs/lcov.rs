@@ -3,9 +3,9 @@
 use crate::frontend::cli::Error;
 use crate::frontend::cli::description::sections::code::missing_from_lcov;
 use crate::frontend::cli::output_file::{OutputFile, OutputKind};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::sweep::Summary;
-use seaworthy_systems::process::features::SweepFeatures;
+use seaworthy_server_search::process::features::SweepFeatures;
 use std::path::Path;
 
 /// Writes the file, and returns a message for the user. A source line's count is 1 if any run reached it, or else 0.

@@ -5,17 +5,17 @@ mod lcov;
 
 pub(super) use compose::convert_compose;
 pub(super) use lcov::write as write_lcov;
-pub(super) use seaworthy_systems::generators::each_exchange::listing as list_exchanges;
-pub(super) use seaworthy_systems::inputs::changed_inputs;
-pub(super) use seaworthy_systems::process::can_observe_code;
+pub(super) use seaworthy_server_search::generators::each_exchange::listing as list_exchanges;
+pub(super) use seaworthy_server_search::inputs::changed_inputs;
+pub(super) use seaworthy_server_search::process::can_observe_code;
 
 use crate::frontend::cli::Error;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_search::output::artifact::Artifact;
 use seaworthy_search::sweep::Observed;
-use seaworthy_systems::inputs::stalls;
-use seaworthy_systems::process::features::SweepFeatures;
-use seaworthy_systems::similar_runs::similar_run;
+use seaworthy_server_search::inputs::stalls;
+use seaworthy_server_search::process::features::SweepFeatures;
+use seaworthy_server_search::similar_runs::similar_run;
 use serde::Deserialize;
 use serde_json::Value;
 use std::sync::Arc;

@@ -7,11 +7,11 @@ use crate::frontend::cli::terminal::output::note;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_search::simulator::Simulator;
 use seaworthy_search::sweep::{Batch, Observed};
-pub(super) use seaworthy_servers::features::RunFeatures;
-use seaworthy_servers::recording::ServerRecording;
-use seaworthy_systems::process::can_observe_code;
-pub(super) use seaworthy_systems::process::features::collecting;
-use seaworthy_systems::process::features::{
+pub(super) use seaworthy_server_run::features::RunFeatures;
+use seaworthy_server_run::recording::ServerRecording;
+use seaworthy_server_search::process::can_observe_code;
+pub(super) use seaworthy_server_search::process::features::collecting;
+use seaworthy_server_search::process::features::{
     FaultFreeRuns, MarkedPrograms, SweepFeatures, remove_abandoned_copies,
 };
 use seaworthy_wire::blocks::ProgramId;

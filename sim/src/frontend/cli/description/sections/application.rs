@@ -5,9 +5,9 @@ use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::control_runs::served_requests::Tries;
 use seaworthy_engine::base::text::short_text::grouped;
 use seaworthy_engine::engine::report::{Reached, TestCounts};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::sweep::{CheckResult, Summary};
-use seaworthy_terms::SUITE;
+use seaworthy_shared_types::SUITE;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum length of a test command's name in a sentence, in characters.

@@ -2,9 +2,9 @@
 
 use crate::frontend::cli::description::{Block, Cell, Column, Section, Table, counted};
 use seaworthy_engine::base::text::short_text::{first_items, grouped, listed};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::sweep::Summary;
-use seaworthy_systems::process::features::{
+use seaworthy_server_search::process::features::{
     CodeReport, FunctionReport, ProgramReport, SweepFeatures, unmatched_text,
 };
 use seaworthy_wire::blocks::{LeftOut, Omission};

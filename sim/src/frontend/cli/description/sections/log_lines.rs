@@ -2,10 +2,10 @@
 
 use crate::frontend::cli::description::{Block, Description, Item, Section, counted};
 use seaworthy_engine::base::time::Span;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::sweep::Summary;
-use seaworthy_servers::features::Severity;
-use seaworthy_systems::process::features::{LineUnderFaults, SweepFeatures};
+use seaworthy_server_run::features::Severity;
+use seaworthy_server_search::process::features::{LineUnderFaults, SweepFeatures};
 
 /// The maximum length of a log's path, in characters.
 const PATH_MAX: usize = 200;

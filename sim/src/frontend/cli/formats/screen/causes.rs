@@ -8,7 +8,7 @@ use crate::frontend::cli::formats::human_output::{cause_lines, counted};
 use crate::frontend::cli::formats::text::style_of;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, is_quiet};
 use seaworthy_engine::base::text::program::program;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::output::explanation::{Brief, ShownStep};
 use seaworthy_search::sweep::{CauseGroup, Summary};
 

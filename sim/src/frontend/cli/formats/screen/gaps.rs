@@ -6,7 +6,7 @@ use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::output::{FAINT, UNSURE, is_quiet};
 use crate::frontend::cli::terminal::screen_size::SCREEN_COLUMNS;
 use seaworthy_engine::engine::report::Gap;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::sweep::{Lists, Summary};
 
 const GAPS_MAX: usize = 3;

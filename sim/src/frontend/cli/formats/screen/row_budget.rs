@@ -1,7 +1,7 @@
 //! Keeps track of how many rows are left on the screen, and wraps or shortens text to fit into them.
 
 use crate::frontend::cli::terminal::screen_size::{SCREEN_COLUMNS, clipped, rows_of};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::output::wrapping::wrapped;
 
 /// The number of columns by which a text is shortened at each attempt to make it fit.

@@ -2,7 +2,7 @@
 
 use crate::frontend::cli::description::Tone;
 use seaworthy_engine::base::text::short_text::grouped;
-use seaworthy_printed::printable_character;
+use seaworthy_log_parsers::printable_character;
 use std::fmt::{self, Write};
 
 /// The maximum lengths of a name and of a line, in characters.

@@ -11,7 +11,7 @@ use crate::frontend::cli::description::{
 };
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, Style, UNSURE};
 use seaworthy_engine::base::text::short_text::grouped;
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::output::wrapping::wrapped;
 use std::io;
 

@@ -2,7 +2,7 @@
 
 use super::{COLUMNS, NAME_MAX};
 use crate::frontend::cli::description::{Cell, Column, Table};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::output::wrapping::columns_of;
 
 /// The minimum width of the name column, even in a narrow terminal.

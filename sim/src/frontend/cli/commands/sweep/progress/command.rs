@@ -2,7 +2,7 @@
 //! share one `--out` folder. Options that only affect speed, output or when to stop are left out.
 
 use crate::frontend::cli::arguments::{Arguments, CoverageKind, SweepArguments};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::simulator::Simulator;
 use seaworthy_search::sweep::Shard;
 use serde::{Deserialize, Serialize};

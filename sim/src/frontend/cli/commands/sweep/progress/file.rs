@@ -11,7 +11,7 @@ use crate::frontend::cli::formats::human_output::{counted, short_duration};
 use seaworthy_engine::base::text::safe_text::portable_path;
 use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_engine::engine::report::{Fingerprint, VERSION};
-use seaworthy_printed::printable;
+use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File, TryLockError};
 use std::io::{self, BufRead, BufReader};

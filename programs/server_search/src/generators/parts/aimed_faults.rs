@@ -1,0 +1,170 @@
+//! Starts drivers one after another, each with faults that wait for a moment of its work.
+
+use super::ScenarioBuilder;
+use super::outages::{KILL, POWER_LOSS, STOP};
+use super::survey_results::{ExchangePoint, Moment, Pace, ReadySuite};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, ExchangeFault, FileFault};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::generators::language::draw::whole_micros;
+use seaworthy_shared_types::TestKind;
+
+/// The time from the end of a driver's work to a power loss. It is shorter than the interval of stores that sync on a
+/// timer.
+const BEFORE_POWER_LOSS: Span = Span::millis(50);
+
+/// A fault that is timed to a driver's work.
+#[derive(Clone, Debug)]
+pub(crate) enum AimedFault {
+    /// An exchange is interrupted. If its reply is late or never comes, the caller waits for the given time.
+    Exchange(ExchangePoint, ExchangeFault, Span),
+    /// This many exchanges in a row fail, which is expected to take the given time.
+    Streak(ExchangePoint, ExchangeFault, usize, Span),
+    /// The service ends, by a kill or by a power loss.
+    End(Moment, FileFault),
+    /// The service receives SIGTERM at the time of the moment.
+    Stop(Moment),
+    /// All services lose power once the driver's work is done.
+    PowerLossAfterwards,
+}
+
+/// Gives each fault its own start of the driver with the given index. A singleton runs only once and a suite is costly,
+/// so their faults may have to share starts.
+pub(crate) fn share_starts(
+    ready: &ReadySuite,
+    faults: impl Iterator<Item = (usize, AimedFault)>,
+    most_suite_starts: fn(&Pace, &AimedFault) -> usize,
+) -> Vec<(usize, Vec<AimedFault>)> {
+    let mut starts = Vec::<(usize, Vec<AimedFault>)>::new();
+    for (driver, fault) in faults {
+        let (command, pace) = &ready.drivers[driver];
+        let most = match command.kind {
+            TestKind::SingletonDriver => 1,
+            TestKind::Suite => most_suite_starts(pace, &fault),
+            _ => usize::MAX,
+        };
+        let own = Vec::from_iter(starts.iter_mut().filter(|(it, _)| *it == driver));
+        let is_full = most <= own.len();
+        match own.into_iter().min_by_key(|(_, faults)| faults.len()).filter(|_| is_full) {
+            Some((_, faults)) => faults.push(fault),
+            None => starts.push((driver, vec![fault])),
+        }
+    }
+    starts
+}
+
+impl ScenarioBuilder<'_> {
+    pub(crate) fn can_interrupt(&self, point: &ExchangePoint, fault: ExchangeFault) -> bool {
+        let allows = |node: &Target, kind| self.system.supports(kind) && !self.is_exempt(*node, kind);
+        let caller = point.callers[0];
+        let callee = point.callees[0];
+        let has_moment = match fault {
+            // A poll that finds work can be recognized only by its reply, which is too late for losing the request.
+            ExchangeFault::LoseRequest => point.min_reply_bytes.is_none(),
+            _ => point.has_reply,
+        };
+        has_moment
+            && !(fault.ends_caller() && self.has_test_commands_at(caller))
+            && [caller, callee].iter().all(|node| allows(node, FaultKind::InterruptExchange))
+            && fault.victims(caller, callee).iter().all(|node| allows(node, fault.kind()))
+    }
+
+    /// Schedules the `starts`, each of which has a driver's index and its faults. The services get the time `rest` to
+    /// recover from each fault.
+    pub(crate) fn start_drivers_with(&mut self, starts: Vec<(usize, Vec<AimedFault>)>, rest: Span) {
+        let Some(ready) = self.survey.start.suite.clone() else { return };
+        self.starts_own_drivers = true;
+        let mut end = self.schedule.now;
+        let mut warm_drivers = Vec::new();
+        for (driver, faults) in starts {
+            let (command, pace) = &ready.drivers[driver];
+            // A worker may go on long after the driver has exited.
+            let exchange_delays = ready.exchanges.iter().filter(|it| it.driver == driver).map(|it| it.delay);
+            let moment_delays = ready.moments.iter().filter(|it| it.driver == driver).map(|it| it.delay);
+            let length = whole_micros(
+                exchange_delays.chain(moment_delays).chain(pace.length).max().unwrap_or_default(),
+            );
+            // The survey measured the driver's second run, so the driver first runs once to open connections and fill
+            // caches.
+            if !matches!(command.kind, TestKind::Suite | TestKind::SingletonDriver)
+                && !warm_drivers.contains(&driver)
+            {
+                warm_drivers.push(driver);
+                self.schedule.now = end;
+                self.act(command.start(end, None).action);
+                end += length + rest;
+            }
+            let start = end;
+            for fault in faults {
+                self.schedule.now = start;
+                end += self.aim(fault, length) + rest;
+            }
+            self.schedule.now = start;
+            self.act(command.start(start, None).action);
+            end += length;
+        }
+        self.schedule.now = end;
+    }
+
+    /// Adds a fault for a driver that starts now, and whose work takes the time `length`. Returns how long the fault lasts.
+    pub(crate) fn aim(&mut self, fault: AimedFault, length: Span) -> Span {
+        let outage = self.election_timeouts(1) / 4;
+        match fault {
+            AimedFault::Exchange(point, fault, delay) => {
+                let ExchangePoint { callers, callees, request, previous, text, min_reply_bytes, nth, .. } =
+                    point;
+                let is_awaited = matches!(fault, ExchangeFault::DelayReply | ExchangeFault::Hang);
+                let duration = if is_awaited { delay } else { outage };
+                self.act(Action::InterruptExchange {
+                    callers,
+                    callees,
+                    fault,
+                    request,
+                    previous,
+                    text,
+                    min_reply_bytes,
+                    nth,
+                    duration,
+                });
+                return duration;
+            }
+            AimedFault::Streak(point, fault, count, time) => {
+                // An exchange uses up one of the actions that wait for it, and leaves the others to the next exchanges.
+                for _ in 0..count {
+                    self.aim(AimedFault::Exchange(point.clone(), fault, Span::ZERO), length);
+                }
+                return time;
+            }
+            AimedFault::End(Moment { nodes, file_operation: Some(nth), delay, .. }, fault) => {
+                for node in &nodes {
+                    self.act(Action::FileFault {
+                        node: *node,
+                        fault,
+                        nth,
+                        counts_all: true,
+                        after_growth: false,
+                    });
+                }
+                // The node is restarted twice, because a driver that has to wait for the previous one reaches the
+                // operation later.
+                for wait in [whole_micros(delay) + outage, length + outage * 4] {
+                    self.starting_at(self.schedule.now + wait, |run| run.act(Action::Restart(nodes.clone())));
+                }
+            }
+            AimedFault::End(Moment { nodes, delay, .. }, fault) => {
+                self.wait(whole_micros(delay));
+                self.begin_for(if fault == FileFault::Kill { &KILL } else { &POWER_LOSS }, &nodes, outage);
+            }
+            AimedFault::Stop(Moment { nodes, delay, .. }) => {
+                self.wait(whole_micros(delay));
+                self.begin_for(&STOP, &nodes, outage);
+            }
+            AimedFault::PowerLossAfterwards => {
+                self.wait(length + BEFORE_POWER_LOSS);
+                self.begin_for(&POWER_LOSS, &self.nodes_for(&POWER_LOSS), outage);
+            }
+        }
+        outage
+    }
+}
