@@ -260,29 +260,46 @@ impl<'a> Comparison<'a> {
         let first = accounts.clone().min_by_key(|account| time_of(account))?;
         let began_at = time_of(first)?;
         let of_job = accounts.filter(|account| series_of(account.cause) == series_of(first.cause));
+        let writes = Tally::from_iter(of_job.map(|account| (name_of(account.effect), 1)));
         let cause = &first.cause.change;
         Some(Deviation {
             host: first.effect.host,
             service: first.effect.caller.to_string(),
             work: cause.key.as_ref().map_or(cause.label.clone(), |key| key.label(&key_pattern(&key.name))),
             began_at,
-            setback: self.end_near(&first.effect.caller, began_at, &effect),
+            setback: self.end_near(first, began_at, &effect, &writes),
             effect,
-            writes: counts_of(Tally::from_iter(of_job.map(|account| (name_of(account.effect), 1)))),
+            writes: counts_of(writes),
         })
     }
 
     /// The end of a service just after a job has begun, or just before it was repeated.
-    fn end_near(&self, service: &str, time: Time, effect: &Effect) -> Option<Setback> {
+    fn end_near(
+        &self,
+        account: &Account<'a>,
+        time: Time,
+        effect: &Effect,
+        writes: &Tally<'a>,
+    ) -> Option<Setback> {
+        let service = &*account.effect.caller;
         let mut ends = self.all.ends.iter().filter(|(_, ended)| **ended == *service).map(|(at, _)| *at);
         let at = if *effect == Effect::RepeatedJob {
-            ends.rfind(|at| *at <= time)
+            ends.rfind(|at| *at <= time)?
         } else {
             ends.find(|at| time <= *at)
-        }?;
+                .filter(|at| !self.has_done_later_job(account.cause, writes, time..*at))?
+        };
         let last = self.done_in_background().filter(|it| *it.caller == *service && it.at <= at).last();
         let is_of_job = |write: &&Write| at < time || time <= write.at;
         Some(Setback::WentDown { at, after: last.filter(is_of_job).map(|write| write.change.label.clone()) })
+    }
+
+    /// Whether another job began in this period and made all these `writes`. An end after that doesn't explain the earlier job.
+    fn has_done_later_job(&self, cause: &Write, writes: &Tally<'a>, period: Range<Time>) -> bool {
+        let is_later_cause = |it: &&Write| series_of(it) == series_of(cause) && period.start < it.at;
+        let Some(later) = self.all.writes.iter().find(is_later_cause) else { return false };
+        let made = self.done_in_background().filter(|it| later.number < it.number && it.at < period.end);
+        writes.keys().all(|name| made.clone().any(|write| name_of(write) == *name))
     }
 }
 

@@ -35,6 +35,24 @@ fn each_job_must_be_done_once() {
 }
 
 #[test]
+fn a_lost_job_is_not_blamed_on_an_end_after_later_jobs() {
+    let worker = ["LPOP jobs", "INCRBY total 1"];
+    for has_later_job in [false, true] {
+        let mut application = Application::with_jobs(&worker);
+        application.handle("POST /jobs", &[ENQUEUE], 200).work(&worker[..1]);
+        application.now = Time::ZERO + Span::seconds(1);
+        if has_later_job {
+            application.handle("POST /jobs", &[ENQUEUE], 200).work(&worker);
+        }
+        let end = Time::ZERO + Span::seconds(2);
+        application.requests.on_end_of(end, party(API));
+        let deviations = application.requests.compare(end, Some(end)).deviations;
+        let [lost] = &deviations[..] else { panic!("{deviations:?}") };
+        assert_eq!(lost.setback.is_some(), !has_later_job, "{lost:?}");
+    }
+}
+
+#[test]
 fn a_write_that_excuses_an_unfinished_job_is_named_as_a_gap() {
     let worker = ["LPOP jobs", "INCRBY total 1"];
     for (commands, is_named) in

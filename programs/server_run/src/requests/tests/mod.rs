@@ -18,6 +18,7 @@ const ENQUEUE: &str = "RPUSH jobs 1";
 #[derive(Default)]
 struct Application {
     requests: Requests,
+    now: Time,
     links: usize,
     /// What Redis answers to each command.
     reply: u64,
@@ -45,20 +46,20 @@ impl Application {
         let link = self.links;
         self.links += 1;
         self.requests.on_connect(
-            Time::ZERO,
+            self.now,
             link,
             streams(link)[0],
             [party(from), party(to)],
             6379 * u16::from(to == REDIS),
         );
         self.requests.on_accept(host(to), streams(link)[1], link);
-        self.requests.on_send(Time::ZERO, host(from), streams(link)[0], data.as_bytes(), true);
+        self.requests.on_send(self.now, host(from), streams(link)[0], data.as_bytes(), true);
         link
     }
 
     fn step(&mut self, node: u64, event: HostEvent) {
         self.requests.end_step();
-        self.requests.on_event(Time::ZERO, host(node), &event, &|link| Some(link as u64));
+        self.requests.on_event(self.now, host(node), &event, &|link| Some(link as u64));
     }
 
     fn receive(&mut self, node: u64, stream: u64) {
@@ -79,7 +80,7 @@ impl Application {
     fn complete(&mut self, link: usize) {
         self.receive(REDIS, streams(link)[1]);
         let reply = format!(":{}\r\n", self.reply.max(1));
-        self.requests.on_send(Time::ZERO, host(REDIS), streams(link)[1], reply.as_bytes(), true);
+        self.requests.on_send(self.now, host(REDIS), streams(link)[1], reply.as_bytes(), true);
         self.receive(API, streams(link)[0]);
     }
 
@@ -91,7 +92,7 @@ impl Application {
                 self.receive(REDIS, streams(link)[1]);
             }
             if command.starts_with('~') {
-                self.requests.on_send(Time::ZERO, host(REDIS), streams(link)[1], b":1\r\n", true);
+                self.requests.on_send(self.now, host(REDIS), streams(link)[1], b":1\r\n", true);
             }
             match command.starts_with(['!', '?', '~']) {
                 true => {
@@ -104,7 +105,7 @@ impl Application {
 
     fn answer(&mut self, link: usize, status: u16) {
         let reply = format!("HTTP/1.1 {status} X\r\n\r\n");
-        self.requests.on_send(Time::ZERO, host(API), streams(link)[1], reply.as_bytes(), true);
+        self.requests.on_send(self.now, host(API), streams(link)[1], reply.as_bytes(), true);
     }
 
     fn handle(&mut self, request: &str, commands: &[&str], status: u16) -> &mut Self {
@@ -117,7 +118,7 @@ impl Application {
     /// Calls the bank, which counts the charge if it accepts it. The body follows the headers, and the reply is still on its way.
     fn charge(&mut self, card: u64, status: u16) -> usize {
         let link = self.send([API, BANK], "POST /charges HTTP/1.1\r\n\r\n");
-        self.requests.on_send(Time::ZERO, host(API), streams(link)[0], card.to_string().as_bytes(), true);
+        self.requests.on_send(self.now, host(API), streams(link)[0], card.to_string().as_bytes(), true);
         self.serve_at_bank(link, status == 200, status);
         link
     }
@@ -127,11 +128,11 @@ impl Application {
         if stores {
             let write = self.send([BANK, REDIS], "INCR charges\r\n");
             self.receive(REDIS, streams(write)[1]);
-            self.requests.on_send(Time::ZERO, host(REDIS), streams(write)[1], b":1\r\n", true);
+            self.requests.on_send(self.now, host(REDIS), streams(write)[1], b":1\r\n", true);
             self.receive(BANK, streams(write)[0]);
         }
         let reply = format!("HTTP/1.1 {status} X\r\n\r\n");
-        self.requests.on_send(Time::ZERO, host(BANK), streams(link)[1], reply.as_bytes(), true);
+        self.requests.on_send(self.now, host(BANK), streams(link)[1], reply.as_bytes(), true);
     }
 
     fn with_one_order() -> Self {
