@@ -84,8 +84,10 @@ fn messages_point_to_guides_that_the_program_prints() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let of_programs =
         ["wire", "server_run", "process", "server_search"].map(|name| format!("../programs/{name}"));
-    let crates =
-        [".", "terms", "printed", "engine", "search"].map(str::to_owned).into_iter().chain(of_programs);
+    let crates = [".", "shared_types", "log_parsers", "engine", "search"]
+        .map(str::to_owned)
+        .into_iter()
+        .chain(of_programs);
     let text = String::from_iter(crates.map(|folder| messages(&root.join(folder).join("src"))));
     let is_page = |word: &str| word.contains("docs/") && word.contains(".md");
     let has_path = |line: &&str| line.split([' ', '"']).any(is_page);
