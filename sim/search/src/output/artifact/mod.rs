@@ -178,17 +178,18 @@ fn renew_result(folder: &Path) -> io::Result<()> {
     files::replace(&path, &fs::read(&path)?)
 }
 
-/// Chooses the folder for a run. Scenarios that differ only in their expectations or injected bugs can have the same
-/// fingerprint. The later ones get `<fingerprint>-2` and so on, as does a run whose earlier folder was edited.
+/// Chooses the folder for a run. Scenarios can have the same fingerprint if they differ only in their expectations, injected
+/// bugs or suspects. The later ones get `<fingerprint>-2` and so on, as does a run whose earlier folder was edited.
 fn folder_for(out: &Path, scenario: &Scenario, report: &RunReport) -> PathBuf {
     let first = out.join(Fingerprint(report.fingerprint).to_string());
     let holds_same_failure = |folder: &Path| {
         let json = |file| serde_json::from_slice::<Value>(&fs::read(folder.join(file)).ok()?).ok();
         let [result, saved] = [RESULT, SCENARIO].map(|file| json(file).unwrap_or_default());
-        let injected = saved["injected"].as_array().map_or(&[][..], Vec::as_slice);
+        let list = |key: &str| saved[key].as_array().map_or(&[][..], Vec::as_slice);
         result["fingerprint"].is_string()
             && result["missed"].as_str() == report.missed.as_ref().map(|missed| &*missed.text)
-            && injected == scenario.injected
+            && list("injected") == scenario.injected
+            && list("fail_on_suspects") == scenario.fail_on_suspects
     };
     let written = [SCENARIO, RESULT, REPRO, HISTORY, TRACE, INPUTS];
     files::numbered(&first)

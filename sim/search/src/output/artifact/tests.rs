@@ -267,6 +267,19 @@ fn equal_runs_that_miss_different_expectations_are_both_kept() {
 }
 
 #[test]
+fn equal_runs_that_fail_at_different_suspects_are_both_kept() {
+    let out = tempfile::tempdir().unwrap();
+    let save = |suspect: &str| {
+        let mut scenario = scenario();
+        scenario.fail_on_suspects.push(suspect.to_owned());
+        write(out.path(), &scenario, &sample(7, Verdict::Violation), &recording()).unwrap()
+    };
+    let first = save("suspect.half_done_request-16ffcaa4");
+    assert_ne!(save("suspect.half_done_request-e6b77355"), first);
+    assert_eq!(save("suspect.half_done_request-16ffcaa4"), first);
+}
+
+#[test]
 fn equal_runs_with_different_injected_bugs_are_both_kept() {
     let out = tempfile::tempdir().unwrap();
     let [first, second, again] = ["one", "other", "one"].map(|bug| {
