@@ -3,7 +3,7 @@
 //! fault or the end of all faults would free it too soon.
 
 use super::language::draw::Odds::{self, AllButOneIn, Always, Never, OneIn};
-use super::language::draw::Weighted;
+use super::language::draw::{Weighted, only};
 use super::language::schedule::Impairment;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
@@ -16,7 +16,7 @@ use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 use std::ops::RangeInclusive;
 
 /// One in this many seeds has a [long history](super::long_histories) instead.
-const LONG_HISTORIES: u64 = 3;
+const SEEDS_PER_LONG_HISTORY: u64 = 3;
 
 const ELECTION_TIMEOUT: Span = Span::millis(100);
 
@@ -42,18 +42,24 @@ const REMOVE_BEFORE_REPLACING: Odds = OneIn(2);
 const LOSS_PPM: Weighted<u32> = &[(100_000, 1), (200_000, 3)];
 const LOSS_IN_BOTH_DIRECTIONS: Odds = OneIn(2);
 const CATCH_UP_FROM_SNAPSHOT: Odds = AllButOneIn(4);
+const CATCH_UP_TIMEOUTS: u64 = 30;
+const CATCH_UP_TIMEOUTS_WITH_SMALL_CHUNKS: u64 = 90;
+const SMALL_CHUNK_BYTES: u32 = 100;
 
 pub(super) fn write(script: &mut Script<'_>) {
     let system = script.system;
-    if script.draw.allows_extremes() && script.seed.is_multiple_of(LONG_HISTORIES) {
-        return super::long_histories::write(script, script.seed / LONG_HISTORIES);
+    if script.draw.allows_extremes() && script.seed.is_multiple_of(SEEDS_PER_LONG_HISTORY) {
+        return super::long_histories::write(script, script.seed / SEEDS_PER_LONG_HISTORY);
     }
-    if system.shows_raft_state() && system.supports(FaultKind::Drop) && script.varies(LOSSY_LINK_PLOT) {
+    if system.shows_raft_state()
+        && system.supports(FaultKind::Drop)
+        && script.chooses_variation(LOSSY_LINK_PLOT)
+    {
         return lossy_link(script);
     }
     if system.has(Feature::MembershipChanges)
         && (2..=4).all(|voters| system.declaration.supports_voters(voters))
-        && script.varies(REPLACED_MEMBER_PLOT)
+        && script.chooses_variation(REPLACED_MEMBER_PLOT)
     {
         return replaced_member(script);
     }
@@ -65,7 +71,7 @@ fn leader_fault_after_absence(script: &mut Script<'_>) {
     let system = script.system;
     let nodes = script.draw.of(NODES);
     script.cluster_of(nodes, ELECTION_TIMEOUT);
-    script.choose(&[HeartbeatMillis(&[(30, 1)])]);
+    script.choose(&[HeartbeatMillis(&only(30))]);
     script.scenario.cluster.check_quorum |= script.draw.happens(FORCE_CHECK_QUORUM);
     if nodes == 2 && system.min_voters() == 1 && system.has(Feature::Learners) {
         script.choose(&[Learner(Always)]);
@@ -74,62 +80,63 @@ fn leader_fault_after_absence(script: &mut Script<'_>) {
         && system.has(Feature::MembershipChanges)
         && script.draw.happens(SPARE_NODE)
     {
-        script.choose(&[Spares(&[(1, 1)])]);
+        script.choose(&[Spares(&only(1))]);
     }
-    // A snapshot takes several election timeouts, in which clients go on writing.
+    // In a busy run, tiny chunks make the transfer of a snapshot take several election timeouts, in which clients go on writing.
     let is_busy = system.has(Feature::Snapshots) && script.draw.happens(BUSY_CLIENTS);
     if is_busy {
         script.choose(&[
             ChunkBytes(&[(2, 3), (4, 1)]),
-            InflightMessages(&[(1, 1)]),
-            TrailingEntries(&[(0, 1)]),
+            InflightMessages(&only(1)),
+            TrailingEntries(&only(0)),
         ]);
         script.scenario.cluster.snapshot_interval = script.draw.in_range(BUSY_SNAPSHOT_INTERVALS);
     }
-    script.prepare_moves();
-    // Without PreVote, Raft cannot elect a node that doesn't know of its own vote yet, if a rival's clock runs fast.
+    script.choose_victim_and_speeds();
+    // A clock may run fast only if all nodes vote from the start. Without PreVote, a fast rival would keep Raft from electing a
+    // node that doesn't know of its own vote yet.
     let all_nodes_vote = script.voters.len() as u64 == script.scenario.cluster.servers();
     if all_nodes_vote && script.draw.happens(FAST_CLOCK) {
         script.speed_up_a_clock();
     }
-    script.start();
-    script.settle();
-    if !is_busy && script.varies(MISS_CHANGE_OF_LEADER) {
+    script.start_first_election();
+    script.wait_until_settled();
+    if is_busy {
+        script.let_victim_miss_writes();
+        return serve_until_stall_shows(script, Load::Busy);
+    }
+    if script.chooses_variation(MISS_CHANGE_OF_LEADER) {
         script.miss_change_of_leader();
         return serve_until_stall_shows(script, Load::Light);
     }
-    if is_busy || script.draw.happens(ABSENCE_OF_VICTIM) {
-        script.absence();
+    if script.draw.happens(ABSENCE_OF_VICTIM) {
+        script.let_victim_miss_writes();
     }
-    if !is_busy && script.varies(LOSE_LEADER) {
+    if script.chooses_variation(LOSE_LEADER) {
         script.schedule.wait(script.heartbeat_round() * 2);
         lose_leader_for_long(script);
-    } else if !is_busy {
+    } else {
         script.lasting_fault_of_leader();
     }
-    serve_until_stall_shows(script, if is_busy { Load::Busy } else { Load::Light });
+    serve_until_stall_shows(script, Load::Light);
 }
 
 /// A member is lost for good, and the others compact the entries that it lacks. Then an operator replaces it with a spare node.
 fn replaced_member(script: &mut Script<'_>) {
-    script.variations = None;
+    script.disable_variations();
     script.cluster_of(3, ELECTION_TIMEOUT);
-    script.choose(&[
-        Learner(Never),
-        Spares(&[(1, 1)]),
-        TrailingEntries(&[(0, 1)]),
-        HeartbeatMillis(&[(30, 1)]),
-    ]);
-    script.prepare_moves();
+    script.choose(&[Learner(Never), Spares(&only(1)), TrailingEntries(&only(0)), HeartbeatMillis(&only(30))]);
+    script.choose_victim_and_speeds();
     script.choose(&[SurvivingQuorum(Never)]);
-    script.start();
-    script.settle();
-    script.schedule.impair(&[Impairment::Down(script.victim)]);
-    script.writes(1..=3);
+    script.start_first_election();
+    script.wait_until_settled();
+    script.schedule.impair(Impairment::Down(script.victim));
+    script.commit_writes(1..=3);
     script.schedule.act(Action::TakeSnapshot(Target::All));
     script.wait_one_of(&[script.heartbeat_round(), script.timeouts(3)]);
     let lost = Target::Node(script.victim);
-    let spare = Target::Node(script.scenario.cluster.servers());
+    let last_node = script.scenario.cluster.servers();
+    let spare = Target::Node(last_node);
     let change = |add, remove| Action::ChangeMembership { add, learn: Vec::new(), remove, node: None };
     if script.draw.happens(REMOVE_BEFORE_REPLACING) {
         script.schedule.act(change(Vec::new(), vec![lost]));
@@ -141,12 +148,12 @@ fn replaced_member(script: &mut Script<'_>) {
 
 /// A node returns over a link that stays lossy, and needs many messages to catch up.
 fn lossy_link(script: &mut Script<'_>) {
-    script.variations = None;
+    script.disable_variations();
     script.cluster_of(3, ELECTION_TIMEOUT);
     // Without these, lost heartbeats would depose the leader.
-    script.choose(&[PreVote(Always), CheckQuorum(Always), HeartbeatMillis(&[(30, 1)])]);
-    script.choose(&[ChunkBytes(&[(2, 1), (4, 2), (65_536, 1)]), TrailingEntries(&[(0, 1)])]);
-    script.prepare_moves();
+    script.choose(&[PreVote(Always), CheckQuorum(Always), HeartbeatMillis(&only(30))]);
+    script.choose(&[ChunkBytes(&[(2, 1), (4, 2), (65_536, 1)]), TrailingEntries(&only(0))]);
+    script.choose_victim_and_speeds();
     let leader = script.leader;
     let victim = script.victim;
     let loss = Some(Ppm::new(script.draw.of(LOSS_PPM)));
@@ -155,13 +162,14 @@ fn lossy_link(script: &mut Script<'_>) {
     if script.draw.happens(LOSS_IN_BOTH_DIRECTIONS) {
         script.scenario.network.links.push(lossy(victim, leader));
     }
-    script.start();
-    script.settle();
-    script.absence();
+    script.start_first_election();
+    script.wait_until_settled();
+    script.let_victim_miss_writes();
     if script.draw.happens(CATCH_UP_FROM_SNAPSHOT) {
         script.schedule.act(Action::TakeSnapshot(Target::Node(leader)));
     }
-    let has_small_chunks = script.scenario.cluster.max_chunk_bytes < 100;
-    let timeouts_to_catch_up = if has_small_chunks { 90 } else { 30 };
-    script.schedule.wait(script.time_to_detect_stall(timeouts_to_catch_up));
+    let has_small_chunks = script.scenario.cluster.max_chunk_bytes < SMALL_CHUNK_BYTES;
+    let timeouts_to_catch_up =
+        if has_small_chunks { CATCH_UP_TIMEOUTS_WITH_SMALL_CHUNKS } else { CATCH_UP_TIMEOUTS };
+    script.schedule.wait(script.time_to_detect_stall_plus_timeouts(timeouts_to_catch_up));
 }

@@ -43,6 +43,7 @@ const CLIENTS_DURING_HANDOVER: Odds = AllButOneIn(3);
 const ONLY_LEADER_STORES_CHANGE: Odds = OneIn(2);
 const RESTART_LEADER_AFTER_CHANGE: Odds = OneIn(2);
 const CAMPAIGN_BEFORE_TRANSFER: Odds = OneIn(4);
+const LATENCIES_PER_LATE_ANSWER: RangeInclusive<u64> = 4..=16;
 const LOSE_LEADER_AFTER_TRANSFER: Odds = AllButOneIn(4);
 
 #[derive(Clone, Copy)]
@@ -64,31 +65,32 @@ pub(super) fn write(script: &mut Script<'_>) {
     if script.system.has(Feature::Leases) && script.draw.happens(FORCE_LEASES) {
         script.choose(&[CheckQuorum(Always), Leases(Always)]);
     }
-    script.prepare_moves();
+    script.choose_victim_and_speeds();
     if script.draw.happens(DIVERGED_LOGS) {
         script.diverge_logs();
         script.raise_term_of_victim();
     }
-    script.start();
+    script.start_first_election();
     if script.draw.happens(CLIENTS_DURING_FIRST_ELECTION) {
         script.add_concurrent_requests(&[Target::Node(script.leader)]);
     }
-    script.settle();
-    let is_patient = script.draw.happens(PATIENT_CLIENTS);
-    if !is_patient
+    script.wait_until_settled();
+    let has_patient_clients = script.draw.happens(PATIENT_CLIENTS);
+    if !has_patient_clients
         && script.system.has(Feature::LeadershipTransfer)
         && script.draw.happens(FAILED_TRANSFERS_PLOT)
     {
         return script.failed_transfers();
     }
     for _ in 0..script.draw.count(HANDOVER_COUNTS) {
-        script.handover(is_patient);
+        script.handover(has_patient_clients);
         script.wait_one_of(&[Span::millis(4), SETTLE_TIME, script.heartbeat_round(), script.timeouts(2)]);
     }
     // The last client needs this time to begin its request.
     script.schedule.wait(SETTLE_TIME * 2);
-    if is_patient {
+    if has_patient_clients {
         script.choose(&[SurvivingQuorum(Never)]);
+        // One more client starts after the handovers.
         let start = script.schedule.now;
         script.scenario.workload = Some(Workload { clients: 1, keys: 1, start, ..Workload::default() });
         script.make_clients_patient();
@@ -97,27 +99,16 @@ pub(super) fn write(script: &mut Script<'_>) {
 
 impl Script<'_> {
     /// Changes the leader or the roles once. Patient clients expect a reply to every request, so some faults are left out for them.
-    fn handover(&mut self, is_patient: bool) {
+    fn handover(&mut self, has_patient_clients: bool) {
         let old = self.leader;
-        let next = if self.draw.happens(HAND_OVER_TO_VICTIM) { self.victim } else { self.bystander() };
+        let next = if self.draw.happens(HAND_OVER_TO_VICTIM) { self.victim } else { self.any_bystander() };
         if self.draw.happens(CLIENTS_DURING_HANDOVER) {
             self.add_concurrent_requests(&[Target::Node(old), Target::Node(next)]);
         }
-        let may_cut_off_leader = !is_patient && next != old;
+        let may_cut_off_leader = !has_patient_clients && next != old;
         match self.draw.of(HANDOVERS) {
             Handover::RoleChange if self.system.has(Feature::MembershipChanges) => {
-                // The leader may be the only node that stores the change.
-                let is_alone = !is_patient && self.draw.happens(ONLY_LEADER_STORES_CHANGE);
-                if is_alone {
-                    self.choose(&[SurvivingQuorum(Always)]);
-                    self.schedule.impair(&[Impairment::Separate(old, old)]);
-                }
-                self.change_roles(Target::Node(old));
-                if is_alone || self.draw.happens(RESTART_LEADER_AFTER_CHANGE) {
-                    self.wait_one_of(&[Span::millis(4), SETTLE_TIME, self.timeouts(3)]);
-                    self.restart(Target::Node(old));
-                }
-                self.release_all();
+                self.change_roles_and_perhaps_restart(has_patient_clients)
             }
             Handover::StepDown if self.system.has(Feature::StepDown) => {
                 self.schedule.act(Action::StepDown {})
@@ -135,6 +126,22 @@ impl Script<'_> {
             // An election also stands in for any handover that is not possible.
             _ => self.elect(next),
         }
+    }
+
+    /// The leader is asked to change some roles, and often restarts. If it is isolated first, only it stores the change.
+    fn change_roles_and_perhaps_restart(&mut self, has_patient_clients: bool) {
+        let leader = self.leader;
+        let is_isolated = !has_patient_clients && self.draw.happens(ONLY_LEADER_STORES_CHANGE);
+        if is_isolated {
+            self.choose(&[SurvivingQuorum(Always)]);
+            self.schedule.impair(Impairment::isolation_of(leader));
+        }
+        self.change_roles(Target::Node(leader));
+        if is_isolated || self.draw.happens(RESTART_LEADER_AFTER_CHANGE) {
+            self.wait_one_of(&[Span::millis(4), SETTLE_TIME, self.timeouts(3)]);
+            self.restart(Target::Node(leader));
+        }
+        self.release_all_impairments();
     }
 
     /// A node campaigns just before a transfer, or while its message is under way. What that leaves behind may show only at
@@ -157,7 +164,7 @@ impl Script<'_> {
             self.schedule.impair_for(&[Impairment::Down(self.leader)], self.timeouts(4));
             self.schedule.wait(self.timeouts(4));
         }
-        self.make_leader(next);
+        self.assume_leader_is(next);
     }
 
     /// An operator tries again and again to hand over to a node that does not answer. The leader is replaced in the middle of
@@ -166,8 +173,8 @@ impl Script<'_> {
         let old = self.leader;
         let target = self.victim;
         self.choose(&[InflightMessages(&[(1, 1), (64, 1)])]);
-        self.schedule.impair(&[Impairment::Drop(Messages::of_link(target, old))]);
-        self.write();
+        self.schedule.impair(Impairment::Drop(Messages::of_link(target, old)));
+        self.write_at_leader();
         self.schedule.wait(LATENCY * 3);
         for attempt in 0..self.draw.count_of(TRANSFER_ATTEMPTS) {
             if 0 < attempt {
@@ -176,9 +183,9 @@ impl Script<'_> {
             self.schedule.act(Action::TransferLeadership(Target::Node(target)));
         }
         self.wait_up_to_hops(2);
-        let next = self.bystander();
+        let next = self.any_bystander();
         self.force_election(next);
-        self.release_all();
+        self.release_all_impairments();
         self.schedule.wait(self.heartbeat_round());
         self.elect_reliably(old);
     }
@@ -186,12 +193,12 @@ impl Script<'_> {
     /// A leader takes a write that it cannot commit, is replaced, and leads again. The client keeps asking it.
     fn lose_and_regain_leadership(&mut self, next: u64) {
         let old = self.leader;
-        self.schedule.impair(&[Impairment::Separate(old, old)]);
+        self.schedule.impair(Impairment::isolation_of(old));
         self.schedule.write(Target::Node(old));
         self.schedule.insist();
         self.wait_for_election(next);
         self.wait_one_of(&[Span::ZERO, self.timeouts(2)]);
-        self.release_all();
+        self.release_all_impairments();
         self.schedule.wait(self.heartbeat_round());
         self.elect(old);
         self.schedule.wait(self.timeouts(3));
@@ -201,29 +208,29 @@ impl Script<'_> {
     fn hand_over_and_back(&mut self, next: u64) {
         let old = self.leader;
         self.schedule
-            .impair(&[Impairment::Repeat(Messages { within: Some(SETTLE_TIME), ..Messages::from(old) })]);
+            .impair(Impairment::Repeat(Messages { within: Some(SETTLE_TIME), ..Messages::from(old) }));
         for leader in [next, old] {
             self.elect(leader);
             self.schedule.wait(self.heartbeat_round());
         }
         self.schedule.release_messages();
-        self.schedule.impair(&[Impairment::Drop(Messages::to(old))]);
+        self.schedule.impair(Impairment::Drop(Messages::to(old)));
         self.schedule.wait_for_released();
-        self.release_all();
+        self.release_all_impairments();
     }
 
     /// The leader gets its answers late, and then reaches no node. A rival campaigns just when the timeouts end.
     fn fade_away(&mut self, next: u64) {
         let old = self.leader;
-        let delay = LATENCY * self.draw.between(4, 16);
+        let delay = LATENCY * self.draw.in_range(LATENCIES_PER_LATE_ANSWER);
         let answers = Messages { within: Some(self.timeouts(3)), ..Messages::to(old) };
         self.schedule.impair_for(&[Impairment::Hold(answers)], delay);
         self.schedule.wait(self.heartbeat_round());
-        self.schedule.impair(&[Impairment::Drop(Messages::from(old))]);
+        self.schedule.impair(Impairment::Drop(Messages::from(old)));
         self.schedule.wait(self.timeouts(1));
         self.wait_up_to_hops(2);
         self.wait_for_election(next);
         self.probe_for_stale_reads(old);
-        self.release_all();
+        self.release_all_impairments();
     }
 }

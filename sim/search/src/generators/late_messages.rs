@@ -67,7 +67,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     let episodes = Episode::all_for(script.system);
     let survey = survey_of(script.system);
     let kinds = Vec::from_iter(survey.kinds.keys().copied());
-    let (change, kind) = script.pair_in_turn(&episodes, &kinds);
+    let (change, kind) = script.change_and_kind_of_seed(&episodes, &kinds);
     let sighting = match kind {
         Some(kind) => script.draw.any_of(&Vec::from_iter(survey.kinds[&kind].iter().copied())),
         // Nothing is known about the system's messages, so all messages of one link are late.
@@ -77,18 +77,18 @@ pub(super) fn write(script: &mut Script<'_>) {
             Sighting { episode: script.draw.any_of(&episodes), from, to }
         }
     };
-    script.begin_episodes();
+    script.start_cluster_for_episodes();
     for _ in 0..script.draw.count_of(EARLIER_EPISODES) {
         script.any_episode(&kinds);
     }
-    let origin = script.play(sighting.episode);
+    let sending_episode = script.play(sighting.episode);
     let are_copies = script.draws_copies();
     if !are_copies && script.draw.happens(ASSUME_LEADER_IS_UNCHANGED) {
-        // Without its late messages, the episode may not have changed the leader.
-        script.make_leader(origin.leader);
+        // Go back to the earlier leader: the episode may have failed to replace it, because its messages have not arrived yet.
+        script.assume_leader_is(sending_episode.leader);
     }
-    let messages = Messages { kind, ..script.links_of(sighting, &origin) };
-    script.late_across(change, LateMessages { messages, sent: origin.period, are_copies }, &kinds);
+    let messages = Messages { kind, ..script.links_of(sighting, &sending_episode) };
+    script.late_across(change, LateMessages { messages, sent: sending_episode.period, are_copies }, &kinds);
 }
 
 /// How many seeds it takes to try each kind of message across each change.
@@ -103,7 +103,11 @@ pub fn may_miss_kinds(system: &SystemDescription) -> bool {
 
 impl Script<'_> {
     /// The change and the kind of message whose turn it is with this seed.
-    fn pair_in_turn(&mut self, changes: &[Episode], kinds: &[MessageKind]) -> (Episode, Option<MessageKind>) {
+    fn change_and_kind_of_seed(
+        &mut self,
+        changes: &[Episode],
+        kinds: &[MessageKind],
+    ) -> (Episode, Option<MessageKind>) {
         self.draw.take_turn(self.seed);
         let change = self.draw.in_turn(changes);
         let kind = if kinds.is_empty() { None } else { Some(self.draw.in_turn(kinds)) };
@@ -111,7 +115,7 @@ impl Script<'_> {
     }
 
     /// Chooses and starts a cluster whose leader changes only when the schedule says so.
-    fn begin_episodes(&mut self) {
+    fn start_cluster_for_episodes(&mut self) {
         let nodes = self.draw.of(NODES);
         self.cluster_of(nodes, ELECTION_TIMEOUT);
         self.choose(&[
@@ -120,11 +124,11 @@ impl Script<'_> {
             ChunkBytes(&[(16, 1), (1 << 20, 2)]),
             Leases(OneIn(2)),
         ]);
-        self.prepare_moves();
-        // The endings cut off nodes themselves.
+        self.choose_victim_and_speeds();
+        // All nodes are repaired at the end, because the endings cut off nodes themselves.
         self.choose(&[SurvivingQuorum(Never)]);
-        self.start();
-        self.settle();
+        self.start_first_election();
+        self.wait_until_settled();
     }
 
     fn play(&mut self, episode: Episode) -> PlayedEpisode {
@@ -137,17 +141,18 @@ impl Script<'_> {
     }
 
     /// Selects the link on which a kind of message was seen, or all links of its sender, or all links of its receiver.
-    fn links_of(&mut self, sighting: Sighting, origin: &PlayedEpisode) -> Messages {
-        let from = origin.node_with(sighting.from);
-        let to = origin.node_with(sighting.to);
-        let (from, to) = match (from, to) {
-            (Some(_), Some(_)) if from != to => {
-                self.draw.of(&[((from, to), 2), ((from, None), 1), ((None, to), 1)])
-            }
-            (Some(_), _) => (from, None),
-            _ => (from, to),
-        };
-        Messages { from, to, kind: None, within: None }
+    fn links_of(&mut self, sighting: Sighting, sending_episode: &PlayedEpisode) -> Messages {
+        let from = sending_episode.node_with(sighting.from);
+        let to = sending_episode.node_with(sighting.to);
+        match (from, to) {
+            (Some(from), Some(to)) if from != to => self.draw.of(&[
+                (Messages::of_link(from, to), 2),
+                (Messages::from(from), 1),
+                (Messages::to(to), 1),
+            ]),
+            (Some(from), _) => Messages::from(from),
+            (None, to) => Messages { from: None, to, kind: None, within: None },
+        }
     }
 }
 
@@ -172,28 +177,30 @@ impl PlayedEpisode {
 
 /// The first call makes the runs of the survey. The result is empty if the system cannot be run from here.
 fn survey_of(system: &SystemDescription) -> Arc<Survey> {
-    let Some(surveyor) = system.surveyor.as_ref().filter(|_| !system.is_file()) else {
+    let Some(surveyor) = &system.surveyor else { return Arc::default() };
+    if system.is_file() {
         return Arc::default();
-    };
+    }
     surveyor.once(("kinds of messages", 0), || {
         let mut survey = Survey::default();
         let mut any_run_finished = false;
         let episodes =
             Episode::all_for(system).into_iter().flat_map(|episode| [episode; RUNS_PER_EPISODE as usize]);
         for (seed, episode) in (0..).zip(episodes) {
-            // A system that hangs in every run would cost a timeout each time, before the sweep could report anything.
+            // Give up if no run of the first episode has finished. A system that always hangs would cost a timeout for each
+            // further run, before the sweep could report anything.
             if seed == RUNS_PER_EPISODE && !any_run_finished {
                 break;
             }
             let mut script = Script::new(seed, system);
-            script.begin_episodes();
+            script.start_cluster_for_episodes();
             let played = script.play(episode);
             let timeout = script.timeouts(1);
             let mut scenario = script.finish("survey");
             scenario.liveness.check = false;
-            // A design with other timeouts stretches the whole scenario.
-            let stretched = u128::from(scenario.cluster.election_timeout_min.0);
-            let start = u128::from(played.period.start.0) * stretched / u128::from(timeout.0);
+            // A design with other timeouts has scaled the whole scenario, so the start of the episode is scaled in the same way.
+            let scaled_timeout = u128::from(scenario.cluster.election_timeout_min.0);
+            let start = u128::from(played.period.start.0) * scaled_timeout / u128::from(timeout.0);
             let run = surveyor.run(&scenario);
             any_run_finished |= run.is_whole;
             survey.is_incomplete |= !run.is_whole;

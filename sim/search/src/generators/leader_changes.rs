@@ -8,7 +8,7 @@
 //! are hidden by the others.
 
 use super::language::draw::Odds::{self, AllButOneIn, Never, OneIn};
-use super::language::draw::Weighted;
+use super::language::draw::{Weighted, only};
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{FIRST_LEADER, LATENCY, Script};
 use super::language::settings::Setting::*;
@@ -27,6 +27,7 @@ const SHORT_LIVED_IN_OTHERS: Odds = OneIn(20);
 // The cluster. With the short timeout, the nodes elect their leaders themselves.
 const ELECT_BY_TIMEOUT: Odds = OneIn(5);
 const SHORT_TIMEOUT: Span = Span::millis(60);
+const HEARTBEAT_MILLIS_WITH_SHORT_TIMEOUT: u64 = 20;
 const LONG_TIMEOUT: Span = Span::millis(600);
 const HEARTBEAT_MILLIS: Weighted<u64> = &[(BY_CAMPAIGN.end / 2, 1), (2 * BY_CAMPAIGN.end, 2)];
 const NODES: Weighted<u64> = &[(3, 16), (4, 1), (5, 2)];
@@ -107,6 +108,22 @@ pub(crate) struct Layout {
     end: u64,
 }
 
+// The times that all layouts share, in milliseconds.
+const START_OF_ROUND: u64 = 0;
+const CAMPAIGN_TIME: u64 = 1;
+/// How long after its start a write's first round trip counts as over.
+const FIRST_ROUND_TRIP: u64 = 9;
+/// How long before the round's own write the pipelined ones may begin.
+const PIPELINING_HEAD_START: u64 = 10;
+/// What is added to a delay of whole rounds.
+const EXTRA_DELAYS: [u64; 3] = [0, 2, 5];
+
+impl Layout {
+    fn just_before_write(self) -> u64 {
+        self.write - 1
+    }
+}
+
 /// The layout for leaders that are told to campaign. A new client's write takes two round trips, and a read takes one.
 pub(crate) const BY_CAMPAIGN: Layout = Layout { write: 36, read: 66, end: 84 };
 /// The layout for systems that notice a failure only by their timeouts, which expire before the write.
@@ -132,19 +149,20 @@ struct Round {
 
 pub(super) fn write(script: &mut Script<'_>) {
     let odds = if script.system.shows_raft_state() { SHORT_LIVED_IN_RAFT } else { SHORT_LIVED_IN_OTHERS };
-    if script.draw.is_extreme(odds) {
+    if script.draw.chooses_extreme(odds) {
         return super::short_lived_leaders::write(script);
     }
     let by_timeout = !script.system.shows_raft_state() && script.draw.happens(ELECT_BY_TIMEOUT);
     let layout = if by_timeout { BY_TIMEOUT } else { BY_CAMPAIGN };
     let timeout = if by_timeout { SHORT_TIMEOUT } else { LONG_TIMEOUT };
-    let heartbeat = if by_timeout { 20 } else { script.draw.of(HEARTBEAT_MILLIS) };
+    let heartbeat =
+        if by_timeout { HEARTBEAT_MILLIS_WITH_SHORT_TIMEOUT } else { script.draw.of(HEARTBEAT_MILLIS) };
     let nodes = script.draw.of(NODES);
     script.cluster_of(nodes, timeout);
     // Voters that hear a leader would ignore the campaigns.
     script.choose(&[CheckQuorum(Never), Leases(Never)]);
-    script.choose(&[Learner(Never), PreVote(OneIn(6)), HeartbeatMillis(&[(heartbeat, 1)])]);
-    script.prepare_moves();
+    script.choose(&[Learner(Never), PreVote(OneIn(6)), HeartbeatMillis(&only(heartbeat))]);
+    script.choose_victim_and_speeds();
     let count = script.draw.count(ROUND_COUNTS);
     script.rounds(FIRST_LEADER, count, layout);
 }
@@ -154,8 +172,10 @@ impl Script<'_> {
     pub(crate) fn rounds(&mut self, first: u64, count: u64, layout: Layout) {
         let mut possible = FAULTS.to_vec();
         possible.retain(|(fault, _)| *fault != RoundFault::Snapshot || self.system.has(Feature::Snapshots));
-        let faults_of_run =
-            Vec::from_iter((0..self.draw.in_range(FAULTS_PER_RUN)).map(|_| self.draw.of(&possible)));
+        let mut faults_of_run = Vec::new();
+        for _ in 0..self.draw.in_range(FAULTS_PER_RUN) {
+            faults_of_run.push(self.draw.of(&possible));
+        }
         // In some protocols, only the next node can lead.
         let in_turn = self.draw.happens(LEADERS_TAKE_TURNS);
         let has_reads = self.draw.happens(READS_IN_RUN);
@@ -183,6 +203,7 @@ impl Script<'_> {
 
     /// Draws a quorum for `leader`. It is mostly a bare majority that has as little in common with the `previous` one as possible.
     fn quorum_of(&mut self, leader: u64, previous: Option<&Quorum>) -> Quorum {
+        // Shuffle the other voters. Those at the front will be the leader's partners.
         let mut partners = Vec::new();
         for node in self.voters.iter().filter(|node| **node != leader) {
             partners.insert(self.draw.below(partners.len() as u64 + 1) as usize, *node);
@@ -190,69 +211,77 @@ impl Script<'_> {
         if let Some(previous) = previous
             && self.draw.happens(SMALLEST_OVERLAP)
         {
-            let (new, old): (Vec<_>, Vec<_>) =
+            let (former_outsiders, former_members): (Vec<_>, Vec<_>) =
                 partners.iter().partition(|node| previous.outsiders.contains(node));
-            partners = [new, old].concat();
+            partners = [former_outsiders, former_members].concat();
         }
         let size = self.system.declaration.design.quorums.size(quorums::Quorum::Both, self.voters.len());
         let just_enough = size - 1;
         let too_few = just_enough.saturating_sub(1);
         let all = partners.len();
         let count = self.draw.of(&[(just_enough, 13), (all, 2), (too_few, 1)]).min(all);
-        Quorum { leader, outsiders: partners.split_off(count), partners }
+        let outsiders = partners.split_off(count);
+        Quorum { leader, partners, outsiders }
     }
 
     fn round(&mut self, round: &Round, has_reads: bool) {
         let Round { layout, quorum, .. } = round;
-        self.make_leader(quorum.leader);
+        self.assume_leader_is(quorum.leader);
         self.victim = quorum.partners.first().copied().unwrap_or(self.victim);
         if round.faults.contains(&RoundFault::OtherVoters) {
             let voters = self.quorum_of(quorum.leader, Some(quorum));
             // Without a leader, the first round trip of each write takes the place of the election.
-            let is_leaderless = !self.system.shows_raft_state() && self.varies(TREAT_AS_LEADERLESS);
-            let elected = if is_leaderless { layout.write + 9 } else { layout.write / 3 };
-            self.exclude(round, &voters.outsiders, elected);
-            self.go_to(round, elected);
+            let is_leaderless =
+                !self.system.shows_raft_state() && self.chooses_variation(TREAT_AS_LEADERLESS);
+            let end_of_election =
+                if is_leaderless { layout.write + FIRST_ROUND_TRIP } else { layout.write / 3 };
+            self.silence_outsiders(round, &voters.outsiders, end_of_election);
+            self.set_time_in_round(round, end_of_election);
         }
-        self.exclude(round, &quorum.outsiders, layout.end);
-        if round.start == Span::ZERO
-            || round.previous_leader != quorum.leader
-            || self.draw.happens(SAME_LEADER_CAMPAIGNS_AGAIN)
-        {
-            self.go_to(round, 1);
+        self.silence_outsiders(round, &quorum.outsiders, layout.end);
+        let needs_election = round.start == Span::ZERO || round.previous_leader != quorum.leader;
+        if needs_election || self.draw.happens(SAME_LEADER_CAMPAIGNS_AGAIN) {
+            self.set_time_in_round(round, CAMPAIGN_TIME);
             self.campaign(quorum.leader);
         }
         if self.draw.happens(WRITE_IN_ROUND) {
-            self.go_to(round, layout.write);
+            self.set_time_in_round(round, layout.write);
             self.schedule.append(Target::Node(quorum.leader));
         }
         if has_reads && self.draw.happens(READ_IN_ROUND) {
-            self.go_to(round, layout.read);
+            self.set_time_in_round(round, layout.read);
             self.schedule.read(Target::Node(quorum.leader), ReadModeName::Leader);
         }
         for &fault in &round.faults {
             self.add_round_fault(round, fault);
         }
-        self.go_to(round, layout.end - 1);
-        self.release_all();
+        // The release takes a millisecond, and so ends with the round.
+        self.set_time_in_round(round, layout.end - 1);
+        self.release_all_impairments();
     }
 
-    /// Moves the schedule to this time of the round.
-    fn go_to(&mut self, round: &Round, millis: u64) {
+    /// Moves the schedule forward or back to this time of the round.
+    fn set_time_in_round(&mut self, round: &Round, millis: u64) {
         self.schedule.now = round.start + Span::millis(millis);
     }
 
+    fn set_time_to_any_of(&mut self, round: &Round, times: &[u64]) {
+        let millis = self.draw.any_of(times);
+        self.set_time_in_round(round, millis);
+    }
+
     /// Until this time of the round, no message from these nodes arrives. Mostly they receive none either.
-    fn exclude(&mut self, round: &Round, nodes: &[u64], until: u64) {
+    fn silence_outsiders(&mut self, round: &Round, nodes: &[u64], until: u64) {
         let are_late = round.faults.contains(&RoundFault::LateOutsiders);
         for &node in nodes {
             let listens = self.draw.happens(if are_late { LATE_OUTSIDER_LISTENS } else { OUTSIDER_LISTENS });
-            if listens && until == round.layout.end && self.draw.happens(LISTENER_MISSES_COMMIT) {
+            let lasts_whole_round = until == round.layout.end;
+            if listens && lasts_whole_round && self.draw.happens(LISTENER_MISSES_COMMIT) {
                 // The node receives an entry, but doesn't learn that it is committed.
                 let now = self.schedule.now;
                 let deaf_from = self.draw.between(round.layout.write, round.layout.read);
-                self.go_to(round, deaf_from);
-                self.schedule.impair(&[Impairment::Drop(Messages::to(node))]);
+                self.set_time_in_round(round, deaf_from);
+                self.schedule.impair(Impairment::Drop(Messages::to(node)));
                 self.schedule.now = now;
             }
             let mut directions = vec![Messages::from(node)];
@@ -262,10 +291,14 @@ impl Script<'_> {
             for messages in directions {
                 let rest = self.time_until(round, until);
                 if are_late && self.draw.happens(POSTPONE_OUTSIDER_MESSAGES) {
-                    self.postpone(round, Messages { within: Some(rest), ..messages }, Impairment::Hold);
+                    self.postpone_to_later_round(
+                        round,
+                        Messages { within: Some(rest), ..messages },
+                        Impairment::Hold,
+                    );
                 } else {
                     self.schedule
-                        .impair_for(&[Impairment::Drop(messages), Impairment::Separate(node, node)], rest);
+                        .impair_for(&[Impairment::Drop(messages), Impairment::isolation_of(node)], rest);
                 }
             }
         }
@@ -276,13 +309,16 @@ impl Script<'_> {
     }
 
     /// Messages arrive in a later round, at their usual time or just before the real ones.
-    fn postpone(&mut self, round: &Round, messages: Messages, impairment: fn(Messages) -> Impairment) {
-        let messages = Messages {
-            within: messages.within.or(Some(self.time_until(round, round.layout.end))),
-            ..messages
-        };
+    fn postpone_to_later_round(
+        &mut self,
+        round: &Round,
+        messages: Messages,
+        impairment: fn(Messages) -> Impairment,
+    ) {
+        let rest_of_round = self.time_until(round, round.layout.end);
+        let messages = Messages { within: Some(messages.within.unwrap_or(rest_of_round)), ..messages };
         let rounds = self.draw.between(1, round.rounds_left.max(1));
-        let delay = Span::millis(rounds * round.layout.end + self.draw.any_of(&[0, 2, 5]));
+        let delay = Span::millis(rounds * round.layout.end + self.draw.any_of(&EXTRA_DELAYS));
         self.schedule.impair_for(&[impairment(messages), Impairment::Hold(messages)], delay);
     }
 
@@ -297,29 +333,31 @@ impl Script<'_> {
             outsiders.first().copied()
         };
         let any_time = self.draw.between(2, layout.read);
-        self.go_to(round, 0);
+        let early_time = any_time / 4;
+        self.set_time_in_round(round, START_OF_ROUND);
         match (fault, outsider) {
             (RoundFault::LostWrites, _) => {
-                let millis = self.draw.any_of(&[0, any_time / 4, any_time, layout.write - 1]);
-                self.go_to(round, millis);
+                self.set_time_to_any_of(
+                    round,
+                    &[START_OF_ROUND, early_time, any_time, layout.just_before_write()],
+                );
                 let node = self.draw.of(&[(*shared, 4), (leader, 1), (partner, 1)]);
-                self.schedule.impair(&[Impairment::LoseWrites(node)]);
+                self.schedule.impair(Impairment::LoseWrites(node));
             }
             (RoundFault::LateWrites, _) if 0 < round.rounds_left => {
-                self.go_to(round, layout.write - 1);
+                self.set_time_in_round(round, layout.just_before_write());
                 let length = Span::millis(layout.end - layout.write + any_time);
                 self.schedule.impair_for(&[Impairment::StallDisk(*shared)], length);
             }
             (RoundFault::SlowLink, _) => {
                 let other = self.draw.any_of(&[partner, outsider.unwrap_or(partner)]);
-                let millis = self.draw.any_of(&[0, any_time, layout.write - 1]);
-                self.go_to(round, millis);
+                self.set_time_to_any_of(round, &[START_OF_ROUND, any_time, layout.just_before_write()]);
                 self.slow_link(other);
             }
             (RoundFault::Reads, _) => {
                 let node = Target::Node(self.any_node());
                 for millis in [any_time, layout.write, layout.read] {
-                    self.go_to(round, millis);
+                    self.set_time_in_round(round, millis);
                     self.schedule.read(node, ReadModeName::Follower);
                 }
             }
@@ -330,36 +368,35 @@ impl Script<'_> {
             }
             (RoundFault::Repetition, _) => {
                 let messages = self.draw.any_of(&[Messages::to(leader), Messages::from(leader)]);
-                self.postpone(round, messages, Impairment::Repeat);
+                self.postpone_to_later_round(round, messages, Impairment::Repeat);
             }
             (RoundFault::Interruption, _) => {
-                let millis = self.draw.any_of(&[any_time / 4 + 2, any_time, layout.write - 1]);
-                self.go_to(round, millis);
+                let after_campaign = early_time + 2;
+                self.set_time_to_any_of(round, &[after_campaign, any_time, layout.just_before_write()]);
                 self.interrupt_leader(round);
             }
             (RoundFault::Rival, Some(rival)) => self.add_rival(round, rival, partner),
             (RoundFault::StaleLeader, Some(node)) => {
-                self.go_to(round, layout.write);
+                self.set_time_in_round(round, layout.write);
                 for _ in 0..self.draw.count_of(WRITES_AT_STALE_LEADER) {
                     self.schedule.write_other_key(Target::Node(node));
                 }
-                self.go_to(round, layout.read);
+                self.set_time_in_round(round, layout.read);
                 self.schedule.read(Target::Node(node), ReadModeName::Leader);
             }
             (RoundFault::Pipelining, _) => {
                 for _ in 0..self.draw.in_range(PIPELINED_WRITES) {
-                    let millis = self.draw.between(layout.write - 10, layout.read);
-                    self.go_to(round, millis);
+                    let millis = self.draw.between(layout.write - PIPELINING_HEAD_START, layout.read);
+                    self.set_time_in_round(round, millis);
                     self.schedule.append(Target::Node(leader));
                 }
             }
             (RoundFault::Snapshot, _) => {
-                let millis = self.draw.any_of(&[any_time, layout.read]);
-                self.go_to(round, millis);
+                self.set_time_to_any_of(round, &[any_time, layout.read]);
                 let node = self.draw.any_of(&[Target::Node(leader), Target::Node(partner), Target::All]);
                 self.schedule.act(Action::TakeSnapshot(node));
             }
-            // `round` and `exclude` have already added these.
+            // `round` and `silence_outsiders` have already added these.
             (RoundFault::LateOutsiders | RoundFault::OtherVoters, _) => {}
             // These need a later round, or a node outside the quorum.
             (RoundFault::LateWrites, _) | (RoundFault::Rival | RoundFault::StaleLeader, None) => {}
@@ -380,9 +417,10 @@ impl Script<'_> {
         let leader = self.leader;
         let messages = self.draw.of(&[(Messages::from(leader), 2), (Messages::to(leader), 1)]);
         if self.draw.happens(POSTPONE_INTERRUPTED_MESSAGES) {
-            self.postpone(round, messages, Impairment::Hold);
+            self.postpone_to_later_round(round, messages, Impairment::Hold);
         } else {
-            self.schedule.impair(&[Impairment::Drop(messages), Impairment::Separate(leader, leader)]);
+            self.schedule
+                .impair_with_first_supported(&[Impairment::Drop(messages), Impairment::isolation_of(leader)]);
         }
     }
 
@@ -394,9 +432,9 @@ impl Script<'_> {
             let messages = Messages { within, ..Messages::of_link(from, to) };
             self.schedule.impair_for(&[Impairment::Hold(messages)], delay);
         }
-        self.go_to(round, 1);
+        self.set_time_in_round(round, CAMPAIGN_TIME);
         self.schedule.act(Action::Campaign(Target::Node(rival)));
-        self.go_to(round, round.layout.write);
+        self.set_time_in_round(round, round.layout.write);
         self.schedule.append(Target::Node(rival));
     }
 }

@@ -19,12 +19,12 @@ pub(super) enum Load {
 
 /// The last entry of the leader reaches only the victim, so the next election depends on it. Then the leader is lost.
 pub(super) fn lose_leader_for_long(script: &mut Script<'_>) {
-    script.reach_only(script.victim);
-    script.write();
+    script.let_leader_reach_only(script.victim);
+    script.write_at_leader();
     script.schedule.wait(SETTLE_TIME);
-    script.release_all();
+    script.release_all_impairments();
     if 2 < script.voters.len() && script.system.has(Feature::MinorityDown) {
-        script.schedule.impair(&[Impairment::Down(script.leader)]);
+        script.schedule.impair(Impairment::Down(script.leader));
     }
 }
 
@@ -42,10 +42,11 @@ pub(super) fn serve_until_stall_shows(script: &mut Script<'_>, load: Load) {
         start: script.schedule.now,
         ..Workload::default()
     });
-    script.schedule.wait(script.time_to_detect_stall(3));
-    // If no node shows that it leads, the checkers demand replies only after a long time without faults.
-    if !script.system.shows_raft_state() && script.varies(PATIENT_CLIENTS) {
+    script.schedule.wait(script.time_to_detect_stall_plus_timeouts(3));
+    // Other systems than Raft may get a second wait. If no node shows that it leads, the checkers demand replies only after a long
+    // time without faults.
+    if !script.system.shows_raft_state() && script.chooses_variation(PATIENT_CLIENTS) {
         script.make_clients_patient();
-        script.schedule.wait(script.time_to_detect_stall(0));
+        script.schedule.wait(script.time_to_detect_stall());
     }
 }

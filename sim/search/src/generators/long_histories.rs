@@ -5,7 +5,7 @@
 //! Most of these are cleared by a restart or a new leader, so a history with many different faults would hide them.
 
 use super::language::draw::Odds::{self, AllButOneIn, Never, OneIn};
-use super::language::draw::{Draw, Weighted};
+use super::language::draw::{Draw, Weighted, only};
 use super::language::episodes::Episode;
 use super::language::moves::Activity;
 use super::language::schedule::Impairment;
@@ -35,6 +35,7 @@ const OTHER_HISTORIES: Weighted<History> = &[
 const FORCE_CHECK_QUORUM: Odds = OneIn(2);
 const REPETITIONS: RangeInclusive<u64> = 10..=40;
 const HEARTBEATS_IN_LONG_TERM: u64 = 5_000;
+const TIMEOUTS_BETWEEN_REQUESTS_IN_LONG_TERM: u64 = 20;
 
 /// Only some traffic follows the history. Anything more might free a node that the history has left stuck.
 const PLAIN_ENDING: Odds = OneIn(2);
@@ -48,6 +49,7 @@ const NO_QUORUM_DURING_ABSENCE: Odds = OneIn(2);
 // A long backlog.
 const MISSED_WRITES: Weighted<u64> = &[(150, 2), (300, 2), (700, 3)];
 const WRITERS: u64 = 8;
+const KEYS_OF_BACKLOG: u32 = 32;
 const RESTART_AFTER_BACKLOG: Odds = OneIn(2);
 
 #[derive(Clone, Copy)]
@@ -83,9 +85,9 @@ pub(super) fn write(script: &mut Script<'_>, turn: u64) {
         Vec::from_iter(episodes.into_iter().map(|episode| (History::Episodes(episode), EPISODE_WEIGHT)));
     histories.extend(OTHER_HISTORIES);
     let history = Draw::spread_over_turns(&histories, turn);
-    // A larger cluster would make these runs even more expensive.
+    // A long term gets only two nodes, because more would make its run even more expensive.
     if matches!(history, History::Term) {
-        script.variations = None;
+        script.disable_variations();
         script.cluster_of(2, ELECTION_TIMEOUT);
     } else {
         script.cluster_of(3, ELECTION_TIMEOUT);
@@ -93,16 +95,16 @@ pub(super) fn write(script: &mut Script<'_>, turn: u64) {
     script.scenario.cluster.check_quorum |= script.draw.happens(FORCE_CHECK_QUORUM);
     // Only the schedule should change the leader, and waiting for leases would take most of the time.
     script.choose(&[PreVote(AllButOneIn(4)), Leases(Never), Learner(Never), SurvivingQuorum(Never)]);
-    script.choose(&[HeartbeatMillis(&[(100, 1)]), ChunkBytes(&[(32, 1), (65_536, 3)])]);
+    script.choose(&[HeartbeatMillis(&only(100)), ChunkBytes(&[(32, 1), (65_536, 3)])]);
     match history {
         History::Episodes(_) => script.choose(&[Spares(&[(0, 1), (1, 2)]), Files(OneIn(4))]),
         // A learner can be promoted in one step.
         History::Backlog => script.choose(&[Learner(OneIn(2)), Files(OneIn(4))]),
         _ => {}
     }
-    script.prepare_moves();
-    script.start();
-    script.settle();
+    script.choose_victim_and_speeds();
+    script.start_first_election();
+    script.wait_until_settled();
     let repetitions = script.draw.in_range(REPETITIONS);
     match history {
         History::Episodes(episode) => script.repeat_episode(episode, repetitions),
@@ -113,17 +115,17 @@ pub(super) fn write(script: &mut Script<'_>, turn: u64) {
         History::Backlog => script.long_backlog(),
         History::Term => script.long_term(),
     }
-    script.release_all();
+    script.release_all_impairments();
     script.schedule.wait(script.heartbeat_round() * 2);
-    // A run has only one workload, which some histories need themselves.
+    // The long ending needs a workload, so it is not possible if the history has used the only one.
     if script.scenario.workload.is_some() || script.draw.happens(PLAIN_ENDING) {
         return script.traffic(2..=4);
     }
     serve_until_stall_shows(script, Load::Light);
     lose_leader_for_long(script);
-    script.schedule.wait(script.time_to_detect_stall(3));
+    script.schedule.wait(script.time_to_detect_stall_plus_timeouts(3));
     if script.draw.happens(RECOVERY_CHECK) {
-        script.check_recovery();
+        script.enable_recovery_check();
     }
 }
 
@@ -133,7 +135,7 @@ impl Script<'_> {
         let victim = self.victim;
         for _ in 0..count {
             self.episode(episode);
-            // Otherwise the cluster would soon have no voter to spare.
+            // Replace a voter that has left, or the cluster would soon have none to spare.
             if episode == Episode::VoterLeaves {
                 self.episode(Episode::VoterJoins);
             }
@@ -148,33 +150,33 @@ impl Script<'_> {
         match self.draw.any_of(&[Victim, RepliesToLeader, ReachOfLeader, StalledDisk]) {
             Victim => self.impair_victim(),
             RepliesToLeader => self.impair_replies(),
-            ReachOfLeader => self.limit_reach(),
-            StalledDisk => self.schedule.impair(&[Impairment::StallDisk(self.victim)]),
+            ReachOfLeader => self.limit_reach_of_leader(),
+            StalledDisk => self.schedule.impair(Impairment::StallDisk(self.victim)),
         }
         self.traffic(1..=3);
-        self.release_all();
+        self.release_all_impairments();
         self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round()]);
     }
 
     fn outage_of_victim(&mut self) {
         self.isolate_victim();
-        self.writes(1..=1);
+        self.commit_writes(1..=1);
         self.wait_one_of(&[self.timeouts(1), self.timeouts(3)]);
-        self.release_all();
+        self.release_all_impairments();
         self.schedule.wait(self.heartbeat_round());
     }
 
     fn deposition(&mut self) {
         let old = self.leader;
         let victim = self.victim;
-        self.schedule.impair(&[Impairment::Separate(old, old)]);
+        self.schedule.impair(Impairment::isolation_of(old));
         for activity in [Activity::Write, Activity::Write, Activity::Read] {
             self.perform(activity);
         }
         self.schedule.wait(LATENCY);
-        let next = self.bystander();
+        let next = self.any_bystander();
         self.force_election(next);
-        self.release_all();
+        self.release_all_impairments();
         self.schedule.wait(self.heartbeat_round());
         self.elect_reliably(old);
         self.victim = victim;
@@ -182,10 +184,10 @@ impl Script<'_> {
 
     fn long_absence(&mut self) {
         if self.draw.happens(ABSENT_NODE_IS_DOWN) {
-            self.schedule.impair(&[Impairment::Down(self.victim)]);
+            self.schedule.impair(Impairment::Down(self.victim));
         }
         self.isolate_victim();
-        self.writes(0..=2);
+        self.commit_writes(0..=2);
         let has_no_quorum = self.draw.happens(NO_QUORUM_DURING_ABSENCE);
         if has_no_quorum {
             self.schedule.cut_off(&[self.leader]);
@@ -194,7 +196,7 @@ impl Script<'_> {
         let timeouts = self.draw.in_range(TIMEOUTS_AWAY);
         self.schedule.wait(self.timeouts(timeouts));
         if has_no_quorum {
-            self.release_all();
+            self.release_all_impairments();
             self.wait_for_election(self.leader);
         }
     }
@@ -204,22 +206,22 @@ impl Script<'_> {
     fn long_backlog(&mut self) {
         self.choose(&[
             SnapshotInterval(&[(0, 3), (100, 1)]),
-            BatchEntries(&[(64, 1)]),
+            BatchEntries(&only(64)),
             InflightMessages(&[(64, 3), (1, 1)]),
         ]);
         let restarts = self.draw.happens(RESTART_AFTER_BACKLOG);
         if restarts && self.system.has(Feature::MembershipChanges) {
-            self.change_membership(true);
+            self.ask_once_to_change_a_vote();
             self.schedule.wait(self.heartbeat_round());
         }
         self.isolate_victim();
         let start = self.schedule.now;
-        let round_trip = LATENCY * 3;
+        let time_per_write = LATENCY * 3;
         let writes = self.draw.of(MISSED_WRITES);
-        self.schedule.wait(round_trip * (writes / WRITERS));
+        self.schedule.wait(time_per_write * (writes / WRITERS));
         self.scenario.workload = Some(Workload {
             clients: WRITERS as u32,
-            keys: 32,
+            keys: KEYS_OF_BACKLOG,
             think_time: Distribution::Constant(Span::millis(2)),
             attempt_timeout: self.timeouts(1) / 4,
             commands: tree_of([(CommandName::Set, 1)]),
@@ -229,7 +231,7 @@ impl Script<'_> {
             ..Workload::default()
         });
         if restarts {
-            self.release_all();
+            self.release_all_impairments();
             self.schedule.wait(self.timeouts(1));
             self.restart(Target::All);
         }
@@ -240,7 +242,7 @@ impl Script<'_> {
         self.scenario.workload = Some(Workload {
             clients: 1,
             keys: 1,
-            think_time: Distribution::Constant(self.timeouts(20)),
+            think_time: Distribution::Constant(self.timeouts(TIMEOUTS_BETWEEN_REQUESTS_IN_LONG_TERM)),
             reads: tree_of([(ReadModeName::Leader, 1), (ReadModeName::Follower, 1)]),
             ..Workload::default()
         });

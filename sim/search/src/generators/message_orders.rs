@@ -50,6 +50,10 @@ const AFFECTED_NODE_LEADS_FIRST: Odds = AllButOneIn(4);
 
 // The moves within bursts.
 const CHANGE_REMOVES_LEADER: Odds = OneIn(3);
+const CHANGE_MILLIS_BEFORE_END_MIN: u64 = 60;
+const CRASH_MILLIS_AFTER_CHANGE_MIN: u64 = 2;
+const DOWNTIME_MILLIS_AFTER_CHANGE: u64 = 20;
+const LONGEST_SLOW_SYNC_MILLIS: RangeInclusive<u64> = 10..=200;
 const FAULT_HITS_LEADER: Odds = OneIn(3);
 const FAULTS: Weighted<FaultChoice> = &[
     (FaultChoice::Crash, 2),
@@ -73,6 +77,8 @@ const EXCEPTIONAL_KINDS: Weighted<MessageKind> = &[
     (MessageKind::Stale, 1),
 ];
 const EXCEPTION_HAS_ONE_SENDER: Odds = OneIn(2);
+const EXCEPTION_HITS_NTH_MESSAGE: RangeInclusive<u64> = 1..=6;
+const SOON_MILLIS: u64 = 40;
 const SOON_AFTER_ANOTHER_MOVE: Odds = OneIn(2);
 
 /// When leaders change.
@@ -122,7 +128,7 @@ impl Script<'_> {
     /// Adds campaigns, operators' requests and faults. About half of them happen shortly after another one.
     fn bursts(&mut self, elections: Elections) {
         self.choose(if elections == Elections::Scheduled {
-            // With CheckQuorum, voters that hear a leader ignore scheduled campaigns.
+            // CheckQuorum is rare here, because voters that hear a leader would ignore scheduled campaigns.
             &[TimeoutMillis(3_000), HeartbeatMillis(&[(20, 1), (100, 2), (500, 1)]), CheckQuorum(OneIn(4))]
         } else {
             &[TimeoutMillis(120), HeartbeatMillis(&[(10, 1), (40, 2)]), CheckQuorum(AllButOneIn(3))]
@@ -164,7 +170,7 @@ impl Script<'_> {
     /// The fault often hits the leader, or the node that is to lead next: a cluster hardly depends on a minority of followers.
     fn elections_under_lasting_fault(&mut self) {
         self.cluster_with_short_timeouts();
-        self.end_at(self.time_to_detect_stall(4));
+        self.end_at(self.time_to_detect_stall_plus_timeouts(4));
         self.start_from_any_logs(OneIn(3));
         self.few_clients(Operations::ForEachVoter);
         let timeouts = self.draw.between(2, 8);
@@ -190,11 +196,11 @@ impl Script<'_> {
             let first = self.favoured_node();
             self.at_moment(moments, 0).schedule.act(Action::Campaign(first));
         }
-        // With CheckQuorum, voters that hear a leader vote for no other node, unless the leader asks for it.
+        // Use transfers with CheckQuorum, because voters that hear a leader then vote for another node only if the leader asks
+        // for it.
         let transfers = are_scheduled && self.scenario.cluster.check_quorum;
-        for _ in
-            0..self.draw.count(if are_scheduled { SCHEDULED_ELECTIONS } else { ELECTIONS_BESIDE_TIMEOUTS })
-        {
+        let counts = if are_scheduled { SCHEDULED_ELECTIONS } else { ELECTIONS_BESIDE_TIMEOUTS };
+        for _ in 0..self.draw.count(counts) {
             let next = self.at_any_moment(moments).favoured_node();
             self.schedule.act(if transfers {
                 Action::TransferLeadership(next)
@@ -214,11 +220,12 @@ impl Script<'_> {
         };
         let change = Action::ChangeMembership { add, learn: Vec::new(), remove, node: Some(Target::Leader) };
         let end = millis(self.scenario.duration);
-        let at = self.draw.between(end / 2, end - 60);
-        let crash = at + 2 + self.draw.below(latency / 4);
+        let at = self.draw.between(end / 2, end - CHANGE_MILLIS_BEFORE_END_MIN);
+        let crash = at + CRASH_MILLIS_AFTER_CHANGE_MIN + self.draw.below(latency / 4);
+        let restart = crash + DOWNTIME_MILLIS_AFTER_CHANGE;
         self.schedule.at(at).act(change);
-        self.schedule.at(crash).act_until(Action::Crash(vec![Target::All]), crash + 20);
-        moments.extend([at, crash, crash + 20]);
+        self.schedule.at(crash).act_until(Action::Crash(vec![Target::All]), restart);
+        moments.extend([at, crash, restart]);
     }
 
     fn any_fault(&mut self, moments: &mut Moments) {
@@ -234,7 +241,7 @@ impl Script<'_> {
             FaultChoice::OneWayCut if node != other => Action::Cut { from: vec![node], to: vec![other] },
             FaultChoice::Pause => Action::Pause(other),
             FaultChoice::SlowDisk => {
-                let max = Span::millis(self.draw.between(10, 200));
+                let max = Span::millis(self.draw.in_range(LONGEST_SLOW_SYNC_MILLIS));
                 Action::SlowDisk { node, sync: Distribution::Uniform { min: Span::ZERO, max } }
             }
             FaultChoice::LostDisk if self.may_lose_disk() => return self.lose_disk(other),
@@ -261,8 +268,8 @@ impl Script<'_> {
         let late = Span::millis(self.draw.between(1, millis(end)));
         let verdicts = [Verdict::Drop, Verdict::Delay(late), Verdict::Duplicate(late)];
         let verdict = self.draw.any_of(&verdicts.each_ref()).clone();
-        let from = self.draw.happens(EXCEPTION_HAS_ONE_SENDER).then(|| self.any_node());
-        let nth = Some(self.draw.between(1, 6));
+        let from = if self.draw.happens(EXCEPTION_HAS_ONE_SENDER) { Some(self.any_node()) } else { None };
+        let nth = Some(self.draw.in_range(EXCEPTION_HITS_NTH_MESSAGE));
         self.schedule.add_rule(Rule {
             from: from.map(Target::Node),
             kind: Some(kind),
@@ -275,7 +282,7 @@ impl Script<'_> {
     fn any_moment(&mut self, moments: &Moments) -> u64 {
         let end = millis(self.scenario.duration);
         let any = self.draw.below(end);
-        let soon = self.draw.any_of(moments) + self.draw.below(40);
+        let soon = self.draw.any_of(moments) + self.draw.below(SOON_MILLIS);
         if self.draw.happens(SOON_AFTER_ANOTHER_MOVE) && soon < end { soon } else { any }
     }
 
@@ -284,6 +291,7 @@ impl Script<'_> {
         self.at_moment(moments, moment)
     }
 
+    /// The next move happens at this `moment`, which is noted so that later moves can follow it closely.
     fn at_moment(&mut self, moments: &mut Moments, moment: u64) -> &mut Self {
         moments.push(moment);
         self.at(moment)

@@ -34,7 +34,6 @@ pub mod sample_systems;
 mod tests;
 
 use crate::scenarios::SystemDescription;
-use language::draw::Draw;
 use language::script::Script;
 pub use language::situation_table::SituationTable;
 use language::timed_runs;
@@ -89,7 +88,10 @@ pub struct ScenarioWriter {
 impl ScenarioWriter {
     pub const STATE_MACHINES: Self = Self {
         share: |generator, system| {
-            let shares = generator.write.and(Some(generator.shares))?;
+            if generator.is_for_servers() {
+                return None;
+            }
+            let shares = generator.shares;
             Some(if system.shows_raft_state() { shares.raft } else { shares.other })
         },
         write: |generator, script| {
@@ -389,13 +391,14 @@ impl Generator {
     pub fn share(&self, system: &SystemDescription) -> u64 {
         let usual_share =
             |generator: &Self| (ScenarioWriter::of(system).share)(generator, system).unwrap_or(0);
-        let quarter = |generator: &Self| usual_share(generator).div_ceil(4);
+        let quarter_share = |generator: &Self| usual_share(generator).div_ceil(4);
         if !system.declaration.design.upgrades {
             usual_share(self)
         } else if self.name == UPGRADES.name {
-            RUNS_PER_SEED - GENERATORS.iter().filter(|other| other.suits(system)).map(quarter).sum::<u64>()
+            RUNS_PER_SEED
+                - GENERATORS.iter().filter(|other| other.suits(system)).map(quarter_share).sum::<u64>()
         } else {
-            quarter(self)
+            quarter_share(self)
         }
     }
 
@@ -457,7 +460,7 @@ impl Generator {
         let is_in_mix = 0 < self.shares.raft;
         // The swarm already draws everything that the variations would add.
         if is_in_mix && self.name != SWARM.name {
-            script.variations = Some(Draw::seeded(!seed));
+            script.enable_variations();
         }
         if is_in_mix {
             script.draw.allow_extremes(seed);

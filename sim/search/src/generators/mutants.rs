@@ -22,6 +22,9 @@ pub(crate) const RUNS_PER_SEED: u64 = 200;
 /// Separates the random numbers of a mutation from those of its parent.
 const MUTATION_STREAM: u64 = 1 << 62;
 
+/// The burst begins within the scenario's duration, divided by one of these.
+const START_DIVISORS: [u64; 3] = [50, 2, 1];
+
 const REPAIR_EARLIER_FAULTS: Odds = OneIn(2);
 const ONLY_QUORUM_SURVIVES: Odds = AllButOneIn(3);
 
@@ -33,15 +36,15 @@ pub(super) fn write_parent(script: &mut Script<'_>) {
     };
     let weighted = GENERATORS.iter().filter(is_parent).map(|parent| (parent, parent.share(system) as u32));
     let parent = script.draw.of(&Vec::from_iter(weighted));
-    script.variations = Some(Draw::seeded(!script.seed));
+    script.enable_variations();
     (ScenarioWriter::of(system).write)(parent, script);
 }
 
 /// Changes the limits of `scenario`, and adds a fault burst. Most bursts begin early, so that they disturb the plot.
 pub(crate) fn mutate(scenario: &mut Scenario, seed: u64, system: &SystemDescription) {
     let mut draw = Draw::seeded(seed ^ MUTATION_STREAM);
-    let latest = draw.any_of(&[scenario.duration.0 / 50, scenario.duration.0 / 2, scenario.duration.0]);
-    let at = whole_micros(Span(draw.below(latest + 1)));
+    let latest_start = scenario.duration.0 / draw.any_of(&START_DIVISORS);
+    let at = whole_micros(Span(draw.below(latest_start + 1)));
     let start = StartingPoint { at, leader: FIRST_LEADER, node: FIRST_LEADER };
     let mut script = Script::resuming(draw.below(u64::MAX), system, scenario, start);
     script.choose(&[
@@ -66,7 +69,7 @@ pub(crate) fn add_fault_burst(mut script: Script<'_>, scenario: &mut Scenario) {
         script.repair_earlier_faults(None);
     }
     script.fault_burst();
-    // A node that the burst has left stuck only matters if the cluster then depends on it.
+    // Mostly repair only a quorum, because a node that the burst has left stuck matters only if the cluster depends on it.
     let liveness = &mut scenario.liveness;
     liveness.surviving_quorum = liveness.check
         && script.system.has(Feature::MinorityDown)

@@ -2,7 +2,7 @@
 //! disagree on who has a vote, or the old and the new quorum are separated.
 
 use super::language::draw::Odds::{self, AllButOneIn, Always, Never, OneIn};
-use super::language::draw::Weighted;
+use super::language::draw::{Weighted, only};
 use super::language::moves::Activity;
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{SETTLE_TIME, Script};
@@ -39,6 +39,7 @@ const OBSTACLES_TO_LAST_CHANGE: Weighted<Obstacle> =
 
 // After the changes.
 const VICTIM_CAMPAIGNS_ALONE: Odds = OneIn(3);
+const CAMPAIGNS_ALONE: u64 = 10;
 const DISTURBANCE_COUNTS: RangeInclusive<u64> = 0..=2;
 const DISTURBANCES: Weighted<Disturbance> = &[
     (Disturbance::LeaderRestart, 2),
@@ -53,6 +54,8 @@ const MOSTLY_EVEN_NODES: Weighted<u64> = &[(2, 2), (3, 1), (4, 2)];
 const ONLY_LEADER_STORES_CHANGE: Odds = OneIn(2);
 
 // Disjoint quorums.
+/// The two of the five nodes that join or leave.
+const CHANGED_NODES: [u64; 2] = [4, 5];
 const GROW_INSTEAD_OF_SHRINK: Odds = AllButOneIn(3);
 const OBSTRUCT_INSTEAD_OF_ISOLATE: Odds = OneIn(3);
 const VICTIM_LEARNS_ONLY_PART: Odds = AllButOneIn(4);
@@ -67,6 +70,13 @@ enum Obstacle {
     LimitedReach,
     ImpairedDisk,
     IsolatedLeader,
+}
+
+/// The nodes that miss a change. All followers may miss the last one, because no later change depends on it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Affected {
+    MostlyVictim,
+    AnyNodes,
 }
 
 #[derive(Clone, Copy)]
@@ -85,17 +95,17 @@ pub(super) fn write(script: &mut Script<'_>) {
     {
         return disjoint_quorums(script);
     }
-    if script.varies(RESTART_AFTER_CHANGE_PLOT) {
+    if script.chooses_variation(RESTART_AFTER_CHANGE_PLOT) {
         return restart_after_change(script);
     }
     if system.has(Feature::Learners)
         && (3..=4).all(|voters| system.declaration.supports_voters(voters))
-        && script.varies(SPLIT_JOINT_CONFIGURATION_PLOT)
+        && script.chooses_variation(SPLIT_JOINT_CONFIGURATION_PLOT)
     {
         return split_joint_configuration(script);
     }
     choose_cluster(script);
-    script.start();
+    script.start_first_election();
     script.schedule.wait(SETTLE_TIME * 2);
     make_changes(script);
     disturb_after_changes(script);
@@ -114,11 +124,13 @@ fn choose_cluster(script: &mut Script<'_>) {
         script.choose(&[Learner(Always)]);
     }
     if script.scenario.cluster.learners.is_empty() && system.has(Feature::MembershipChanges) && nodes < 5 {
-        script.choose(&[Spares(&[(0, 1), (1, if nodes < 4 { 3 } else { 1 })])]);
+        let weight_of_spare = if nodes < 4 { 3 } else { 1 };
+        script.choose(&[Spares(&[(0, 1), (1, weight_of_spare)])]);
     }
-    script.prepare_moves();
+    script.choose_victim_and_speeds();
     if 1 < script.voters.len() && script.draw.happens(VOTER_AS_VICTIM) {
-        script.victim = script.draw.any_of(&script.voters[1..]);
+        let followers = &script.voters[1..];
+        script.victim = script.draw.any_of(followers);
     }
     script.choose(&[SurvivingQuorum(AllButOneIn(4).only_if(system.has(Feature::MinorityDown)))]);
 }
@@ -126,28 +138,34 @@ fn choose_cluster(script: &mut Script<'_>) {
 /// Makes a few changes in a row. The victim misses either all of them, or only the last.
 fn make_changes(script: &mut Script<'_>) {
     let changes = script.draw.count_of(CHANGES);
-    let missed_from = script.draw.of(&[(0, 2), (changes - 1, 1)]);
+    let first_missed = script.draw.of(&[(0, 2), (changes - 1, 1)]);
     for number in 0..changes {
         let is_last = number + 1 == changes;
-        let once = is_last && script.draw.happens(ASK_FOR_LAST_CHANGE_ONCE);
+        let asks_once = is_last && script.draw.happens(ASK_FOR_LAST_CHANGE_ONCE);
         // The victim misses either the entry itself, or only that it is committed.
         let misses_entry = script.draw.happens(MISS_ENTRY_OF_CHANGE);
-        if number == missed_from && misses_entry {
-            script.obstruct_replication(is_last);
+        let affected = if is_last { Affected::AnyNodes } else { Affected::MostlyVictim };
+        if number == first_missed && misses_entry {
+            script.obstruct_replication(affected);
         }
+        let has_missed_earlier_change = first_missed < number;
         if is_last
-            && missed_from < number
+            && has_missed_earlier_change
             && !script.scenario.cluster.pre_vote
             && script.draw.happens(WAIT_FOR_TERM_TO_RISE)
         {
-            // The term of a node that campaigns alone rises far above the others.
+            // Let the victim campaign alone for a while, so that its term rises far above the others.
             script.schedule.wait(script.timeouts(8));
         }
         let voters_before = script.voters.len();
-        script.change_membership(once);
-        if number == missed_from && !misses_entry {
+        if asks_once {
+            script.ask_once_to_change_a_vote();
+        } else {
+            script.keep_asking_to_change_a_vote();
+        }
+        if number == first_missed && !misses_entry {
             script.wait_up_to_hops(2);
-            script.obstruct_replication(is_last);
+            script.obstruct_replication(affected);
         }
         // An operator retries once per timeout. A new voter takes two changes, and a removed leader takes an election.
         let adds_voter = voters_before < script.voters.len();
@@ -164,7 +182,7 @@ fn make_changes(script: &mut Script<'_>) {
 
 /// Adds elections, restarts and pauses, while the nodes may still disagree on the configuration.
 fn disturb_after_changes(script: &mut Script<'_>) {
-    if script.varies(VICTIM_CAMPAIGNS_ALONE) {
+    if script.chooses_variation(VICTIM_CAMPAIGNS_ALONE) {
         script.campaign_alone();
     }
     for _ in 0..script.draw.in_range(DISTURBANCE_COUNTS) {
@@ -173,14 +191,14 @@ fn disturb_after_changes(script: &mut Script<'_>) {
             Disturbance::Campaign => script.perform(Activity::Campaign),
             Disturbance::Pause => {
                 let node = script.any_node();
-                script.schedule.impair(&[Impairment::Pause(node)]);
+                script.schedule.impair(Impairment::Pause(node));
                 script.schedule.wait(script.timeouts(3));
             }
             Disturbance::AnyActivity => script.random_activities(1..=1),
         }
     }
     if script.draw.happens(RECOVER_EARLY) {
-        script.recover();
+        script.release_and_recover();
     }
 }
 
@@ -189,17 +207,19 @@ fn disturb_after_changes(script: &mut Script<'_>) {
 fn restart_after_change(script: &mut Script<'_>) {
     let nodes = script.draw.of(MOSTLY_EVEN_NODES);
     script.cluster_of(nodes, SHORT_TIMEOUT);
-    script.prepare_moves();
+    script.choose_victim_and_speeds();
     script.choose(&[SurvivingQuorum(AllButOneIn(4))]);
-    script.start();
-    script.settle();
+    script.start_first_election();
+    script.wait_until_settled();
     let leader = script.leader;
-    let is_alone = script.draw.happens(ONLY_LEADER_STORES_CHANGE);
-    if is_alone {
-        script.schedule.impair(&[Impairment::Separate(leader, leader)]);
+    if script.draw.happens(ONLY_LEADER_STORES_CHANGE) {
+        script.schedule.impair(Impairment::isolation_of(leader));
+        script.ask_once_to_change_a_vote();
+        script.schedule.wait(SETTLE_TIME);
+    } else {
+        script.keep_asking_to_change_a_vote();
+        script.schedule.wait(script.timeouts(3));
     }
-    script.change_membership(is_alone);
-    script.schedule.wait(if is_alone { SETTLE_TIME } else { script.timeouts(3) });
     let node = script.draw.any_of(&[Target::Node(leader), Target::All]);
     script.restart(node);
 }
@@ -208,12 +228,12 @@ fn restart_after_change(script: &mut Script<'_>) {
 /// majority of only one of its halves, so it may neither commit, nor answer a read, nor extend its lease.
 fn split_joint_configuration(script: &mut Script<'_>) {
     // The plot needs exactly these members.
-    script.variations = None;
+    script.disable_variations();
     script.cluster_of(4, SHORT_TIMEOUT);
     script.choose(&[Learner(Always), CheckQuorum(AllButOneIn(4)), Leases(AllButOneIn(3))]);
-    script.prepare_moves();
-    script.start();
-    script.settle();
+    script.choose_victim_and_speeds();
+    script.start_first_election();
+    script.wait_until_settled();
     let leader = script.leader;
     let staying = 2;
     let leaving = 3;
@@ -226,10 +246,10 @@ fn split_joint_configuration(script: &mut Script<'_>) {
         remove,
         node: Some(Target::Node(leader)),
     });
-    // Some systems switch to a configuration when they append it, and others when they apply it.
+    // The wait is random, because some systems switch to a configuration when they append it, and others when they apply it.
     script.wait_up_to_hops(3);
     let partner = script.draw.of(&[(joining, 2), (leaving, 1)]);
-    script.schedule.impair(&[Impairment::Separate(leader, partner)]);
+    script.schedule.impair(Impairment::Separate(leader, partner));
     script.victim = partner;
     script.schedule.wait(SETTLE_TIME);
     script.traffic(1..=3);
@@ -243,53 +263,55 @@ fn split_joint_configuration(script: &mut Script<'_>) {
 fn disjoint_quorums(script: &mut Script<'_>) {
     let system = script.system;
     // The plot needs exactly these members.
-    script.variations = None;
+    script.disable_variations();
     let grows = script.draw.happens(GROW_INSTEAD_OF_SHRINK);
     script.cluster_of(5, LONG_TIMEOUT);
     script.choose(&[Learner(Never), CheckQuorum(Never), Leases(Never)]);
     // The victim must catch up in few writes, and its voters have just heard the leader.
     script.choose(&[BatchEntries(&[(64, 7), (1, 1)]), PreVote(OneIn(8))]);
-    match (grows, system.has(Feature::Learners)) {
-        (true, true) => script.scenario.cluster.learners = vec![4, 5],
-        (true, false) => script.choose(&[Nodes(&[(3, 1)]), Spares(&[(2, 1)])]),
-        (false, _) => {}
+    if grows && system.has(Feature::Learners) {
+        script.scenario.cluster.learners = CHANGED_NODES.to_vec();
+    } else if grows {
+        script.choose(&[Nodes(&only(3)), Spares(&only(2))]);
     }
-    script.prepare_moves();
+    script.choose_victim_and_speeds();
+    // These nodes are a majority of the first voters, but a minority of the last.
     let old_quorum = if grows { &[2, 3][..] } else { &[3, 4, 5] };
     let victim = old_quorum[0];
     script.victim = victim;
-    script.start();
-    script.settle();
+    script.start_first_election();
+    script.wait_until_settled();
     if script.draw.happens(OBSTRUCT_INSTEAD_OF_ISOLATE) {
-        script.obstruct_replication(false)
+        script.obstruct_replication(Affected::MostlyVictim)
     } else {
         script.isolate_victim()
     }
-    for node in [4, 5] {
+    for node in CHANGED_NODES {
         let changed = vec![Target::Node(node)];
         let asked = Some(Target::Node(script.leader));
         let change = |add, remove| Action::ChangeMembership { add, learn: vec![], remove, node: asked };
         script.schedule.act(if grows { change(changed, vec![]) } else { change(vec![], changed) });
         script.wait_one_of(&[SETTLE_TIME, SETTLE_TIME, script.heartbeat_round()]);
     }
-    script.release_all();
+    script.release_all_impairments();
     if script.draw.happens(VICTIM_LEARNS_ONLY_PART) {
         if script.draw.happens(ANY_DISK_FAULT) {
             script.impair_disk(victim)
         } else {
-            script.schedule.impair(&[Impairment::LoseWrites(victim)])
+            script.schedule.impair(Impairment::LoseWrites(victim))
         }
         script.schedule.wait(script.heartbeat_round());
-        script.release_all();
+        script.release_all_impairments();
     }
+    // Separate the old quorum from the other nodes.
     for from in 1..=5 {
         for to in 1..=5 {
             if old_quorum.contains(&from) != old_quorum.contains(&to) {
-                script.schedule.impair(&[Impairment::Drop(Messages::of_link(from, to))]);
+                script.schedule.impair(Impairment::Drop(Messages::of_link(from, to)));
             }
         }
     }
-    script.write();
+    script.write_at_leader();
     script.wait_one_of(&[Span::ZERO, SETTLE_TIME]);
     let old = script.leader;
     script.wait_for_election(victim);
@@ -297,31 +319,31 @@ fn disjoint_quorums(script: &mut Script<'_>) {
 }
 
 impl Script<'_> {
-    /// Keeps the leader's next entries from the victim. If the change `is_last`, all other nodes may miss them too.
-    fn obstruct_replication(&mut self, is_last: bool) {
+    /// Keeps the leader's next entries from the `affected` nodes.
+    fn obstruct_replication(&mut self, affected: Affected) {
         let leader = self.leader;
         let victim = self.victim;
         let mut obstacles = OBSTACLES.to_vec();
-        if is_last {
+        if affected == Affected::AnyNodes {
             obstacles.extend(OBSTACLES_TO_LAST_CHANGE);
         }
         match self.draw.of(&obstacles) {
             Obstacle::IsolatedVictim => self.isolate_victim(),
             Obstacle::DroppedEntries => {
-                self.schedule.impair(&[Impairment::Drop(Messages::of_link(leader, victim))])
+                self.schedule.impair(Impairment::Drop(Messages::of_link(leader, victim)))
             }
-            Obstacle::AnyImpairment => self.impair(),
-            Obstacle::LimitedReach => self.limit_reach(),
+            Obstacle::AnyImpairment => self.impair_at_random(),
+            Obstacle::LimitedReach => self.limit_reach_of_leader(),
             Obstacle::ImpairedDisk => self.impair_disk(victim),
-            Obstacle::IsolatedLeader => self.schedule.impair(&[Impairment::Separate(leader, leader)]),
+            Obstacle::IsolatedLeader => self.schedule.impair(Impairment::isolation_of(leader)),
         }
     }
 
     /// The victim misses a write and campaigns alone, so that its term rises far above the others.
     fn campaign_alone(&mut self) {
         self.isolate_victim();
-        self.write();
-        for _ in 0..self.draw.stretched(10) {
+        self.write_at_leader();
+        for _ in 0..self.draw.rarely_stretch(CAMPAIGNS_ALONE) {
             self.perform(Activity::Campaign);
             self.schedule.wait(Span::millis(3));
         }

@@ -5,7 +5,7 @@
 
 use super::language::draw::Odds::{self, Never, OneIn};
 use super::language::draw::Weighted;
-use super::language::script::Script;
+use super::language::script::{RECOVERY_TIMEOUTS, Script};
 use super::language::settings::Setting::*;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
@@ -34,14 +34,14 @@ const ATTEMPTS_PER_WRITE: u64 = 8;
 const HOPS_PER_ENTRY: u64 = 8;
 
 pub(super) fn write(script: &mut Script<'_>) {
-    // The variations aim at fixed times, but each wait postpones the rest of the timeline.
-    script.variations = None;
+    // Variations would miss their moments: they aim at fixed times, but each wait postpones the rest of the timeline.
+    script.disable_variations();
     let nodes = script.draw.of(NODES);
     script.cluster_of(nodes, ELECTION_TIMEOUT);
     script.choose(&[Learner(Never), Leases(Never), HeartbeatsPerTimeout(&[(4, 1), (10, 2)])]);
     // Mostly the logs stay whole, because a snapshot would spare the last leader its search.
     script.choose(&[BatchEntries(&[(1, 1), (2, 1), (64, 8)]), SnapshotInterval(&[(1_000, 7), (3, 1)])]);
-    script.prepare_moves();
+    script.choose_victim_and_speeds();
     let latency = script.slow_network();
     let lingering_percent = script.draw.of(LINGERING_PERCENT);
     let written_to_percent = script.draw.of(WRITTEN_TO_PERCENT);
@@ -73,9 +73,10 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.scenario.workload = Some(Workload { clients: 1, keys: 1, think_time, ..Workload::default() });
     script.schedule.wait(Span::millis(1));
     script.end_at(script.schedule.now);
-    // Some leaders go back one entry per round trip, and then send one entry at a time.
+    // The recovery gets time for each entry, because some leaders go back one entry per round trip, and then send one at a time.
     let entries = count + count * written_to_percent * ATTEMPTS_PER_WRITE / 100;
-    script.scenario.liveness.within = Some(script.timeouts(80) + latency * (HOPS_PER_ENTRY * entries));
+    script.scenario.liveness.within =
+        Some(script.timeouts(RECOVERY_TIMEOUTS) + latency * (HOPS_PER_ENTRY * entries));
 }
 
 impl Script<'_> {

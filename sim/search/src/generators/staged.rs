@@ -8,8 +8,8 @@
 mod transfers;
 
 use super::language::draw::Odds::{self, AllButOneIn, Always, Never, OneIn};
-use super::language::draw::Weighted;
-use super::language::moves::Activity;
+use super::language::draw::{Weighted, only};
+use super::language::moves::{Activity, BareMajority};
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
@@ -113,13 +113,13 @@ pub(super) fn write(script: &mut Script<'_>) {
     if plot == Plot::ForgottenWrite && script.draw.happens(FORGET_FIRST_ELECTION) {
         return script.forgotten_write(script.leader);
     }
-    script.start();
+    script.start_first_election();
     // The first impairment hits the election, the first entry, or a settled cluster.
     let must_settle = matches!(plot, Plot::DeposedLeader | Plot::ForgottenWrite | Plot::ReturningLeader);
     if !must_settle && (is_diverged || script.draw.happens(IMPAIR_BEFORE_SETTLING)) {
         script.wait_up_to_hops(3);
     } else {
-        script.settle();
+        script.wait_until_settled();
     }
     match plot {
         Plot::DeposedLeader => script.deposed_leader(),
@@ -139,10 +139,10 @@ fn choose_plot(script: &mut Script<'_>) -> Plot {
         *plot != Plot::TransferUnderFaults || script.system.has(Feature::LeadershipTransfer)
     });
     let mut plot = script.draw.of(&plots);
-    if script.varies(LATE_MESSAGE_PLOT) {
+    if script.chooses_variation(LATE_MESSAGE_PLOT) {
         plot = Plot::LateMessage;
     }
-    if script.varies(RETURNING_LEADER_PLOT) {
+    if script.chooses_variation(RETURNING_LEADER_PLOT) {
         plot = Plot::ReturningLeader;
     }
     plot
@@ -160,8 +160,8 @@ fn choose_cluster(script: &mut Script<'_>, plot: Plot) {
         Plot::TransferUnderFaults | Plot::Free => &[(2, 2), (3, 5), (4, 3), (5, 1)],
     });
     // With the longer timeout, the leader mostly changes when the schedule says so.
-    let timeout =
-        script.draw.of(&[(SHORT_TIMEOUT, if plot == Plot::Free { 4 } else { 1 }), (LONG_TIMEOUT, 4)]);
+    let weight_of_short = if plot == Plot::Free { 4 } else { 1 };
+    let timeout = script.draw.of(&[(SHORT_TIMEOUT, weight_of_short), (LONG_TIMEOUT, 4)]);
     script.cluster_of(nodes, timeout);
     // A transfer is the one way to a new leader that does not wait for a lease to end.
     if plot == Plot::TransferUnderFaults
@@ -174,7 +174,7 @@ fn choose_cluster(script: &mut Script<'_>, plot: Plot) {
         // Three of five voters must elect a leader at once.
         script.choose(&[Learner(Never), Leases(Never)]);
     }
-    script.prepare_moves();
+    script.choose_victim_and_speeds();
 }
 
 impl Script<'_> {
@@ -182,9 +182,9 @@ impl Script<'_> {
     pub(crate) fn deposed_leader(&mut self) {
         if self.draw.happens(DELAY_REPLIES_OF_VICTIM) {
             if self.draw.happens(DELAY_ALL_REPLIES) {
-                self.delay(Messages::to(self.leader), self.victim);
+                self.delay_messages(Messages::to(self.leader), self.victim);
             }
-            self.delay(Messages::of_link(self.victim, self.leader), self.victim);
+            self.delay_messages(Messages::of_link(self.victim, self.leader), self.victim);
         }
         for activity in [Activity::Read, Activity::Write] {
             if self.draw.happens(EACH_REQUEST_BEFORE_DEPOSITION) {
@@ -193,17 +193,17 @@ impl Script<'_> {
         }
         self.wait_one_of(&[SETTLE_TIME / 4, SETTLE_TIME, SETTLE_TIME, self.heartbeat_round()]);
         let old = self.leader;
-        let next = self.bystander();
+        let next = self.any_bystander();
         self.depose(next);
         self.probe_for_stale_reads(old);
-        // The leader reacts to the other replies before it gets those of the victim.
+        // First release the hold on all senders, so that the old leader reacts to the other replies before it gets the victim's.
         self.schedule
             .release(&mut |impairment| matches!(impairment, Impairment::Hold(Messages { from: None, .. })));
         self.wait_up_to_hops(2);
         self.schedule.release_messages();
         self.schedule.wait_for_released();
         if self.draw.happens(RECOVER_AFTER_DEPOSITION) {
-            self.recover();
+            self.release_and_recover();
         }
     }
 
@@ -212,24 +212,24 @@ impl Script<'_> {
     pub(crate) fn lagging_follower(&mut self) {
         self.fall_behind();
         self.schedule.wait(SETTLE_TIME);
-        self.write();
+        self.write_at_leader();
         self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round()]);
         self.perform(Activity::Snapshot);
         self.wait_up_to_hops(2);
         self.random_activities(0..=1);
         if self.draw.happens(CHANGE_LEADER_BEFORE_RETURN) {
-            let next = self.bystander();
+            let next = self.any_bystander();
             self.change_leader(next);
         }
-        self.release_all();
+        self.release_all_impairments();
         if self.draw.happens(DISTURB_CATCH_UP) {
             self.wait_up_to_hops(3);
             match self.draw.of(CATCH_UP_FAULTS) {
-                CatchUpFault::Any => self.impair(),
+                CatchUpFault::Any => self.impair_at_random(),
                 CatchUpFault::Disk => self.impair_disk(self.victim),
                 CatchUpFault::LateEntries => {
                     let within = Some(self.heartbeat_round());
-                    self.delay(
+                    self.delay_messages(
                         Messages { within, ..Messages::of_link(self.leader, self.victim) },
                         self.victim,
                     );
@@ -237,80 +237,85 @@ impl Script<'_> {
             }
             // The longer waits leave time for retries.
             self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round(), self.timeouts(2), self.timeouts(4)]);
-            self.write();
+            self.write_at_leader();
             self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round()]);
         }
-        self.recover();
+        self.release_and_recover();
     }
 
     /// An entry reaches only one follower, whose write or acknowledgement completes under a later leader.
     pub(crate) fn minority_write(&mut self) {
         let old = self.leader;
         let victim = self.victim;
-        self.reach_only(victim);
+        self.let_leader_reach_only(victim);
         if self.draw.happens(IMPAIR_DISK_INSTEAD_OF_REPLIES) {
             self.impair_disk(victim);
         } else {
-            self.delay(Messages::of_link(victim, old), victim);
+            self.delay_messages(Messages::of_link(victim, old), victim);
         }
         for _ in 0..self.draw.count(MINORITY_WRITES) {
-            self.write();
+            self.write_at_leader();
         }
         self.wait_up_to_hops(2);
         self.schedule.wait(SETTLE_TIME / 5);
-        let next = self.bystander();
+        let next = self.any_bystander();
         if self.draw.happens(VICTIM_MISSES_NEW_LEADER) {
-            self.schedule.impair(&[Impairment::Drop(Messages::of_link(next, victim))]);
+            self.schedule.impair(Impairment::Drop(Messages::of_link(next, victim)));
         }
         if self.draw.happens(OLD_LEADER_MISSES_ELECTION) {
             // The old leader goes on with the victim, unaware of the election.
-            self.schedule.impair(&[Impairment::Drop(Messages::of_link(next, old))]);
+            self.schedule.impair(Impairment::Drop(Messages::of_link(next, old)));
             self.wait_for_election(next);
-            return self.recover();
+            return self.release_and_recover();
         }
         self.schedule.release_drops_from(old);
         self.elect(next);
         if self.draw.happens(WRITE_AT_NEW_LEADER) {
-            self.write();
+            self.write_at_leader();
             self.wait_up_to_hops(6);
         }
         self.perform(Activity::Read);
         if self.draw.happens(OLD_LEADER_LEADS_AGAIN) {
-            // The same node leads again, with another log.
-            self.schedule.wait(SETTLE_TIME);
-            if !self.system.shows_raft_state() && self.draw.happens(LEADERS_TAKE_TURNS) {
-                // If the nodes take turns at leading, all others must lead first.
-                for _ in 2..self.voters.len() {
-                    let next = self.bystander();
-                    self.elect(next);
-                }
-            }
-            self.elect(old);
-            if self.draw.happens(LIMIT_REACH_IN_SECOND_TERM) {
-                let reached = self.draw.any_of(&[old, victim, next]);
-                self.reach_only(reached);
-            }
-            self.write();
-            self.wait_up_to_hops(3);
-            if self.draw.happens(CHANGE_LEADER_AFTER_LATE_REPLIES) {
-                self.schedule.release_messages();
-                self.schedule.wait_for_released();
-                self.schedule.wait(SETTLE_TIME);
-                let next = self.bystander();
-                self.change_leader(next);
+            self.lead_again(old, victim, next);
+        }
+        self.release_and_recover();
+    }
+
+    /// The `old` leader leads again, with the log that it has got from its `successor`. The `victim` has had its earlier entry.
+    fn lead_again(&mut self, old: u64, victim: u64, successor: u64) {
+        self.schedule.wait(SETTLE_TIME);
+        if !self.system.shows_raft_state() && self.draw.happens(LEADERS_TAKE_TURNS) {
+            // If the nodes take turns at leading, all others must lead first.
+            let voters_yet_to_lead = self.voters.len().saturating_sub(2);
+            for _ in 0..voters_yet_to_lead {
+                let next = self.any_bystander();
+                self.elect(next);
             }
         }
-        self.recover();
+        self.elect(old);
+        if self.draw.happens(LIMIT_REACH_IN_SECOND_TERM) {
+            let reached = self.draw.any_of(&[old, victim, successor]);
+            self.let_leader_reach_only(reached);
+        }
+        self.write_at_leader();
+        self.wait_up_to_hops(3);
+        if self.draw.happens(CHANGE_LEADER_AFTER_LATE_REPLIES) {
+            self.schedule.release_messages();
+            self.schedule.wait_for_released();
+            self.schedule.wait(SETTLE_TIME);
+            let next = self.any_bystander();
+            self.change_leader(next);
+        }
     }
 
     /// Plays [`Self::forgotten_write`] with the current leader or a new one.
     fn forgotten_write_in_settled_cluster(&mut self) {
-        let leader = if self.draw.happens(KEEP_CURRENT_LEADER) { self.leader } else { self.bystander() };
+        let leader = if self.draw.happens(KEEP_CURRENT_LEADER) { self.leader } else { self.any_bystander() };
         if self.draw.happens(VICTIM_MISSES_EARLIER_WRITE) {
-            self.reach_only(leader);
-            self.write();
+            self.let_leader_reach_only(leader);
+            self.write_at_leader();
             self.schedule.wait(SETTLE_TIME);
-            self.release_all();
+            self.release_all_impairments();
         }
         self.forgotten_write(leader);
     }
@@ -319,12 +324,12 @@ impl Script<'_> {
     /// durable, and it is the only member that the next majority has in common with this one.
     pub(crate) fn forgotten_write(&mut self, first: u64) {
         let needs_election = first != self.leader || self.schedule.now == Span::ZERO;
-        self.make_leader(first);
+        self.assume_leader_is(first);
         let forgetful = self.draw.of(&[(self.victim, 3), (first, 2)]);
-        let (mut others, mut majority) = self.outsiders_and_partners();
+        let BareMajority { partners: mut majority, outsiders } = self.bare_majority();
         majority.extend([first, self.victim]);
         if self.draw.happens(CUT_OFF_OUTSIDERS) {
-            self.schedule.cut_off(&others);
+            self.schedule.cut_off(&outsiders);
         }
         // The disk stalls before the election, during it, or after it.
         let stalls_first = self.draw.happens(STALL_DISK_BEFORE_CAMPAIGN);
@@ -332,26 +337,28 @@ impl Script<'_> {
             self.schedule.act(Action::Campaign(Target::Node(first)));
             self.wait_up_to_hops(6);
         }
-        self.schedule.impair(&[Impairment::LoseWrites(forgetful), Impairment::Down(forgetful)]);
+        self.schedule
+            .impair_with_first_supported(&[Impairment::LoseWrites(forgetful), Impairment::Down(forgetful)]);
         if needs_election && stalls_first {
             self.campaign(first);
         }
         self.schedule.wait(SETTLE_TIME);
         if forgetful == first && self.draw.happens(LIMIT_REACH_OF_FORGETFUL_LEADER) {
-            self.limit_reach();
+            self.limit_reach_of_leader();
         }
-        self.write();
+        self.write_at_leader();
         self.wait_one_of(&[SETTLE_TIME / 4, SETTLE_TIME, SETTLE_TIME]);
-        self.release_all();
+        self.release_all_impairments();
         majority.retain(|node| *node != forgetful);
         if self.draw.happens(CUT_OFF_FIRST_MAJORITY) {
             self.schedule.cut_off(&majority);
         }
-        others.push(forgetful);
-        let next = self.draw.any_of(&others);
+        let mut next_majority = outsiders;
+        next_majority.push(forgetful);
+        let next = self.draw.any_of(&next_majority);
         self.wait_for_election(next);
         self.probe_for_stale_reads(first);
-        self.recover();
+        self.release_and_recover();
     }
 
     /// A leader and a bare majority commit entries, while an earlier message of the same leader is held. It arrives, and its
@@ -359,16 +366,16 @@ impl Script<'_> {
     fn late_message(&mut self) {
         let old = self.leader;
         let victim = self.victim;
-        let (mut outsiders, partners) = self.outsiders_and_partners();
+        let BareMajority { partners, mut outsiders } = self.bare_majority();
         self.schedule.cut_off(&outsiders);
         let within = Span::millis(self.draw.in_range(HELD_PERIOD_MILLIS));
-        self.delay(Messages { within: Some(within), ..Messages::of_link(old, victim) }, victim);
-        self.write();
+        self.delay_messages(Messages { within: Some(within), ..Messages::of_link(old, victim) }, victim);
+        self.write_at_leader();
         self.schedule.wait(SETTLE_TIME);
         self.random_activities(0..=1);
-        self.write();
+        self.write_at_leader();
         self.wait_one_of(&[SETTLE_TIME, self.heartbeat_round()]);
-        self.release_all();
+        self.release_all_impairments();
         self.schedule.cut_off(&[old]);
         self.schedule.cut_off(&partners);
         self.schedule.wait_for_released();
@@ -386,57 +393,57 @@ impl Script<'_> {
     fn returning_leader(&mut self) {
         let old = self.leader;
         let victim = self.victim;
-        self.choose(&[HeartbeatMillis(&[(30, 1)])]);
-        self.reach_only(victim);
-        self.delay(Messages::of_link(victim, old), victim);
-        self.write();
-        // Some leaders send entries only with a heartbeat.
+        self.choose(&[HeartbeatMillis(&only(30))]);
+        self.let_leader_reach_only(victim);
+        self.delay_messages(Messages::of_link(victim, old), victim);
+        self.write_at_leader();
+        // Wait for a heartbeat, because some leaders send entries only then.
         self.schedule.wait(self.heartbeat_round());
-        self.schedule.impair(&[Impairment::Drop(Messages::to(victim))]);
+        self.schedule.impair(Impairment::Drop(Messages::to(victim)));
         // If the nodes take turns at leading, all others must lead first.
         let in_turn = !self.system.shows_raft_state() && self.draw.happens(LEADERS_TAKE_TURNS);
         let others = if in_turn {
             Vec::from_iter(old + 1..=self.scenario.cluster.nodes)
         } else {
-            vec![self.bystander()]
+            vec![self.any_bystander()]
         };
         for next in others {
             self.force_election(next);
             self.victim = victim;
             self.schedule.release_drops_from(old);
         }
-        self.write();
+        self.write_at_leader();
         self.schedule.wait(self.heartbeat_round() * 2);
         self.elect_reliably(old);
         // With the old reply, one more follower may seem to make a majority.
-        let reached = self.bystander();
-        self.reach_only(reached);
-        self.write();
+        let reached = self.any_bystander();
+        self.let_leader_reach_only(reached);
+        self.write_at_leader();
         self.wait_up_to_hops(3);
         self.schedule.release_messages();
         self.schedule.wait(self.heartbeat_round());
         self.schedule.release_all_but_messages();
         self.schedule.cut_off(&[old, reached]);
-        let next = self.bystander();
+        let next = self.any_bystander();
         self.wait_for_election(next);
         self.probe_for_stale_reads(old);
     }
 
     /// Goes through the stages with every move drawn freely.
     pub(crate) fn free_stages(&mut self) {
-        self.impair();
+        self.impair_at_random();
         self.wait_one_of(&[Span::ZERO, Span::ZERO, SETTLE_TIME]);
         self.random_activities(1..=3);
         if self.draw.happens(IMPAIR_TWICE) {
             // The victim is impaired again while it recovers.
             self.release_percent(RELEASED_PERCENT);
             self.wait_up_to_hops(3);
-            self.impair();
+            self.impair_at_random();
             self.random_activities(1..=2);
         }
         if self.draw.happens(CHANGE_LEADER) {
             let old = self.leader;
-            let next = if self.draw.happens(ELECT_VICTIM) { self.victim } else { self.bystander() };
+            let next = if self.draw.happens(ELECT_VICTIM) { self.victim } else { self.any_bystander() };
             self.change_leader(next);
             self.probe_for_stale_reads(old);
         }
@@ -445,6 +452,6 @@ impl Script<'_> {
             self.wait_one_of(&[self.timeouts(2), self.timeouts(4)]);
             self.random_activities(1..=1);
         }
-        self.recover();
+        self.release_and_recover();
     }
 }

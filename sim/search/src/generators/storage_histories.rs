@@ -5,7 +5,7 @@
 //! end the node often leads, so that what it has stored matters.
 
 use super::language::draw::Odds::{self, AllButOneIn, Never, OneIn};
-use super::language::draw::Weighted;
+use super::language::draw::{Weighted, only};
 use super::language::schedule::{Impairment, Messages, SYNC};
 use super::language::script::{LATENCY, SETTLE_TIME, Script};
 use super::language::settings::Setting::*;
@@ -64,6 +64,20 @@ const INTERRUPTIONS: Weighted<Interruption> =
     &[(Interruption::FailedSync, 1), (Interruption::Kill, 2), (Interruption::Crash, 2)];
 const NTH_OPERATION_FAILS: Weighted<u64> = &[(1, 3), (2, 1), (3, 1)];
 
+// The longest random waits, in hops. They let the next move hit any step of what is under way.
+const HOPS_OF_TRANSFER: u64 = 10;
+const HOPS_OF_CATCH_UP: u64 = 14;
+const HOPS_BEFORE_SNAPSHOT: u64 = 10;
+
+const SEGMENT_BYTES: [u64; 2] = [300, 4_096];
+/// A value has up to 2 to the power of this many bytes.
+const VALUE_LENGTH_BITS: u64 = 8;
+/// A slow sync takes `SLOW_SYNC_MILLIS_MIN`, and up to 2 to the power of this many milliseconds more.
+const SLOW_SYNC_EXTRA_BITS: u64 = 6;
+const SLOW_SYNC_MILLIS_MIN: u64 = 8;
+/// A fault point is chosen by a number below this, modulo the number of points.
+const FAULT_POINT_CHOICES: u64 = 1 << 16;
+
 #[derive(Clone, Copy)]
 enum Event {
     Snapshot,
@@ -90,10 +104,10 @@ enum Interruption {
 }
 
 pub(super) fn write(script: &mut Script<'_>) {
-    if script.varies(REPLACED_ENTRIES_PLOT) {
+    if script.chooses_variation(REPLACED_ENTRIES_PLOT) {
         return super::replaced_entries::write(script);
     }
-    if script.system.has(Feature::Snapshots) && script.varies(INTERRUPTED_TRANSFER_PLOT) {
+    if script.system.has(Feature::Snapshots) && script.chooses_variation(INTERRUPTED_TRANSFER_PLOT) {
         return interrupted_transfer(script);
     }
     let passes_snapshot_on = script.draw.happens(PASSED_ON_SNAPSHOT_PLOT);
@@ -104,8 +118,8 @@ pub(super) fn write(script: &mut Script<'_>) {
     if script.draw.happens(DIVERGED_LOGS) {
         script.diverge_logs();
     }
-    script.start();
-    script.settle();
+    script.start_first_election();
+    script.wait_until_settled();
     let loses_acknowledgements = script.draw.happens(LOSE_ACKNOWLEDGEMENTS_AT_END);
     let mut absences = script.draw.count_of(ABSENCES);
     if loses_acknowledgements {
@@ -133,27 +147,28 @@ pub(super) fn write(script: &mut Script<'_>) {
 fn choose_cluster(script: &mut Script<'_>, passes_snapshot_on: bool) {
     let nodes = if passes_snapshot_on { 5 } else { script.draw.of(NODES) };
     script.cluster_of(nodes, ELECTION_TIMEOUT);
-    script.choose(&[CheckQuorum(Never), Leases(Never), HeartbeatMillis(&[(50, 1)])]);
+    script.choose(&[CheckQuorum(Never), Leases(Never), HeartbeatMillis(&only(50))]);
     script.choose(&[Files(OneIn(2)), ChunkBytes(&[(65_536, 3), (64, 1)])]);
-    script.scenario.disk.segment_size = script.draw.any_of(&[300, 4_096]);
+    script.scenario.disk.segment_size = script.draw.any_of(&SEGMENT_BYTES);
     if passes_snapshot_on {
         script.choose(&[
             Learner(Never),
             PreVote(Never),
-            SnapshotInterval(&[(1_000, 1)]),
-            BatchEntries(&[(1, 1)]),
-            InflightMessages(&[(1, 1)]),
+            SnapshotInterval(&only(1_000)),
+            BatchEntries(&only(1)),
+            InflightMessages(&only(1)),
         ]);
     }
-    if let [learner] = script.scenario.cluster.learners[..]
-        && script.system.declaration.supports_voters(learner - 2)
-        && 2 < learner
-        && script.draw.happens(SECOND_LEARNER)
-    {
-        // With two learners, one can miss the promotion of the other.
-        script.scenario.cluster.learners.insert(0, learner - 1);
+    if let [last_node] = script.scenario.cluster.learners[..] {
+        // The node before it may become a second learner, so that one can miss the promotion of the other.
+        let remaining_voters = last_node - 2;
+        let can_spare_voter =
+            script.system.declaration.supports_voters(remaining_voters) && 0 < remaining_voters;
+        if can_spare_voter && script.draw.happens(SECOND_LEARNER) {
+            script.scenario.cluster.learners.insert(0, last_node - 1);
+        }
     }
-    script.prepare_moves();
+    script.choose_victim_and_speeds();
     if let [_, second] = script.scenario.cluster.learners[..] {
         script.victim = second;
     }
@@ -162,30 +177,30 @@ fn choose_cluster(script: &mut Script<'_>, passes_snapshot_on: bool) {
 /// The victim needs a snapshot of many chunks, whose transfer is interrupted. No new leader and no later snapshot starts it afresh.
 fn interrupted_transfer(script: &mut Script<'_>) {
     script.cluster_of(3, ELECTION_TIMEOUT);
-    script.choose(&[Leases(Never), HeartbeatMillis(&[(50, 1)]), SnapshotInterval(&[(1_000, 1)])]);
+    script.choose(&[Leases(Never), HeartbeatMillis(&only(50)), SnapshotInterval(&only(1_000))]);
     script.choose(&[
-        TrailingEntries(&[(0, 1)]),
+        TrailingEntries(&only(0)),
         ChunkBytes(&[(4, 1), (8, 1)]),
         InflightMessages(&[(1, 3), (2, 1)]),
     ]);
-    script.prepare_moves();
-    script.start();
-    script.settle();
+    script.choose_victim_and_speeds();
+    script.start_first_election();
+    script.wait_until_settled();
     script.isolate_victim();
-    script.writes(2..=3);
+    script.commit_writes(2..=3);
     script.schedule.act(Action::TakeSnapshot(Target::Node(script.leader)));
     script.schedule.wait(SETTLE_TIME);
-    script.release_all();
+    script.release_all_impairments();
     for _ in 0..script.draw.count(TRANSFER_FAULT_COUNTS) {
         script.schedule.wait(script.scenario.cluster.heartbeat_interval);
-        script.wait_up_to_hops(10);
+        script.wait_up_to_hops(HOPS_OF_TRANSFER);
         match script.draw.of(TRANSFER_FAULTS) {
             TransferFault::ImpairedVictim => script.impair_victim(),
             TransferFault::ImpairedReplies => script.impair_replies(),
             TransferFault::Restart => script.restart(Target::Node(script.victim)),
         }
         script.wait_one_of(&[Span::ZERO, script.heartbeat_round()]);
-        script.release_all();
+        script.release_all_impairments();
     }
 }
 
@@ -207,15 +222,16 @@ impl Script<'_> {
             self.schedule.wait(Span::millis(5));
         }
         self.storage_events(0..=1);
+        // The victim returns, but its disk stays impaired.
         self.schedule
             .release(&mut |impairment| matches!(impairment, Impairment::Separate(..) | Impairment::Down(_)));
         if self.draw.happens(SLOW_RETURN) {
             self.slow_return();
         }
-        self.wait_up_to_hops(14);
+        self.wait_up_to_hops(HOPS_OF_CATCH_UP);
         self.storage_events(0..=3);
         self.wait_one_of(&[Span::ZERO, self.heartbeat_round()]);
-        self.release_all();
+        self.release_all_impairments();
         self.schedule.act(Action::Restart(vec![Target::Node(self.victim)]));
         self.schedule.wait(self.heartbeat_round());
     }
@@ -234,12 +250,12 @@ impl Script<'_> {
 
     fn compact_at_victim(&mut self) {
         let replies = Messages::from(self.victim);
-        // A leader that waits for each reply then sends the later entries together with their commit.
-        self.schedule.impair(&[Impairment::Hold(replies)]);
+        // Hold the first replies. A leader that waits for each reply then sends the later entries together with their commit.
+        self.schedule.impair(Impairment::Hold(replies));
         self.append_entries();
         self.schedule.wait(SETTLE_TIME);
         self.schedule.release_messages();
-        self.schedule.impair(&[Impairment::Drop(replies)]);
+        self.schedule.impair(Impairment::Drop(replies));
         self.append_entries();
         self.schedule.wait(self.heartbeat_round());
         self.schedule.act(Action::TakeSnapshot(Target::Node(self.victim)));
@@ -248,13 +264,13 @@ impl Script<'_> {
 
     /// The snapshot may end before the last entry of the victim, which has not learned of any commit.
     fn compact_at_leader(&mut self) {
-        self.schedule.impair(&[Impairment::Drop(Messages::from(self.victim))]);
+        self.schedule.impair(Impairment::Drop(Messages::from(self.victim)));
         for _ in 0..2 {
-            self.write();
+            self.write_at_leader();
             self.schedule.wait(LATENCY);
         }
         let kind = self.system.shows_raft_state().then_some(MessageKind::AppendEntries);
-        self.schedule.impair(&[Impairment::Drop(Messages { kind, ..Messages::to(self.victim) })]);
+        self.schedule.impair(Impairment::Drop(Messages { kind, ..Messages::to(self.victim) }));
         self.wait_up_to_hops(2);
         self.schedule.act(Action::TakeSnapshot(Target::Node(self.leader)));
         // The leader must have given up waiting for the replies.
@@ -266,7 +282,7 @@ impl Script<'_> {
         let delay = self.heartbeat_round() * self.draw.between(1, 2);
         let messages = Messages { within: Some(delay * 4), ..Messages::to(self.victim) };
         self.schedule.impair_for(&[Impairment::Hold(messages)], delay);
-        self.write();
+        self.write_at_leader();
         self.schedule.wait(delay * 2);
     }
 
@@ -278,22 +294,27 @@ impl Script<'_> {
         self.schedule.wait(SETTLE_TIME);
         // If it still hears the others, its entries are replaced at once, perhaps while it writes them.
         let listens = self.draw.happens(VICTIM_STILL_LISTENS);
-        let choices = [Impairment::Drop(Messages::from(victim)), Impairment::Separate(victim, victim)];
-        self.schedule.impair(if listens { &choices } else { &choices[1..] });
+        let isolation = Impairment::isolation_of(victim);
+        if listens {
+            self.schedule.impair_with_first_supported(&[Impairment::Drop(Messages::from(victim)), isolation]);
+        } else {
+            self.schedule.impair(isolation);
+        }
         if listens || self.draw.happens(SLOW_DISK) {
-            let sync = Span::millis(8 + self.draw.any_magnitude(6));
-            self.schedule.impair(&[Impairment::SlowDisk(victim, sync)]);
+            let sync = Span::millis(SLOW_SYNC_MILLIS_MIN + self.draw.any_magnitude(SLOW_SYNC_EXTRA_BITS));
+            self.schedule.impair(Impairment::SlowDisk(victim, sync));
         }
         self.append_entries();
         // Its log may be longer than the one that replaces it.
         for _ in 0..self.draw.count_of(EXTRA_UNCOMMITTED_WRITES) {
             self.schedule.write_other_key(Target::Node(victim));
         }
-        let next = self.bystander();
+        let next = self.any_bystander();
         self.wait_for_election(next);
         if self.draw.happens(RESTART_WITH_UNCOMMITTED_ENTRIES) {
             self.restart(Target::Node(victim));
         }
+        // The elections have swapped the roles, and no change of the membership that the victim accepted was committed.
         self.victim = victim;
         self.voters = voters;
     }
@@ -303,16 +324,16 @@ impl Script<'_> {
         let leader = Target::Node(self.leader);
         let has_learners = !self.scenario.cluster.learners.is_empty();
         let odds = if has_learners { CHANGE_MEMBERS_WITH_LEARNERS } else { CHANGE_MEMBERS };
-        // With a lost disk, a smaller configuration may have no quorum.
+        // The membership stays after the loss of a disk, because a smaller configuration may have no quorum.
         if !self.wanted.lost_disk && self.draw.happens(odds) {
             if self.draw.happens(CHANGE_ANY_ROLES) {
                 self.change_roles(leader)
             } else {
-                self.change_membership(true)
+                self.ask_once_to_change_a_vote()
             }
         }
         for _ in 0..self.draw.count(APPENDED_WRITES) {
-            let length = self.draw.any_magnitude(8);
+            let length = self.draw.any_magnitude(VALUE_LENGTH_BITS);
             self.schedule.write_bytes(leader, length);
             self.wait_up_to_hops(1);
         }
@@ -356,7 +377,7 @@ impl Script<'_> {
             Event::InterruptedWrite => self.schedule.act(Action::CrashMidStep(node)),
             Event::FailedOperation => {
                 // A system without fault points makes the same draws, and so gets the same other events.
-                let choice = self.draw.below(1 << 16) as usize;
+                let choice = self.draw.below(FAULT_POINT_CHOICES) as usize;
                 let nth = self.draw.of(NTH_OPERATION_FAILS);
                 let points = self.system.fault_points;
                 if !points.is_empty() {
@@ -367,37 +388,38 @@ impl Script<'_> {
                 }
             }
             Event::Damage => {
-                // A node that refuses its disk stays down, and the others may be no quorum.
+                // Don't check liveness: a node that refuses its damaged disk stays down, and the others may be no quorum.
                 self.scenario.liveness.check = false;
                 self.wanted.lost_disk = true;
                 self.schedule.act(Action::CorruptDisk(node));
             }
-            Event::Write => self.write(),
+            Event::Write => self.write_at_leader(),
         }
     }
 
     /// One node is away from the start. Another stores a snapshot at any point of its own catch-up, becomes the leader, and
     /// brings the first one up to date.
     fn pass_snapshot_on(&mut self) {
-        let next_leader = self.bystander();
+        let next_leader = self.any_bystander();
         let entries = self.diverge_logs_with_outvoted_victim(next_leader);
         self.isolate_victim();
-        let catch_up = self.heartbeat_round() + (LATENCY * 2 + SYNC) * entries;
-        self.start();
+        let time_per_entry = LATENCY * 2 + SYNC;
+        let catch_up_time = self.heartbeat_round() + time_per_entry * entries;
+        self.start_first_election();
         // The next leader votes, but learns of commits before it has stored all entries.
         self.schedule.wait(LATENCY * 2);
         let slow = Impairment::SlowDisk(next_leader, Span::millis(self.draw.between(40, 80)));
-        self.schedule.impair(&[self.draw.of(&[(slow, 1), (Impairment::StallDisk(next_leader), 2)])]);
-        self.schedule.wait(catch_up);
-        self.wait_up_to_hops(10);
+        self.schedule.impair(self.draw.of(&[(slow, 1), (Impairment::StallDisk(next_leader), 2)]));
+        self.schedule.wait(catch_up_time);
+        self.wait_up_to_hops(HOPS_BEFORE_SNAPSHOT);
         self.schedule.act(Action::TakeSnapshot(Target::Node(next_leader)));
         self.schedule.release(&mut |impairment| {
             matches!(impairment, Impairment::SlowDisk(..) | Impairment::StallDisk(_))
         });
-        self.schedule.wait(catch_up);
+        self.schedule.wait(catch_up_time);
         self.elect_reliably(next_leader);
-        self.release_all();
-        self.wait_up_to_hops(14);
+        self.release_all_impairments();
+        self.wait_up_to_hops(HOPS_OF_CATCH_UP);
         self.storage_events(0..=2);
     }
 }

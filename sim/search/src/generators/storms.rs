@@ -7,6 +7,7 @@ use super::language::draw::Odds::{self, AllButOneIn, Never, OneIn};
 use super::language::draw::Weighted;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
+use super::language::timed_runs::SMALL_SEGMENT_BYTES;
 use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
@@ -40,6 +41,7 @@ const HEAVY_LOSS_PERCENT: RangeInclusive<u64> = 10..=40;
 
 // Busy clients with some loss.
 const BUSY_NODES: Weighted<u64> = &[(3, 8), (5, 1)];
+const BUSY_LENGTH_IN_TIMEOUTS: u64 = 7;
 const BUSY_CLIENTS: RangeInclusive<u64> = 6..=9;
 const LOSS_ON_ALL_LINKS: Odds = OneIn(8);
 const LIGHT_LOSS_PERCENT: RangeInclusive<u64> = 3..=12;
@@ -49,11 +51,14 @@ const LOSE_INCOMING_MESSAGES: Odds = AllButOneIn(4);
 // The clients and the environment of a storm.
 const ONLY_SET_AND_GET: Odds = OneIn(2);
 const STRAGGLERS: Odds = OneIn(2);
+const STRAGGLER_PPM: [u32; 2] = [50_000, 200_000];
 const DUPLICATES: Odds = OneIn(4);
+const DUPLICATED_PERCENT: u64 = 20;
+const LONGEST_SYNC_MILLIS: [u64; 2] = [2, 25];
 const SLOW_DISKS: Odds = OneIn(4);
 
 pub(super) fn write(script: &mut Script<'_>) {
-    if script.system.supports(FaultKind::Drop) && script.varies(BUSY_CLIENTS_PLOT) {
+    if script.system.supports(FaultKind::Drop) && script.chooses_variation(BUSY_CLIENTS_PLOT) {
         return busy_clients_and_some_loss(script);
     }
     let nodes = script.draw.of(STORM_NODES);
@@ -68,8 +73,8 @@ pub(super) fn write(script: &mut Script<'_>) {
         script.scenario.network.loss = loss;
     }
     // With slow syncs, more crashes happen while a write is not durable.
-    script.scenario.disk.sync = up_to(Span::millis(script.draw.any_of(&[2, 25])));
-    script.scenario.disk.segment_size = 300;
+    script.scenario.disk.sync = up_to(Span::millis(script.draw.any_of(&LONGEST_SYNC_MILLIS)));
+    script.scenario.disk.segment_size = SMALL_SEGMENT_BYTES;
     script.two_busy_clients(unit);
     script.choose(&[Leases(Never), Files(OneIn(2).only_if(script.system.has(Feature::Files)))]);
     script.add_recurring_fault(LINK_FAULTS, unit);
@@ -85,7 +90,7 @@ pub(super) fn write(script: &mut Script<'_>) {
 fn busy_clients_and_some_loss(script: &mut Script<'_>) {
     let nodes = script.draw.of(BUSY_NODES);
     script.cluster_of(nodes, TIMEOUT);
-    let timeouts = script.draw.stretched(7);
+    let timeouts = script.draw.rarely_stretch(BUSY_LENGTH_IN_TIMEOUTS);
     script.end_at(TIMEOUT * timeouts);
     if script.draw.happens(LOSS_ON_ALL_LINKS) {
         script.scenario.network.loss = percent(script.draw.in_range(LIGHT_LOSS_PERCENT));
@@ -144,11 +149,11 @@ impl Script<'_> {
             let min = Span::millis(1);
             let max = Span::millis(10);
             let tail = TIMEOUT * self.draw.between(1, 8);
-            let probability = Ppm::new(self.draw.any_of(&[50_000, 200_000]));
+            let probability = Ppm::new(self.draw.any_of(&STRAGGLER_PPM));
             self.schedule.act(Action::Latency(Distribution::HeavyTail { min, max, tail, probability }));
         }
         if self.draw.happens(DUPLICATES) {
-            self.schedule.act(Action::Duplicate(Ppm::new(200_000)));
+            self.schedule.act(Action::Duplicate(percent(DUPLICATED_PERCENT)));
         }
         if self.draw.happens(SLOW_DISKS) {
             self.schedule.act(Action::SlowDisk { node: Target::All, sync: up_to(TIMEOUT / 2) });
@@ -160,6 +165,7 @@ fn percent(percent: u64) -> Ppm {
     Ppm::new(percent as u32 * 10_000)
 }
 
+/// A random time from a twentieth of `max` up to `max`.
 fn up_to(max: Span) -> Distribution {
     Distribution::Uniform { min: max / 20, max }
 }

@@ -136,7 +136,7 @@ fn an_impairment_of_a_given_length_delays_the_messages_of_its_window_by_that() {
     let messages = Messages { within: Some(Span::millis(50)), ..Messages::to(1) };
     schedule.impair_for(&[Impairment::Hold(messages)], Span::millis(5));
     // This one is released before its window ends.
-    schedule.impair(&[Impairment::Hold(Messages { to: Some(2), ..messages })]);
+    schedule.impair(Impairment::Hold(Messages { to: Some(2), ..messages }));
     schedule.wait(Span::millis(19));
     let rules = schedule.finish().1.into_iter().map(|rule| (rule.to, rule.before, rule.verdict));
     let expected = [(2, 30, 20), (1, 60, 5)].map(|(to, before, delay)| {

@@ -33,6 +33,12 @@ const AHEAD_IN_TERM: Odds = AllButOneIn(3);
 const TERMS_ALONE: RangeInclusive<u64> = 1..=8;
 
 // What happens around the absence.
+const FIRST_WRITE_MILLIS: u64 = 100;
+const FIRST_READER: u32 = FIRST_CLIENT + 10;
+/// How long the faults around the return may last, and how long a run of medium length goes on after the return.
+const AFTERMATH_TIMEOUTS: u64 = 6;
+const LOSS_PPM: [u32; 2] = [200_000, 400_000];
+const FADING_LATENCY_MILLIS: RangeInclusive<u64> = 15..=40;
 const WRITES: RangeInclusive<u64> = 3..=8;
 const READS: RangeInclusive<u64> = 4..=12;
 const READ_BEFORE_DEPARTURE: Odds = OneIn(2);
@@ -69,7 +75,7 @@ enum Disturbance {
 }
 
 pub(super) fn write(script: &mut Script<'_>) {
-    // This draw is skipped. Otherwise, some seeds would give the same scenario here and in `message-orders`.
+    // This draw is thrown away. Without it, some seeds would give the same scenario here and in `message-orders`.
     script.draw.below(2);
     if script.draw.happens(CATCH_UP_PLOT) || !script.allows_contested_election() {
         script.disturbed_catch_up();
@@ -90,18 +96,18 @@ impl Script<'_> {
             SnapshotInterval(&[(1, 2), (2, 2), (4, 3), (1_000, 1)]),
             ChunkBytes(&[(32, 2), (64, 2), (65_536, 1)]),
         ]);
-        // Leaders often serve their followers in the order of the numbers, so the first one can delay all others.
+        // Node 1 is often the victim: many leaders serve their followers in the order of their numbers, so it can delay all others.
         self.victim = if self.draw.happens(FIRST_NODE_AS_VICTIM) { 1 } else { self.any_node() };
         self.leader = if self.victim == 2 { 1 } else { 2 };
         let latency = self.draw.any_of(&LATENCY_MILLIS);
         let absence = self.plan_absence(latency);
         let Absence { node, from, until, catch_up_time } = absence;
         // The run ends during the transition, soon after it, or so late that a stalled cluster is detected.
-        let soon = millis(self.timeouts(6));
-        let late = millis(self.time_to_detect_stall(0));
-        let rest = self.draw.of(&[(0, 1), (catch_up_time, 1), (soon, 2), (late, 1)]);
-        let is_long = rest == late;
-        self.end_at(Span::millis(until + rest));
+        let soon = millis(self.timeouts(AFTERMATH_TIMEOUTS));
+        let late = millis(self.time_to_detect_stall());
+        let time_after_return = self.draw.of(&[(0, 1), (catch_up_time, 1), (soon, 2), (late, 1)]);
+        let is_long = time_after_return == late;
+        self.end_at(Span::millis(until + time_after_return));
 
         self.reorder_messages(latency);
         self.campaign_first(Target::Node(self.leader));
@@ -118,8 +124,10 @@ impl Script<'_> {
         for _ in 0..disturbances {
             self.fault_around_return(absence);
         }
-        let delay = until - from.max(100) + self.draw.below(catch_up_time);
-        // With a rule, the network counts as disturbed, and leader stability is not checked.
+        // With this delay, the copies of the messages from the beginning of the absence arrive while the follower catches up.
+        let delay = until - from.max(FIRST_WRITE_MILLIS) + self.draw.below(catch_up_time);
+        // A long run gets no copies. Their rule would make the network count as disturbed, so leader stability would not be
+        // checked.
         if !is_long && self.draw.happens(REPEAT_EARLIER_MESSAGES) {
             self.at(until).repeat_earlier_messages(None, delay);
         }
@@ -147,21 +155,19 @@ impl Script<'_> {
         let Absence { node, from, until, catch_up_time } = absence;
         for client in (FIRST_CLIENT..).take(self.draw.count(WRITES) as usize) {
             let command = format!("SET a0 {client}");
-            self.at_any(from.max(100), until + 2 * catch_up_time);
+            self.at_any(from.max(FIRST_WRITE_MILLIS), until + 2 * catch_up_time);
             self.schedule.act(Action::Invoke { client, command, node: None, stay: false, read: None });
         }
-        if from == 0 {
+        let is_away_from_start = from == 0;
+        if is_away_from_start {
             return;
         }
         let node = Some(node);
         let read = Some(ReadModeName::Follower);
-        for client in (FIRST_CLIENT + 10..).take(self.draw.in_range(READS) as usize) {
+        for client in (FIRST_READER..).take(self.draw.in_range(READS) as usize) {
             let offset = self.draw.below(catch_up_time);
-            self.schedule.at(if self.draw.happens(READ_BEFORE_DEPARTURE) {
-                from - offset
-            } else {
-                until + offset
-            });
+            let time = if self.draw.happens(READ_BEFORE_DEPARTURE) { from - offset } else { until + offset };
+            self.schedule.at(time);
             self.schedule.act(Action::Invoke { client, command: "GET a0".into(), node, stay: true, read });
         }
     }
@@ -170,7 +176,7 @@ impl Script<'_> {
         let Absence { node, until, catch_up_time, .. } = absence;
         let before = until - self.draw.between(1, catch_up_time);
         let during = until + self.draw.below(catch_up_time);
-        let end = during + self.draw.below(millis(self.timeouts(6)));
+        let end = during + self.draw.below(millis(self.timeouts(AFTERMATH_TIMEOUTS)));
         let cut = |from, to| Action::Cut { from: vec![from], to: vec![to] };
         match self.draw.of(DISTURBANCES) {
             Disturbance::FollowerOutage => self.at(during).outage(node, end),
@@ -179,7 +185,7 @@ impl Script<'_> {
                 self.at_any(before, during).schedule.act(Action::Crash(vec![Target::Leader]))
             }
             Disturbance::MessageLoss => {
-                let loss = Ppm::new(self.draw.any_of(&[200_000, 400_000]));
+                let loss = Ppm::new(self.draw.any_of(&LOSS_PPM));
                 self.schedule.at(until).act_until(Action::Loss(loss), end);
             }
             Disturbance::SlowDisk => {
@@ -199,7 +205,7 @@ impl Script<'_> {
                 self.schedule.act_until(cut(Target::Followers, Target::Leader), end);
             }
             Disturbance::FadingLeader => {
-                let slow = self.draw.between(15, 40);
+                let slow = self.draw.in_range(FADING_LATENCY_MILLIS);
                 self.at(before - catch_up_time).set_latency(slow);
                 self.at(during).set_latency(1);
                 self.schedule.act_until(cut(Target::Leader, Target::Followers), end);

@@ -99,13 +99,13 @@ impl Script<'_> {
 
     /// Makes the moves of another generator, which reach the rare paths of a protocol. Meanwhile, all nodes but one may be upgraded.
     fn other_plot_with_two_versions(&mut self) {
-        let changes_members = u32::from(self.system.has(Feature::MembershipChanges));
+        let weight_of_reconfigurations = if self.system.has(Feature::MembershipChanges) { 1 } else { 0 };
         let write: fn(&mut Script<'_>) = self.draw.of(&[
             (staged::write as fn(&mut Script<'_>), 2),
             (leader_changes::write, 2),
             (storage_histories::write, 2),
             (handovers::write, 1),
-            (reconfigurations::write, changes_members),
+            (reconfigurations::write, weight_of_reconfigurations),
         ]);
         write(self);
         let end = self.schedule.now;
@@ -115,11 +115,13 @@ impl Script<'_> {
         }
         for node in 1..=self.scenario.cluster.nodes {
             let is_upgraded = node != spared && self.draw.happens(UPGRADE_EACH_NODE_DURING_PLOT);
-            if !is_upgraded || self.system.supports(FaultKind::Upgrade) {
+            // If the system cannot be upgraded during a run, the node has the new version from the start instead.
+            let starts_as_new = is_upgraded && !self.system.supports(FaultKind::Upgrade);
+            if !starts_as_new {
                 self.scenario.old_nodes.push(Target::Node(node));
             }
             if is_upgraded {
-                // A restart at the very beginning leaves the moves as they were meant.
+                // Half of the upgrades come at time 0, where their restart doesn't disturb the plot.
                 let latest = self.draw.any_of(&[0, millis(end).saturating_sub(1)]);
                 self.at_any(0, latest).schedule.act(Action::Upgrade(vec![Target::Node(node)]));
             }

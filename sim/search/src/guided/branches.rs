@@ -13,6 +13,10 @@ use seaworthy_engine::engine::call_watcher::CallWatcher;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
+const BITS_PER_BRANCH: usize = 8;
+const BRANCHES_PER_WORD: usize = 8;
+const WORDS_PER_BLOCK: usize = 8;
+
 /// The counters of a function are adjacent, so a new branch of the system is mostly within this many words of a known one.
 const NEAR_WORDS: usize = 8;
 
@@ -43,9 +47,19 @@ pub(super) struct Watch {
 /// The time and the node of each step that took a branch.
 type Steps = Vec<(Time, NodeId)>;
 
+/// The position of the word that holds a branch's counter.
+fn word_of(branch: usize) -> usize {
+    branch / BRANCHES_PER_WORD
+}
+
+/// The position of the lowest bit of a branch's counter within its word.
+fn shift_of(branch: usize) -> usize {
+    branch % BRANCHES_PER_WORD * BITS_PER_BRANCH
+}
+
 /// Selects a branch's byte within its word.
 fn mask(branch: usize) -> u64 {
-    0xff << (branch % 8 * 8)
+    0xff << shift_of(branch)
 }
 
 impl Branches {
@@ -54,11 +68,11 @@ impl Branches {
     }
 
     pub(super) fn count(&self) -> usize {
-        8 * self.counters.len()
+        BRANCHES_PER_WORD * self.counters.len()
     }
 
     pub(super) fn is_own(&self, branch: usize) -> bool {
-        self.own[branch / 8] & mask(branch) != 0
+        self.own[word_of(branch)] & mask(branch) != 0
     }
 
     /// Sets all counters to zero. Returns the branches that were taken, except those that are known to be foreign.
@@ -67,7 +81,7 @@ impl Branches {
         self.drain(|word, counts| {
             let mut counts = counts & !self.foreign[word];
             while counts != 0 {
-                let branch = 8 * word + counts.trailing_zeros() as usize / 8;
+                let branch = BRANCHES_PER_WORD * word + counts.trailing_zeros() as usize / BITS_PER_BRANCH;
                 counts &= !mask(branch);
                 taken.push(branch);
             }
@@ -82,13 +96,14 @@ impl Branches {
     /// Sets all counters to zero. Calls `visit` with the position and the old value of at least each word that was not zero.
     fn drain(&self, mut visit: impl FnMut(usize, u64)) {
         // Most counters are zero, and the fuzzer's instrumentation makes each pass through a loop slow. So whole blocks are skipped.
-        let is_zero =
-            |block: &[AtomicU64; 8]| block.iter().fold(0, |all, word| all | word.load(Relaxed)) == 0;
-        for (number, block) in self.counters.chunks(8).enumerate() {
+        let is_zero = |block: &[AtomicU64; WORDS_PER_BLOCK]| {
+            block.iter().fold(0, |all, word| all | word.load(Relaxed)) == 0
+        };
+        for (number, block) in self.counters.chunks(WORDS_PER_BLOCK).enumerate() {
             if block.try_into().is_ok_and(is_zero) {
                 continue;
             }
-            for (word, counters) in (8 * number..).zip(block) {
+            for (word, counters) in (WORDS_PER_BLOCK * number..).zip(block) {
                 let counts = counters.load(Relaxed);
                 counters.store(0, Relaxed);
                 visit(word, counts);
@@ -100,8 +115,8 @@ impl Branches {
     pub(super) fn show(&self, branches: &[usize]) {
         self.clear();
         for branch in branches {
-            let counters = &self.counters[branch / 8];
-            counters.store(counters.load(Relaxed) | 1 << (branch % 8 * 8), Relaxed);
+            let counters = &self.counters[word_of(*branch)];
+            counters.store(counters.load(Relaxed) | 1 << shift_of(*branch), Relaxed);
         }
     }
 
@@ -114,11 +129,12 @@ impl Branches {
                 self.set_own(branch, false);
             }
         }
-        let is_unknown =
-            |branch: &usize| (self.own[branch / 8] | self.foreign[branch / 8]) & mask(*branch) == 0;
+        let is_unknown = |branch: &usize| {
+            (self.own[word_of(*branch)] | self.foreign[word_of(*branch)]) & mask(*branch) == 0
+        };
         let unknown = Vec::from_iter(taken.iter().copied().filter(is_unknown));
         let is_near = |branch: &usize| {
-            let near = self.own.iter().skip((branch / 8).saturating_sub(NEAR_WORDS));
+            let near = self.own.iter().skip(word_of(*branch).saturating_sub(NEAR_WORDS));
             near.take(2 * NEAR_WORDS + 1).any(|own| *own != 0)
         };
         (MANY_UNKNOWN <= unknown.len() || unknown.iter().any(is_near)).then_some(unknown)
@@ -145,7 +161,7 @@ impl Branches {
     }
 
     fn set_own(&mut self, branch: usize, is_own: bool) {
-        let word = branch / 8;
+        let word = word_of(branch);
         if is_own {
             self.own[word] |= mask(branch);
             self.foreign[word] &= !mask(branch);
@@ -159,10 +175,12 @@ impl Branches {
 /// Takes the branches of our key-value store, so that they can be marked as foreign. Nodes call the store, and its many rare
 /// branches would distract the search from a small protocol.
 fn use_store() {
+    const COMMANDS: u64 = 4_000;
+    const KEY_COUNTS: [u64; 2] = [2, 400];
     let mut store = Store::default();
     let mut draw = Draw::seeded(0);
-    for _ in 0..4_000 {
-        let keys = draw.any_of(&[2, 400]);
+    for _ in 0..COMMANDS {
+        let keys = draw.any_of(&KEY_COUNTS);
         let command = Command::parse(&any_command(&mut draw, keys)).expect("the command is valid");
         // While a clone is alive, the store takes its copy-on-write paths.
         let copy = draw.one_in(4).then(|| store.clone());
@@ -178,7 +196,7 @@ fn use_store() {
 impl Watch {
     /// Returns whether a branch was taken since the last call, and sets its counter to zero.
     fn take(&self, branch: usize) -> bool {
-        let counters = &self.counters[branch / 8];
+        let counters = &self.counters[word_of(branch)];
         let counts = counters.load(Relaxed);
         counters.store(counts & !mask(branch), Relaxed);
         counts & mask(branch) != 0
@@ -186,6 +204,7 @@ impl Watch {
 }
 
 impl CallWatcher for Watch {
+    /// Stops watching the branches that were taken outside the system's code.
     fn before_call(&self) {
         self.branches.lock().expect("a watch does not panic").retain(|(branch, _)| !self.take(*branch));
     }

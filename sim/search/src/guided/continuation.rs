@@ -39,6 +39,22 @@ const ELECTION_TIMEOUTS: [Span; 2] = [Span::millis(100), Span::millis(600)];
 
 // Commands.
 const LONG_ARGUMENT: Odds = OneIn(3);
+/// A long argument has up to 2 to the power of this many bytes.
+const LONG_ARGUMENT_LENGTH_BITS: u64 = 10;
+const KEYS_PER_DATA_TYPE: u64 = 2;
+
+// Many writes.
+/// There are up to 2 to the power of this many writes.
+const WRITE_COUNT_BITS: u64 = 6;
+/// A key gets no more concurrent writes, because checking their order takes time that is exponential in their number.
+const WRITES_PER_KEY: u64 = 4;
+const PACES: [Pace; 5] = [
+    Pace::EveryMillis(0),
+    Pace::EveryMillis(0),
+    Pace::EveryMillis(1),
+    Pace::EveryMillis(2),
+    Pace::AfterEachAnswer,
+];
 
 // The start of a continuation.
 const RESTARTS: Weighted<Restart> = &[(Restart::OneNode, 2), (Restart::AllNodes, 1), (Restart::Nothing, 5)];
@@ -96,6 +112,13 @@ enum Move {
     Activities,
 }
 
+/// How quickly writes follow each other.
+#[derive(Clone, Copy)]
+enum Pace {
+    EveryMillis(u64),
+    AfterEachAnswer,
+}
+
 /// How long to wait after a move.
 #[derive(Clone, Copy)]
 enum Gap {
@@ -110,9 +133,9 @@ pub(crate) fn fault_free(seed: u64, system: &SystemDescription) -> Scenario {
     let nodes = script.draw.of(NODES);
     let timeout = script.draw.any_of(&ELECTION_TIMEOUTS);
     script.cluster_of(nodes, timeout);
-    script.prepare_moves();
-    script.start();
-    script.settle();
+    script.choose_victim_and_speeds();
+    script.start_first_election();
+    script.wait_until_settled();
     script.finish("calm")
 }
 
@@ -121,7 +144,8 @@ pub(super) fn any_command(draw: &mut Draw, keys: u64) -> String {
     let (beginning, arguments) = draw.any_of(&COMMANDS);
     let mut command = format!("{beginning}{}", draw.below(keys));
     for _ in 0..arguments {
-        let length = if draw.happens(LONG_ARGUMENT) { draw.any_magnitude(10) } else { 1 };
+        let length =
+            if draw.happens(LONG_ARGUMENT) { draw.any_magnitude(LONG_ARGUMENT_LENGTH_BITS) } else { 1 };
         command = format!("{command} {}", draw.any_of(&["x", "y"]).repeat(length as usize));
     }
     command
@@ -129,7 +153,7 @@ pub(super) fn any_command(draw: &mut Draw, keys: u64) -> String {
 
 impl Script<'_> {
     /// Usually returns `node`, and otherwise the leader or any node.
-    fn mostly(&mut self, node: u64) -> u64 {
+    fn draw_node_favouring(&mut self, node: u64) -> u64 {
         let any = self.any_node();
         self.draw.of(&[(node, 4), (self.leader, 1), (any, 1)])
     }
@@ -138,7 +162,7 @@ impl Script<'_> {
     /// durable until the next release. The earlier faults mostly end, so that they don't mask the next moves.
     pub(super) fn begin_after(&mut self, node: u64, stalls: bool) {
         if stalls {
-            self.schedule.impair(&[Impairment::LoseWrites(node)]);
+            self.schedule.impair(Impairment::LoseWrites(node));
         }
         self.schedule.wait(JUST_AFTER);
         match self.draw.of(RESTARTS) {
@@ -154,7 +178,7 @@ impl Script<'_> {
     /// Adds a plot, or a few single moves that mostly target `node`.
     pub(super) fn plot_or_moves(&mut self, node: u64, has_files: bool) {
         if self.draw.happens(WHOLE_PLOT) {
-            self.plot();
+            self.any_plot();
         } else {
             for _ in 0..self.draw.of(MOVE_COUNTS) {
                 self.single_move(node, has_files);
@@ -162,9 +186,10 @@ impl Script<'_> {
         }
     }
 
-    fn plot(&mut self) {
-        let next = self.bystander();
+    /// Plays one of the generators' plots from the present moment.
+    fn any_plot(&mut self) {
         use Plot::*;
+        let next = self.any_bystander();
         match self.draw.any_of(&[
             DeposedLeader,
             LaggingFollower,
@@ -194,9 +219,9 @@ impl Script<'_> {
 
     /// Makes one move that mostly targets `node`, and waits.
     fn single_move(&mut self, node: u64, has_files: bool) {
-        let node = self.mostly(node);
+        let node = self.draw_node_favouring(node);
         match self.draw.of(MOVES) {
-            Move::AnyImpairment => self.impair(),
+            Move::AnyImpairment => self.impair_at_random(),
             Move::ImpairedMessages => {
                 let messages = self.draw.any_of(&[Messages::to(node), Messages::from(node)]);
                 self.impair_messages(messages, node);
@@ -206,11 +231,11 @@ impl Script<'_> {
             Move::Interruption => self.interrupt(node, has_files),
             Move::Outage => {
                 let outage = self.draw.any_of(&[Impairment::Down(node), Impairment::Pause(node)]);
-                self.schedule.impair(&[outage]);
+                self.schedule.impair(outage);
             }
             Move::LeaderChange => {
                 let old = self.leader;
-                let bystander = self.bystander();
+                let bystander = self.any_bystander();
                 let next = self.draw.any_of(&[self.victim, bystander]);
                 self.change_leader(next);
                 self.probe_for_stale_reads(old);
@@ -246,18 +271,17 @@ impl Script<'_> {
 
     /// Adds up to 64 writes at the leader. They come all at once, a millisecond or two apart, or each after the answer to the last.
     fn many_writes(&mut self) {
-        let count = self.draw.any_magnitude(6);
+        let count = self.draw.any_magnitude(WRITE_COUNT_BITS);
         let leader = Target::Node(self.leader);
-        let pause = self.draw.any_of(&[Some(0), Some(0), Some(1), Some(2), None]);
+        let pace = self.draw.any_of(&PACES);
         for number in 0..count {
-            match pause {
-                Some(pause) => {
-                    // Each key gets only four writes, because checking their order takes time that is exponential in their number.
-                    self.schedule.ask(format!("SET a{} w{number}", number / 4), leader);
+            match pace {
+                Pace::EveryMillis(pause) => {
+                    self.schedule.ask(format!("SET a{} w{number}", number / WRITES_PER_KEY), leader);
                     self.schedule.wait(Span::millis(pause));
                 }
-                None => {
-                    self.schedule.write_as(0, leader);
+                Pace::AfterEachAnswer => {
+                    self.schedule.write_as_regular_client(leader);
                     self.schedule.wait(SETTLE_TIME / 2);
                 }
             }
@@ -265,7 +289,7 @@ impl Script<'_> {
     }
 
     fn ask_anything(&mut self) {
-        let command = any_command(&mut self.draw, 2);
+        let command = any_command(&mut self.draw, KEYS_PER_DATA_TYPE);
         let any = self.any_node();
         let node = self.draw.any_of(&[self.leader, any]);
         self.schedule.ask(command, Target::Node(node));

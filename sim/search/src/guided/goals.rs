@@ -68,10 +68,12 @@ impl Goals {
             *position = self.goals.len() as u32;
         }
         let goal = &mut self.goals[*position as usize - 1];
-        if std::mem::replace(&mut goal.last_run, run.number) == run.number {
+        if goal.last_run == run.number {
             return false;
         }
-        // A mutant reaches its parent's goals in the same way as the parent did, and mostly changes the run far from them.
+        goal.last_run = run.number;
+        // An inherited goal is charged by the run's steps, and keeps its input. A mutant reaches its parent's goals in the same
+        // way as the parent did, and mostly changes the run far from them.
         let is_inherited = run.iteration.is_some() && run.iteration == goal.last_iteration;
         goal.effort = goal.effort.saturating_add(if is_inherited { run.steps / 4 } else { EFFORT_PER_RUN });
         if !is_inherited && run.steps < goal.steps {

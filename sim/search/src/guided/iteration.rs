@@ -41,6 +41,7 @@ impl GuidedSearch {
             .watch(branch.as_slice(), |watch| run_with_records(&self.simulator, &input, Some(watch)));
         self.steps_of_iterations += report.steps + STEPS_PER_INPUT;
         if is_branch && moments.is_empty() {
+            // The branch is not the system's, so it gets an effort with which any other goal is preferred.
             goals.charge(goal, u64::MAX);
             return None;
         }

@@ -126,11 +126,11 @@ impl GuidedSearch {
     /// Runs an input. If it passes, calls `reach` with the goal of each of its marks, and leaves only the system's branches in the
     /// counters.
     pub fn run(&mut self, input: &Arc<FuzzInput>, reach: &mut dyn FnMut(usize)) -> RunReport {
-        let is_made = self.last_made.as_ref().is_some_and(|(_, made)| Arc::ptr_eq(made, input));
+        let is_last_made = self.last_made.as_ref().is_some_and(|(_, made)| Arc::ptr_eq(made, input));
         let report = run_within_limit(&self.simulator, &input.scenario, input.seed);
         let mut taken = self.branches.take();
         let iteration =
-            if is_made { self.iteration.as_ref().map(|iteration| iteration.number) } else { None };
+            if is_last_made { self.iteration.as_ref().map(|iteration| iteration.number) } else { None };
         let steps = report.steps + STEPS_PER_INPUT;
         if iteration.is_some() {
             self.steps_of_iterations += steps;
@@ -141,9 +141,9 @@ impl GuidedSearch {
             return report;
         }
         // A stored input is always watched, because its coverage decides whether `cargo fuzz cmin` keeps it.
-        if (!is_made || FIRST_STEPS < self.steps_of_new)
-            && let Some(unknown) = self.branches.worth_watching(&taken)
-        {
+        let is_stored = !is_last_made;
+        let may_watch = is_stored || FIRST_STEPS < self.steps_of_new;
+        if may_watch && let Some(unknown) = self.branches.worth_watching(&taken) {
             self.branches.watch(&unknown, |watch| run_with_records(&self.simulator, input, Some(watch)));
             self.steps_of_iterations += steps;
         }
@@ -159,7 +159,7 @@ impl GuidedSearch {
                 reach(mark);
             }
         }
-        if !is_made {
+        if is_stored {
             self.other_goals.reach(report.fingerprint as usize % OTHER_GOALS, &run);
         }
         self.branches.show(&taken);

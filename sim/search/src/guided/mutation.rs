@@ -19,6 +19,9 @@ const END_EARLIER_RULES: Odds = AllButOneIn(8);
 const STOP_WORKLOAD: Odds = OneIn(2);
 const FIRE_FOR_A_WHILE: Odds = OneIn(3);
 
+/// Such a while lasts up to 2 to the power of this many milliseconds.
+const FIRING_MILLIS_BITS: u64 = 9;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Change {
     /// Adds many small faults to the rest of the scenario.
@@ -85,7 +88,7 @@ impl Parent {
         rule.node = Some(node);
         rule.after = Some(at);
         if draw.happens(FIRE_FOR_A_WHILE) {
-            rule.before = Some(at + Span::millis(draw.any_magnitude(9)));
+            rule.before = Some(at + Span::millis(draw.any_magnitude(FIRING_MILLIS_BITS)));
         } else {
             rule.nth = Some(1);
         }

@@ -8,7 +8,6 @@ use super::cluster_summary::ClusterSummary;
 use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::generators::language::draw::Weighted;
 use crate::generators::language::moves::Activity;
-/// Any of the generators' usual impairments.
 use crate::generators::language::schedule::{Impairment, Messages};
 use crate::generators::language::script::{LATENCY, SETTLE_TIME, Script};
 use crate::scenarios::SystemDescription;
@@ -72,6 +71,7 @@ const DEMOTE_INSTEAD_OF_REMOVE: Odds = OneIn(3);
 const WRITE_AT_STALE_LEADER: Odds = AllButOneIn(3);
 const REQUESTS: Weighted<Requests> =
     &[(Requests::NoWrite, 1), (Requests::UnfinishedWrite, 1), (Requests::WritesAndReads, 6)];
+const READS_DURING_CATCH_UP: u64 = 6;
 const PROBE_COUNTS: Weighted<u64> = &[(1, 2), (2, 1)];
 const SNAPSHOT_AFTER_WRITES: Odds = OneIn(6);
 const FINAL_READ_AT_EACH_NODE: Odds = OneIn(2);
@@ -90,7 +90,7 @@ enum SplitFault {
     LateOutsiders,
     /// Clients read at a partner while it catches up.
     Reads,
-    /// Any that the generators know.
+    /// Any of the generators' usual impairments.
     Impairment,
     None,
 }
@@ -125,19 +125,25 @@ pub(super) fn splits<'a>(
     summary: &ClusterSummary,
 ) -> Script<'a> {
     let mut script = Script::resuming(seed, system, scenario, summary.starting_point);
-    let stalls = script.draw.happens(STALL_DISK_AT_START);
-    script.begin_after(summary.starting_point.node, stalls);
+    let stalls_disk = script.draw.happens(STALL_DISK_AT_START);
+    script.begin_after(summary.starting_point.node, stalls_disk);
     if script.draw.happens(OTHER_MOVES_INSTEAD_OF_SPLITS) {
         script.plot_or_moves(summary.starting_point.node, scenario.disk.files);
     } else {
-        script.split_repeatedly(scenario, summary, stalls);
+        script.split_repeatedly(scenario, summary, stalls_disk);
     }
     script.reunite();
     script
 }
 
+/// Moves some of the `nodes` behind all others, and otherwise keeps their order.
+fn move_to_back(nodes: &mut Vec<u64>, is_moved: impl Fn(&u64) -> bool) {
+    let (back, front): (Vec<u64>, Vec<u64>) = nodes.iter().copied().partition(is_moved);
+    *nodes = [front, back].concat();
+}
+
 impl Script<'_> {
-    fn split_repeatedly(&mut self, scenario: &Scenario, summary: &ClusterSummary, stalls: bool) {
+    fn split_repeatedly(&mut self, scenario: &Scenario, summary: &ClusterSummary, stalls_disk: bool) {
         let has_changed =
             scenario.timeline.iter().any(|event| matches!(event.action, Action::ChangeMembership { .. }));
         let odds = if has_changed { CHANGE_MEMBERS_AGAIN } else { CHANGE_MEMBERS };
@@ -146,7 +152,7 @@ impl Script<'_> {
             summary,
             leaders: summary.contenders.clone(),
             side: Vec::new(),
-            forgetful: stalls.then_some(summary.starting_point.node),
+            forgetful: stalls_disk.then_some(summary.starting_point.node),
             has_forgotten: None,
             changes_members,
         };
@@ -168,29 +174,27 @@ impl Script<'_> {
         let leader = self.next_leader(splits);
         let (side, outsiders) = self.side_of(leader, splits);
         splits.has_forgotten = None;
-        self.make_leader(leader);
+        self.assume_leader_is(leader);
         self.victim = side.iter().copied().find(|node| *node != leader).unwrap_or(self.victim);
         self.schedule.act(Action::Heal {});
 
         let is_contest = fault == SplitFault::Contest;
         let has_led = splits.leaders.contains(&leader);
         let has_rival = is_contest || self.draw.happens(RIVAL);
-        let rival =
-            has_rival.then(|| if outsiders.is_empty() { self.victim } else { self.draw.any_of(&outsiders) });
+        let rival = if has_rival { Some(self.any_rival(&outsiders)) } else { None };
         if is_contest && let Some(rival) = rival {
             self.contest(rival, has_led || splits.leaders.contains(&rival));
         }
         if fault == SplitFault::LateOutsiders {
             for node in &outsiders {
-                self.schedule.impair(&[Impairment::Clog(*node), Impairment::Pause(*node)]);
+                self.schedule
+                    .impair_with_first_supported(&[Impairment::Clog(*node), Impairment::Pause(*node)]);
             }
         } else if !outsiders.is_empty() {
             self.schedule.act(Action::Partition { groups: vec![targets(&side)] });
         }
-        let is_elected = is_contest
-            || (has_led
-                && fault != SplitFault::LostEntries
-                && self.draw.happens(FORMER_LEADER_SKIPS_ELECTION));
+        let may_skip_election = has_led && fault != SplitFault::LostEntries;
+        let is_elected = is_contest || (may_skip_election && self.draw.happens(FORMER_LEADER_SKIPS_ELECTION));
         if is_elected {
             // The fault's own moves don't delay the rest of the split.
             let now = self.schedule.now;
@@ -201,6 +205,7 @@ impl Script<'_> {
             self.campaign_under_fault(fault, rival);
         }
 
+        // The rival and the leader move to the end of the list. Whoever may lead on the other side is stale.
         splits.leaders.retain(|node| *node != leader && Some(*node) != rival);
         splits.leaders.extend(rival);
         let stale = Vec::from_iter(splits.leaders.iter().copied().filter(|node| outsiders.contains(node)));
@@ -224,6 +229,10 @@ impl Script<'_> {
             splits.leaders.retain(|other| *other != node);
             splits.has_forgotten = Some(node);
         }
+    }
+
+    fn any_rival(&mut self, outsiders: &[u64]) -> u64 {
+        if outsiders.is_empty() { self.victim } else { self.draw.any_of(outsiders) }
     }
 
     /// Lets the leader campaign against a possible `rival`. The `fault` begins with the first campaign, or during the last one.
@@ -268,16 +277,13 @@ impl Script<'_> {
                 others.swap(position, self.draw.below(position as u64 + 1) as usize);
             }
         }
-        let mut move_back = |is_moved: &dyn Fn(&u64) -> bool| {
-            let (back, front): (Vec<_>, Vec<_>) = others.iter().partition(|node| is_moved(node));
-            others = [front, back].concat();
-        };
+        // The partners will be taken from the front.
         if self.draw.happens(PREFER_UNAWARE_PARTNERS) {
-            move_back(&|node| splits.side.contains(node));
-            move_back(&|node| splits.leaders.contains(node));
+            move_to_back(&mut others, |node| splits.side.contains(node));
+            move_to_back(&mut others, |node| splits.leaders.contains(node));
         }
         if self.draw.happens(PREFER_VOTERS_AS_PARTNERS) {
-            move_back(&|node| !self.voters.contains(node));
+            move_to_back(&mut others, |node| !self.voters.contains(node));
         }
         let quorum = self.system.declaration.design.quorums.size(Quorum::Both, self.voters.len());
         let just_enough = quorum.saturating_sub(1);
@@ -295,15 +301,15 @@ impl Script<'_> {
         let partner = self.victim;
         match fault {
             SplitFault::LostEntries => self.drop_entries_of(leader),
-            SplitFault::ForgetfulLeader => self.schedule.impair(&[Impairment::LoseWrites(leader)]),
-            SplitFault::ForgetfulPartner => self.schedule.impair(&[Impairment::LoseWrites(partner)]),
+            SplitFault::ForgetfulLeader => self.schedule.impair(Impairment::LoseWrites(leader)),
+            SplitFault::ForgetfulPartner => self.schedule.impair(Impairment::LoseWrites(partner)),
             SplitFault::Reads => {
-                for _ in 0..6 {
+                for _ in 0..READS_DURING_CATCH_UP {
                     self.wait_up_to_hops(3);
                     self.schedule.read(Target::Node(partner), ReadModeName::Follower);
                 }
             }
-            SplitFault::Impairment => self.impair(),
+            SplitFault::Impairment => self.impair_at_random(),
             SplitFault::Contest | SplitFault::LateOutsiders | SplitFault::None => {}
         }
     }
@@ -312,7 +318,7 @@ impl Script<'_> {
     fn drop_entries_of(&mut self, node: u64) {
         if self.system.shows_raft_state() {
             let entries = Messages { kind: Some(MessageKind::AppendEntries), ..Messages::from(node) };
-            self.schedule.impair(&[Impairment::Drop(entries)]);
+            self.schedule.impair(Impairment::Drop(entries));
         }
     }
 
@@ -326,8 +332,7 @@ impl Script<'_> {
         self.forget_leaders(&nodes, has_led);
         let wait = self.election_time();
         // After its start, a voter must wait for any lease that it may have granted.
-        let abstention =
-            if self.scenario.cluster.lease_drift.is_some() { self.timeouts(1) } else { Span::ZERO };
+        let abstention = if self.uses_leases() { self.timeouts(1) } else { Span::ZERO };
         self.drop_entries_of(leader);
         let requests = Messages { within: Some(wait), ..Messages::from(rival) };
         let of_kind =
@@ -354,14 +359,14 @@ impl Script<'_> {
         self.schedule.wait(abstention + wait);
         self.schedule.write(Target::Node(rival));
         self.schedule.wait(SETTLE_TIME);
-        self.release_all();
+        self.release_all_impairments();
     }
 
     /// Prepares an election among these `nodes`. A voter that has restarted or timed out knows no leader, so it is free to vote. A
     /// leader that `has_led` mostly restarts too, because it would not campaign otherwise.
     fn forget_leaders(&mut self, nodes: &[u64], has_led: bool) {
         let voters_ignore_campaigns = self.followers_ignore_campaigns();
-        let has_leases = self.scenario.cluster.lease_drift.is_some();
+        let has_leases = self.uses_leases();
         let voters_restart = self.draw.happens(RESTART_VOTERS)
             || (voters_ignore_campaigns && self.draw.happens(RESTART_VOTERS_WITH_CHECK_QUORUM));
         for &node in nodes {
@@ -435,7 +440,7 @@ impl Script<'_> {
         match self.draw.of(REQUESTS) {
             Requests::NoWrite => self.wait_up_to_hops(4),
             Requests::UnfinishedWrite => {
-                self.write();
+                self.write_at_leader();
                 self.wait_up_to_hops(6);
             }
             Requests::WritesAndReads => {
@@ -453,7 +458,7 @@ impl Script<'_> {
 
     /// All nodes reach each other, and clients read at some of them.
     fn reunite(&mut self) {
-        self.release_all();
+        self.release_all_impairments();
         self.schedule.act(Action::Heal {});
         self.schedule.write(Target::Node(self.leader));
         self.schedule.wait(self.heartbeat_round());

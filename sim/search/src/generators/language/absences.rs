@@ -50,36 +50,39 @@ enum Outage {
 
 impl Script<'_> {
     /// The victim misses a write, and perhaps a change of the membership or a snapshot. Then it returns.
-    pub(crate) fn absence(&mut self) {
+    pub(crate) fn let_victim_miss_writes(&mut self) {
         self.isolate_victim();
         for _ in 0..self.draw.count(MISSED_WRITES) {
-            self.write();
+            self.write_at_leader();
         }
         self.schedule.wait(SETTLE_TIME);
         let cluster = &self.scenario.cluster;
-        if self.system.has(Feature::MembershipChanges) && (self.voters.len() as u64) < cluster.servers() {
-            self.change_membership(false);
+        let has_node_without_vote = (self.voters.len() as u64) < cluster.servers();
+        if self.system.has(Feature::MembershipChanges) && has_node_without_vote {
+            self.keep_asking_to_change_a_vote();
             self.schedule.wait(self.timeouts(2));
         }
         if self.draw.happens(SNAPSHOT_DURING_ABSENCE) {
             self.perform(Activity::Snapshot);
             self.schedule.wait(SETTLE_TIME);
         }
-        self.release_all();
+        self.release_all_impairments();
     }
 
     /// Another node takes over while the victim hears nothing, for less than an election timeout.
     pub(crate) fn miss_change_of_leader(&mut self) {
-        let next = self.bystander();
-        self.schedule.impair(&[Impairment::Drop(Messages::to(self.victim))]);
+        let next = self.any_bystander();
+        self.schedule.impair(Impairment::Drop(Messages::to(self.victim)));
         self.elect_reliably(next);
-        self.release_all();
+        self.release_all_impairments();
     }
 
     /// The victim reaches no node until the next release.
     pub(crate) fn isolate_victim(&mut self) {
-        self.schedule
-            .impair(&[Impairment::Separate(self.victim, self.victim), Impairment::Down(self.victim)]);
+        self.schedule.impair_with_first_supported(&[
+            Impairment::isolation_of(self.victim),
+            Impairment::Down(self.victim),
+        ]);
     }
 
     /// Until the next release, the victim falls behind in any way, or keeps entries that no other node has.
@@ -87,9 +90,9 @@ impl Script<'_> {
         match self.draw.of(REASONS_TO_LAG) {
             ReasonToLag::CutOffAsLeader => {
                 let old = self.leader;
-                let next = self.bystander();
+                let next = self.any_bystander();
                 self.schedule.wait(SETTLE_TIME);
-                self.schedule.impair(&[Impairment::Separate(old, old)]);
+                self.schedule.impair(Impairment::isolation_of(old));
                 for _ in 0..self.draw.count_of(UNCOMMITTED_WRITES) {
                     self.schedule.write(Target::Node(old));
                 }

@@ -74,7 +74,7 @@ impl<'a> Script<'a> {
         add_rules(scenario, rules);
         add_events(scenario, timeline);
         set_duration(scenario, scenario.duration.max(end));
-        // After a disk has lost what was durable, one more fault may cost the quorum for good.
+        // Don't check liveness if a disk loses what was durable, because one more fault may then cost the quorum for good.
         if loses_disk(scenario) {
             scenario.liveness.check = false;
             scenario.liveness.surviving_quorum = false;
@@ -96,9 +96,10 @@ fn voters_at(scenario: &Scenario, at: Span) -> Vec<u64> {
     let mut voters = Vec::from_iter((1..=cluster.nodes).filter(|node| !cluster.learners.contains(node)));
     for event in timeline.iter().filter(|event| event.at <= at) {
         if let Action::ChangeMembership { add, learn, remove, .. } = &event.action {
-            voters.retain(|node| {
-                ![add, learn, remove].iter().any(|nodes| nodes.contains(&Target::Node(*node)))
-            });
+            let is_named =
+                |node: u64| [add, learn, remove].iter().any(|nodes| nodes.contains(&Target::Node(node)));
+            // Take out every node that the change names, and then put in those that get a vote.
+            voters.retain(|node| !is_named(*node));
             voters.extend((1..=cluster.servers()).filter(|node| add.contains(&Target::Node(*node))));
         }
     }
@@ -114,7 +115,7 @@ fn loses_disk(scenario: &Scenario) -> bool {
 
 /// Removes the `added` events that would conflict with the scenario, and numbers their clients after those of its workload.
 fn adapt_events_to(scenario: &Scenario, at: Span, added: &mut Vec<TimelineEvent>) {
-    // The moves know nothing of other changes of the membership that are still to come.
+    // The moves may change the membership only if the scenario cannot do so later, because they know nothing of such changes.
     let changes_later =
         |event: &TimelineEvent| at <= event.at && matches!(event.action, Action::ChangeMembership { .. });
     let may_change_membership = scenario.nemesis.is_empty() && !scenario.timeline.iter().any(changes_later);
@@ -138,7 +139,7 @@ fn add_rules(scenario: &mut Scenario, rules: Vec<Rule>) {
             extend_recovery(scenario, delay);
         }
     }
-    // The first rule that matches decides.
+    // The new rules go in front, because the first rule that matches decides. Older rules that they hide completely are removed.
     scenario.rules.retain(|older| !rules.iter().any(|rule| rule.covers(older)));
     scenario.rules.splice(..0, rules);
 }
@@ -147,10 +148,11 @@ fn add_events(scenario: &mut Scenario, events: Vec<TimelineEvent>) {
     let attempt =
         scenario.workload.as_ref().map_or(Workload::default().attempt_timeout, |load| load.attempt_timeout);
     for event in events {
-        // An operation waits for the earlier ones of its client, each of which may ask all nodes.
-        if client_of(&event).is_some()
-            && scenario.timeline.iter().any(|other| client_of(other) == client_of(&event))
-        {
+        let client = client_of(&event);
+        let reuses_client =
+            client.is_some() && scenario.timeline.iter().any(|other| client_of(other) == client);
+        if reuses_client {
+            // The operation waits for the earlier ones of its client, each of which may ask all nodes.
             extend_recovery(scenario, attempt * scenario.cluster.servers());
         }
         let position =

@@ -10,6 +10,12 @@ use seaworthy_engine::scenarios::model::{Action, Cluster, ReadModeName, Timeline
 use seaworthy_engine::scenarios::scalar::Ppm;
 use std::fmt::Write;
 
+// A limit is mentioned if it is below these.
+const FEW_ENTRIES: u64 = 1_000;
+const FEW_BYTES: u32 = 1_000;
+const FEW_READS: u32 = 10;
+const FEW_SESSIONS: u32 = 100;
+
 pub(crate) fn claim(system: &SystemDescription, scenario: &Scenario) -> String {
     format!("All properties hold with {}.", describe_for(system, scenario))
 }
@@ -17,55 +23,85 @@ pub(crate) fn claim(system: &SystemDescription, scenario: &Scenario) -> String {
 /// The features of a scenario that differ from the defaults, in one line: `3 nodes, no PreVote, 4 clients, loss 0.012,
 /// crash, one_way`.
 pub(crate) fn describe(scenario: &Scenario) -> String {
-    let Scenario { cluster, network, .. } = scenario;
-    let mut features = vec![count(cluster.nodes, "node")];
-    let mut add = |condition: bool, feature: &str| {
+    let mut features = vec![count(scenario.cluster.nodes, "node")];
+    describe_cluster(&scenario.cluster, &mut features);
+    describe_environment(scenario, &mut features);
+    describe_faults(scenario, &mut features);
+    features.extend(faults_of_rules(scenario));
+    if let Some(workload) = &scenario.workload {
+        features.push(count(workload.clients.into(), "client"));
+        describe_workload(workload, &mut features);
+    }
+    features.extend(scenario.nemesis.iter().map(|nemesis| serialized_name(&nemesis.fault)));
+    features.join(", ")
+}
+
+/// Returns a function that adds a feature to `features` if its condition holds.
+fn conditional_adder(features: &mut Vec<String>) -> impl FnMut(bool, &str) {
+    move |condition, feature| {
         if condition {
             features.push(feature.to_owned());
         }
-    };
-    add(!cluster.pre_vote, "no PreVote");
-    add(!cluster.check_quorum, "no CheckQuorum");
-    add(cluster.max_batch_entries == 1, "one entry per message");
-    add(cluster.max_inflight_messages == 1, "one message in flight");
-    add(0 < cluster.spares, &count(cluster.spares, "spare"));
-    add(!cluster.learners.is_empty(), "a learner");
-    add(0 < cluster.snapshot_interval && cluster.snapshot_interval < 1_000, "frequent snapshots");
-    add(0 < cluster.snapshot_bytes, "snapshots by size");
-    add(cluster.max_chunk_bytes < 1_000, "small snapshot chunks");
-    add(cluster.max_batch_bytes < 1_000, "small messages");
-    add(cluster.max_inflight_bytes < 1_000, "few bytes in flight");
-    add(cluster.max_uncommitted_bytes < 1_000, "few uncommitted bytes");
-    add(cluster.max_pending_reads < 10, "few pending reads");
-    add(cluster.max_sessions < 100, "few sessions");
-    add(cluster.session_lifetime < 1_000, "short sessions");
-    add(network.fifo, "ordered links");
-    add(network.capacity.is_some(), "links with little capacity");
-    add(Ppm::ZERO < network.loss, &format!("loss {}", decimal(network.loss)));
-    add(Ppm::ZERO < network.duplicate, &format!("duplicates {}", decimal(network.duplicate)));
-    add(Ppm::ZERO < network.client_loss, &format!("client loss {}", decimal(network.client_loss)));
-    add(!network.links.is_empty(), "one bad link");
-    add(!scenario.disk.nodes.is_empty(), "one slow disk");
-    add(scenario.disk.files, "files");
-    add(scenario.disk.files && scenario.disk.segment_size < 1_000, "small segments");
-    add(scenario.disk.files && scenario.disk.torn_sectors, "torn sectors");
-    add(0 < scenario.cpu.slowdown, "work that takes time");
-    add(1 < scenario.cpu.state_scale, "a large state");
-    add(!scenario.cpu.nodes.is_empty(), "one slow host");
-    add(!scenario.clocks.is_empty(), "wrong clocks");
-    add(scenario.liveness.surviving_quorum, "only a quorum survives");
-    add(scenario.liveness.recovery_check, "recovery check");
-    add(!cluster.initial.is_empty(), "diverged logs");
-    add(scenario.has_old_version(), "two versions");
-    add(!scenario.late_nodes.is_empty(), "a node that starts late");
+    }
+}
+
+fn describe_cluster(cluster: &Cluster, features: &mut Vec<String>) {
+    let mut add_if = conditional_adder(features);
+    add_if(!cluster.pre_vote, "no PreVote");
+    add_if(!cluster.check_quorum, "no CheckQuorum");
+    add_if(cluster.max_batch_entries == 1, "one entry per message");
+    add_if(cluster.max_inflight_messages == 1, "one message in flight");
+    add_if(0 < cluster.spares, &count(cluster.spares, "spare"));
+    add_if(!cluster.learners.is_empty(), "a learner");
+    add_if((1..FEW_ENTRIES).contains(&cluster.snapshot_interval), "frequent snapshots");
+    add_if(0 < cluster.snapshot_bytes, "snapshots by size");
+    add_if(cluster.max_chunk_bytes < FEW_BYTES, "small snapshot chunks");
+    add_if(cluster.max_batch_bytes < FEW_BYTES, "small messages");
+    add_if(cluster.max_inflight_bytes < FEW_BYTES, "few bytes in flight");
+    add_if(cluster.max_uncommitted_bytes < FEW_BYTES, "few uncommitted bytes");
+    add_if(cluster.max_pending_reads < FEW_READS, "few pending reads");
+    add_if(cluster.max_sessions < FEW_SESSIONS, "few sessions");
+    add_if(cluster.session_lifetime < FEW_ENTRIES, "short sessions");
+}
+
+fn describe_environment(scenario: &Scenario, features: &mut Vec<String>) {
+    let mut add_if = conditional_adder(features);
+    let Scenario { cluster, network, .. } = scenario;
+    add_if(network.fifo, "ordered links");
+    add_if(network.capacity.is_some(), "links with little capacity");
+    add_if(Ppm::ZERO < network.loss, &format!("loss {}", decimal(network.loss)));
+    add_if(Ppm::ZERO < network.duplicate, &format!("duplicates {}", decimal(network.duplicate)));
+    add_if(Ppm::ZERO < network.client_loss, &format!("client loss {}", decimal(network.client_loss)));
+    add_if(!network.links.is_empty(), "one bad link");
+    add_if(!scenario.disk.nodes.is_empty(), "one slow disk");
+    add_if(scenario.disk.files, "files");
+    add_if(scenario.disk.files && scenario.disk.segment_size < u64::from(FEW_BYTES), "small segments");
+    add_if(scenario.disk.files && scenario.disk.torn_sectors, "torn sectors");
+    add_if(0 < scenario.cpu.slowdown, "work that takes time");
+    add_if(1 < scenario.cpu.state_scale, "a large state");
+    add_if(!scenario.cpu.nodes.is_empty(), "one slow host");
+    add_if(!scenario.clocks.is_empty(), "wrong clocks");
+    add_if(scenario.liveness.surviving_quorum, "only a quorum survives");
+    add_if(scenario.liveness.recovery_check, "recovery check");
+    add_if(!cluster.initial.is_empty(), "diverged logs");
+    add_if(scenario.has_old_version(), "two versions");
+    add_if(!scenario.late_nodes.is_empty(), "a node that starts late");
+}
+
+fn describe_faults(scenario: &Scenario, features: &mut Vec<String>) {
+    let mut add_if = conditional_adder(features);
     let scheduled = |which: fn(&TimelineEvent) -> bool| scenario.timeline.iter().any(which);
     let hangs = |event: &TimelineEvent| matches!(event.action, Action::SlowDisk { .. });
     let cuts = |event: &TimelineEvent| matches!(event.action, Action::Sever { .. } | Action::Cut { .. });
-    add(scheduled(|event| matches!(event.action, Action::Isolate(_))), "isolated at the start");
-    add(scheduled(hangs), "disks that hang");
-    add(scheduled(cuts), "a lasting partial partition");
-    add(!scenario.fault_points.is_empty(), &count(scenario.fault_points.len() as u64, "fault point"));
-    let mut rules: Vec<String> = Vec::new();
+    add_if(scheduled(|event| matches!(event.action, Action::Isolate(_))), "isolated at the start");
+    add_if(scheduled(hangs), "disks that hang");
+    add_if(scheduled(cuts), "a lasting partial partition");
+    add_if(!scenario.fault_points.is_empty(), &count(scenario.fault_points.len() as u64, "fault point"));
+}
+
+/// What the rules do to which kinds of messages, without repetitions.
+fn faults_of_rules(scenario: &Scenario) -> Vec<String> {
+    let mut features = Vec::new();
     for rule in &scenario.rules {
         let kind = rule.kind.as_ref().map_or_else(|| "messages".to_owned(), ToString::to_string);
         let fault = match rule.verdict {
@@ -74,26 +110,25 @@ pub(crate) fn describe(scenario: &Scenario) -> String {
             Verdict::Delay(_) | Verdict::Deliver => "delayed",
         };
         let feature = format!("{fault} {kind}");
-        add(!rules.contains(&feature), &feature);
-        rules.push(feature);
+        if !features.contains(&feature) {
+            features.push(feature);
+        }
     }
-    if let Some(workload) = &scenario.workload {
-        let Workload { clients, keys, sticky_readers, sticky_writers, .. } = workload;
-        add(true, &count((*clients).into(), "client"));
-        add(0 < *sticky_readers, &count((*sticky_readers).into(), "sticky reader"));
-        add(0 < *sticky_writers, &count((*sticky_writers).into(), "sticky writer"));
-        add(*keys == 1, "one key");
-        add(Ppm::ZERO < workload.misdirected, "misdirected requests");
-        add(Ppm::ZERO < workload.resend, "unnecessary retries");
-        add(workload.stop.is_some(), "clients that stop early");
-        add(workload.reads.contains_key(&ReadModeName::Lease), "lease reads");
-        add(workload.reads.contains_key(&ReadModeName::Follower), "follower reads");
-        add(workload.reads.contains_key(&ReadModeName::Stale), "stale reads");
-    }
-    for nemesis in &scenario.nemesis {
-        add(true, &serialized_name(&nemesis.fault));
-    }
-    features.join(", ")
+    features
+}
+
+fn describe_workload(workload: &Workload, features: &mut Vec<String>) {
+    let mut add_if = conditional_adder(features);
+    let Workload { keys, sticky_readers, sticky_writers, .. } = workload;
+    add_if(0 < *sticky_readers, &count((*sticky_readers).into(), "sticky reader"));
+    add_if(0 < *sticky_writers, &count((*sticky_writers).into(), "sticky writer"));
+    add_if(*keys == 1, "one key");
+    add_if(Ppm::ZERO < workload.misdirected, "misdirected requests");
+    add_if(Ppm::ZERO < workload.resend, "unnecessary retries");
+    add_if(workload.stop.is_some(), "clients that stop early");
+    add_if(workload.reads.contains_key(&ReadModeName::Lease), "lease reads");
+    add_if(workload.reads.contains_key(&ReadModeName::Follower), "follower reads");
+    add_if(workload.reads.contains_key(&ReadModeName::Stale), "stale reads");
 }
 
 /// Like [`describe`], but without the settings of a Raft that mean nothing to `system`.
@@ -105,7 +140,7 @@ pub fn describe_for(system: &SystemDescription, scenario: &Scenario) -> String {
     if capabilities.shows_raft_state() {
         return describe(scenario);
     }
-    // A setting with its default value is not mentioned.
+    // Hide each setting that the system lacks by giving it its default value, which `describe` doesn't mention.
     let mut scenario = scenario.clone();
     let defaults = Cluster::default();
     let cluster = &mut scenario.cluster;
@@ -139,11 +174,17 @@ fn describe_for_server(scenario: &Scenario) -> String {
         features.push("large values".to_owned());
     }
     features.extend(scenario.named_settings().into_iter().take(SETTINGS_MAX));
-    let random = scenario.nemesis.iter().map(|nemesis| serialized_name(&nemesis.fault));
-    let scheduled = scenario.timeline.iter().filter_map(|event| event.action.fault_kind());
-    let scheduled = scheduled.filter(|kind| ![FaultKind::Restart, FaultKind::Heal].contains(kind));
-    let points = (!scenario.fault_points.is_empty()).then(|| "fault points".to_owned());
-    for fault in random.chain(scheduled.map(|kind| kind.name().to_owned())).chain(points) {
+    let mut faults = Vec::from_iter(scenario.nemesis.iter().map(|nemesis| serialized_name(&nemesis.fault)));
+    for kind in scenario.timeline.iter().filter_map(|event| event.action.fault_kind()) {
+        let is_repair = matches!(kind, FaultKind::Restart | FaultKind::Heal);
+        if !is_repair {
+            faults.push(kind.name().to_owned());
+        }
+    }
+    if !scenario.fault_points.is_empty() {
+        faults.push("fault points".to_owned());
+    }
+    for fault in faults {
         if !features.contains(&fault) {
             features.push(fault);
         }

@@ -5,7 +5,7 @@
 //! other, a rival campaigns again and again, and operations and faults are drawn close to that moment.
 
 use super::draw::Odds::{self, AllButOneIn, Always, Never, OneIn};
-use super::draw::Weighted;
+use super::draw::{Weighted, only};
 use super::schedule::{FIRST_CLIENT, millis};
 use super::script::Script;
 use super::settings::Setting::*;
@@ -17,14 +17,21 @@ use std::ops::RangeInclusive;
 
 // The times of the run, in milliseconds.
 /// From this time on, the leader is established.
-const ESTABLISHED: u64 = 250;
+const ESTABLISHED_TIME: u64 = 250;
 /// The leader loses its last link.
-const CHANGE: u64 = 600;
-const END: u64 = 1_000;
+const CHANGE_TIME: u64 = 600;
+const END_TIME: u64 = 1_000;
+/// A link that outlasts the change is lost within this time, and a healing comes within it too.
+const AFTERMATH: u64 = 300;
+const TRANSFER_TO_LEADER_TIME: u64 = ESTABLISHED_TIME - 50;
+const REPETITION_DELAYS: RangeInclusive<u64> = CHANGE_TIME - ESTABLISHED_TIME..=CHANGE_TIME - 50;
 
 // All nodes are alike at first, so fixed roles exclude no schedule.
 const LEADER: Target = Target::Node(1);
-const LAST_FOLLOWER: Target = Target::Node(2);
+const LAST_FOLLOWER_NUMBER: u64 = 2;
+/// The follower that keeps its link to the leader until the change.
+const LAST_FOLLOWER: Target = Target::Node(LAST_FOLLOWER_NUMBER);
+/// The follower that loses its link earlier.
 const FIRST_CUT_OFF: Target = Target::Node(3);
 const NODES: u64 = 3;
 
@@ -38,10 +45,13 @@ const REPEAT_EARLY_MESSAGES: Odds = AllButOneIn(3);
 const LEADER_KEEPS_LAST_LINK_LONGER: Odds = OneIn(4);
 const TRANSFER_TO_RIVAL: Odds = OneIn(3);
 const CUT_ONE_DIRECTION: Odds = OneIn(3);
+const CAMPAIGNS_WITH_CHECK_QUORUM: u64 = 20;
 const FAST_LINKS_FOR_ELECTION: Odds = AllButOneIn(3);
 
 // What happens around the change.
 const OPERATION_COUNTS: RangeInclusive<u64> = 4..=12;
+/// Later writes get keys of their own, because too many open writes to one key would leave linearizability undecided.
+const OPERATIONS_ON_SHARED_KEY: u32 = 8;
 const OPERATIONS: Weighted<Operation> = &[
     (Operation::EarlyWriteAtLeader, 2),
     (Operation::WriteAtRival, 1),
@@ -91,15 +101,16 @@ impl Script<'_> {
         } else {
             self.choose(&[TimeoutMillis(3_000), HeartbeatMillis(&[(50, 1), (200, 1)]), CheckQuorum(Never)]);
         }
-        self.choose(&[Nodes(&[(NODES, 1)])]);
+        self.choose(&[Nodes(&only(NODES))]);
         self.small_limits(Always);
-        self.end_at(Span::millis(END));
+        self.end_at(Span::millis(END_TIME));
         self.start_from_any_logs(OneIn(3));
         self.few_clients(Operations::One);
         let latency = self.draw.of(LATENCY_MILLIS);
         self.establish_leader(latency);
         let rival = self.contest_leader(latency);
-        // A rival that has missed a write cannot win. With CheckQuorum it has to wait, and would miss every write.
+        // Leave out the operations if they would keep the rival from winning. With CheckQuorum, a rival that was cut off first has
+        // to wait so long that it would miss every write.
         if rival == LAST_FOLLOWER || !self.scenario.cluster.check_quorum {
             self.operations_around_change(latency, rival);
         }
@@ -107,9 +118,9 @@ impl Script<'_> {
             self.fault_around_change(latency);
         }
         // The first messages of the last follower, which may have led then, arrive again around the change.
-        let delay = self.draw.between(CHANGE - ESTABLISHED, CHANGE - 50);
+        let delay = self.draw.in_range(REPETITION_DELAYS);
         if self.draw.happens(REPEAT_EARLY_MESSAGES) {
-            self.at(ESTABLISHED).repeat_earlier_messages(Some(2), delay);
+            self.at(ESTABLISHED_TIME).repeat_earlier_messages(Some(LAST_FOLLOWER_NUMBER), delay);
         }
         self.choose(&[SurvivingQuorum(OneIn(3))]);
         self.fast_network();
@@ -121,23 +132,23 @@ impl Script<'_> {
         let start = if self.scenario.cluster.check_quorum { millis(self.timeouts(1)) } else { 0 };
         let first_leader = self.draw.of(FIRST_LEADERS);
         self.schedule.at(start).act(Action::Campaign(first_leader));
-        self.schedule.at(ESTABLISHED - 50).act(Action::TransferLeadership(LEADER));
-        self.at(ESTABLISHED).reorder_messages(latency);
+        self.schedule.at(TRANSFER_TO_LEADER_TIME).act(Action::TransferLeadership(LEADER));
+        self.at(ESTABLISHED_TIME).reorder_messages(latency);
     }
 
     /// The leader loses its links, and a rival campaigns. Returns the rival.
     fn contest_leader(&mut self, latency: u64) -> Target {
-        self.at_any(ESTABLISHED, CHANGE).lose_link(FIRST_CUT_OFF);
+        self.at_any(ESTABLISHED_TIME, CHANGE_TIME).lose_link(FIRST_CUT_OFF);
         let rival = self.draw.any_of(&[FIRST_CUT_OFF, LAST_FOLLOWER]);
         // Without CheckQuorum a follower votes for the rival while it still hears the leader.
         let votes_anyway = rival == FIRST_CUT_OFF && !self.scenario.cluster.check_quorum;
         let keeps_link = votes_anyway || self.draw.happens(LEADER_KEEPS_LAST_LINK_LONGER);
-        let later = if keeps_link { self.draw.below(300) } else { 0 };
-        self.at(CHANGE + later).lose_link(LAST_FOLLOWER);
+        let later = if keeps_link { self.draw.below(AFTERMATH) } else { 0 };
+        self.at(CHANGE_TIME + later).lose_link(LAST_FOLLOWER);
         self.campaign_repeatedly(rival, latency);
         if self.draw.happens(TRANSFER_TO_RIVAL) {
             self.schedule
-                .at(CHANGE - self.draw.between(1, latency / 2))
+                .at(CHANGE_TIME - self.draw.between(1, latency / 2))
                 .act(Action::TransferLeadership(rival));
         }
         rival
@@ -154,17 +165,22 @@ impl Script<'_> {
     }
 
     fn campaign_repeatedly(&mut self, rival: Target, mut latency: u64) {
-        // A lease is most at risk if it was granted over slow links, and the election uses fast ones.
+        // Mostly speed up the links: a lease is most at risk if it was granted over slow links, and the election uses fast ones.
         if self.wanted.leases && self.draw.happens(FAST_LINKS_FOR_ELECTION) {
-            self.at(CHANGE).set_latency(1);
+            self.at(CHANGE_TIME).set_latency(1);
             latency = 3;
         }
-        let first = CHANGE - latency + self.draw.below(3 * latency);
+        let first = CHANGE_TIME - latency + self.draw.below(3 * latency);
         let pause = self.draw.between(2 * latency, 4 * latency);
-        let count = if self.scenario.cluster.check_quorum { 20 } else { self.draw.between(1, 4) };
+        let count = if self.scenario.cluster.check_quorum {
+            CAMPAIGNS_WITH_CHECK_QUORUM
+        } else {
+            self.draw.between(1, 4)
+        };
         self.at(first).campaigns(rival, count, pause);
     }
 
+    /// The node campaigns `count` times, with a `pause` in milliseconds after each.
     fn campaigns(&mut self, node: Target, count: u64, pause: u64) {
         for _ in 0..count {
             self.schedule.act(Action::Campaign(node));
@@ -176,13 +192,14 @@ impl Script<'_> {
     fn operations_around_change(&mut self, latency: u64, rival: Target) {
         use Operation::*;
         for number in 0..self.draw.in_range(OPERATION_COUNTS) as u32 {
-            let after = CHANGE + self.draw.below(8 * latency);
+            let after = CHANGE_TIME + self.draw.below(8 * latency);
+            // An operation without a read mode is a write.
             let (at, node, read) = match self.draw.of(OPERATIONS) {
                 EarlyWriteAtLeader if rival == LAST_FOLLOWER => {
-                    (CHANGE - self.draw.below(6 * latency), LEADER, None)
+                    (CHANGE_TIME - self.draw.below(6 * latency), LEADER, None)
                 }
                 EarlyWriteAtLeader | LateWriteAtLeader => {
-                    (CHANGE + self.draw.below(4 * latency), LEADER, None)
+                    (CHANGE_TIME + self.draw.below(4 * latency), LEADER, None)
                 }
                 WriteAtRival => (after, rival, None),
                 ReadAnywhere => (after, Target::Any, Some(ReadModeName::Follower)),
@@ -190,15 +207,14 @@ impl Script<'_> {
             };
             let client = FIRST_CLIENT + number;
             let stay = node == LEADER;
-            // Too many open writes to one key would leave linearizability undecided.
-            let key = if number < 8 { 0 } else { client };
+            let key = if number < OPERATIONS_ON_SHARED_KEY { 0 } else { client };
             let command = if read.is_some() { "GET a0".into() } else { format!("SET a{key} {client}") };
             self.schedule.at(at).act(Action::Invoke { client, command, node: Some(node), stay, read });
         }
     }
 
     fn fault_around_change(&mut self, latency: u64) {
-        let at = CHANGE - 2 * latency + self.draw.below(6 * latency);
+        let at = CHANGE_TIME - 2 * latency + self.draw.below(6 * latency);
         let node = self.draw.of(DISTURBED_NODES);
         match self.draw.of(DISTURBANCES) {
             Disturbance::ShortCrash => {
@@ -206,9 +222,11 @@ impl Script<'_> {
                 self.schedule.at(at).act_until(Action::Crash(vec![node]), restart);
             }
             Disturbance::LostDisk if self.may_lose_disk() => self.at(at).lose_disk(node),
-            Disturbance::Healing => self.schedule.at(CHANGE + self.draw.below(300)).act(Action::Heal {}),
+            Disturbance::Healing => {
+                self.schedule.at(CHANGE_TIME + self.draw.below(AFTERMATH)).act(Action::Heal {})
+            }
             Disturbance::LeaderReturns => {
-                self.at_any(CHANGE + 100, CHANGE + 299).restart(LEADER);
+                self.at_any(CHANGE_TIME + 100, CHANGE_TIME + AFTERMATH - 1).restart(LEADER);
                 self.schedule.act(Action::Heal {});
                 self.campaigns(LEADER, 4, latency);
             }

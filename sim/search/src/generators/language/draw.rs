@@ -9,6 +9,11 @@ use std::ops::RangeInclusive;
 /// Values with their weights. A value is drawn with a probability in proportion to its weight.
 pub(crate) type Weighted<'a, T> = &'a [(T, u32)];
 
+/// A [`Weighted`] list that always gives `value`.
+pub(crate) fn only<T>(value: T) -> [(T, u32); 1] {
+    [(value, 1)]
+}
+
 /// How likely a choice is. `Never` and `Always` use no random number.
 #[derive(Clone, Copy)]
 pub enum Odds {
@@ -33,7 +38,8 @@ pub struct Draw {
     pub(super) extremes: Option<Box<Extremes>>,
 }
 
-/// The state of [`Draw::in_turn`], which reads the number of the turn as one digit for each choice.
+/// The state of [`Draw::in_turn`]. It treats the number of the turn like an odometer: a choice among `n` values takes the lowest
+/// unused digit, in base `n`.
 struct Turn {
     unused_digits: u64,
     /// Each choice uses the sum of all digits so far, so that it also changes when an earlier digit does.
@@ -61,7 +67,8 @@ impl Draw {
     pub fn in_turn<T: Copy>(&mut self, values: &[T]) -> T {
         let Some(turn) = &mut self.turn else { return self.any_of(values) };
         let count = values.len() as u64;
-        turn.sum_of_used_digits += turn.unused_digits % count;
+        let digit = turn.unused_digits % count;
+        turn.sum_of_used_digits += digit;
         turn.unused_digits /= count;
         values[(turn.sum_of_used_digits % count) as usize]
     }
@@ -120,8 +127,10 @@ impl Draw {
         const GOLDEN_RATIO: u32 = 0x9e37_79b9;
         let values =
             Vec::from_iter(weighted.iter().flat_map(|(value, weight)| repeat_n(*value, *weight as usize)));
+        // This is a fraction between 0 and 1, in units of 2^-32.
         let fraction = u64::from((turn as u32).wrapping_mul(GOLDEN_RATIO));
-        values[((fraction * values.len() as u64) >> 32) as usize]
+        let position = (fraction * values.len() as u64) >> u32::BITS;
+        values[position as usize]
     }
 
     pub fn any_of<T: Copy>(&mut self, values: &[T]) -> T {
@@ -130,7 +139,10 @@ impl Draw {
 
     /// Draws a node from 1 to `nodes` that is not `node`, unless there is only one.
     pub(crate) fn other_node(&mut self, node: u64, nodes: u64) -> u64 {
-        (node + self.below(nodes.max(2) - 1)) % nodes + 1
+        let other_nodes = nodes.max(2) - 1;
+        let skipped = self.below(other_nodes);
+        // Count on from the node after `node`, and wrap around after the last one.
+        (node + skipped) % nodes + 1
     }
 
     /// A number from 1 to 2 to the power of `bits`. Each order of magnitude is equally likely.
@@ -141,7 +153,8 @@ impl Draw {
 
     /// A probability from 0.1 % to `percent`, in steps of 0.1 %.
     pub fn percent(&mut self, percent: u64) -> Ppm {
-        Ppm::new(self.between(1, percent * 10) as u32 * 1_000)
+        let per_mille = self.between(1, percent * 10) as u32;
+        Ppm::new(per_mille * 1_000)
     }
 }
 

@@ -34,7 +34,7 @@ impl Script<'_> {
             OldLeader::Healthy => self.elect(next),
             OldLeader::DownOrPaused => {
                 let old = self.leader;
-                self.schedule.impair(&[self.draw.any_of(&[Impairment::Down(old), Impairment::Pause(old)])]);
+                self.schedule.impair(self.draw.any_of(&[Impairment::Down(old), Impairment::Pause(old)]));
                 self.wait_for_election(next);
             }
             OldLeader::Deposed => self.depose(next),
@@ -48,7 +48,7 @@ impl Script<'_> {
             self.schedule.wait(LATENCY + SYNC);
         }
         self.campaign(next);
-        self.make_leader(next);
+        self.assume_leader_is(next);
         self.schedule.wait(LATENCY * 5);
     }
 
@@ -56,7 +56,7 @@ impl Script<'_> {
     pub(crate) fn elect_reliably(&mut self, next: u64) {
         if self.system.has(Feature::LeadershipTransfer) {
             self.schedule.act(Action::TransferLeadership(Target::Node(next)));
-            self.make_leader(next);
+            self.assume_leader_is(next);
             self.schedule.wait(SETTLE_TIME);
         } else {
             self.force_election(next);
@@ -67,11 +67,11 @@ impl Script<'_> {
     pub(crate) fn force_election(&mut self, next: u64) {
         self.restart_all_but(&[next, self.leader]);
         self.schedule.act(Action::Campaign(Target::Node(next)));
-        self.make_leader(next);
+        self.assume_leader_is(next);
         self.schedule.wait(SETTLE_TIME);
     }
 
-    /// A voter that has restarted knows no leader, so it doesn't ignore a campaign.
+    /// Restarts the nodes that are not `spared`. A voter that has restarted knows no leader, so it doesn't ignore a campaign.
     pub(crate) fn restart_all_but(&mut self, spared: &[u64]) {
         for other in (1..=self.scenario.cluster.nodes).filter(|other| !spared.contains(other)) {
             self.restart(Target::Node(other));
@@ -87,15 +87,21 @@ impl Script<'_> {
             self.schedule.wait(LATENCY + SYNC / 2);
         }
         // The victim can stay with the old leader if the others have a majority without it.
-        let keeps_victim =
-            self.victim != next && (3 < self.voters.len() || !self.voters.contains(&self.victim));
-        let separate = Impairment::Separate(old, if keeps_victim { self.victim } else { old });
-        let choices = [Impairment::Drop(Messages::to(old)), separate, Impairment::Pause(old)];
-        let separates =
-            self.draw.happens(if keeps_victim { SEPARATE_LEADER_WITH_VICTIM } else { SEPARATE_LEADER_ALONE });
-        self.schedule.impair(if separates { &choices[1..] } else { &choices });
+        let is_victim_dispensable = 3 < self.voters.len() || !self.voters.contains(&self.victim);
+        let (partition, odds_of_partition) = if self.victim != next && is_victim_dispensable {
+            (Impairment::Separate(old, self.victim), SEPARATE_LEADER_WITH_VICTIM)
+        } else {
+            (Impairment::isolation_of(old), SEPARATE_LEADER_ALONE)
+        };
+        let pause = Impairment::Pause(old);
+        if self.draw.happens(odds_of_partition) {
+            self.schedule.impair_with_first_supported(&[partition, pause]);
+        } else {
+            let deafness = Impairment::Drop(Messages::to(old));
+            self.schedule.impair_with_first_supported(&[deafness, partition, pause]);
+        }
         if transfers {
-            self.make_leader(next);
+            self.assume_leader_is(next);
             self.schedule.wait(SETTLE_TIME);
         } else {
             self.wait_for_election(next);
@@ -123,20 +129,21 @@ impl Script<'_> {
         };
         if self.draw.happens(odds) {
             if self.leader != next {
-                self.schedule.impair(&[Impairment::Drop(Messages::from(self.leader))]);
+                self.schedule.impair(Impairment::Drop(Messages::from(self.leader)));
             }
             self.wait_one_of(&[self.timeouts(1), self.timeouts(2), self.timeouts(3)]);
         }
         self.campaign(next);
-        self.make_leader(next);
+        self.assume_leader_is(next);
         self.wait_one_of(&[LATENCY * 5, SETTLE_TIME]);
     }
 
     /// A node campaigns, often twice: its first attempt may only tell it how far behind it is.
     pub(crate) fn campaign(&mut self, node: u64) {
         if self.draw.happens(RESTART_VOTERS_BEFORE_CAMPAIGN) {
-            let spared = [node, self.leader, self.draw.any_of(&[node, self.victim])];
-            self.restart_all_but(&spared);
+            // The candidate is spared anyway, so this spares the victim in half of the cases.
+            let also_spared = self.draw.any_of(&[node, self.victim]);
+            self.restart_all_but(&[node, self.leader, also_spared]);
         }
         self.schedule.act(Action::Campaign(Target::Node(node)));
         if self.draw.happens(CAMPAIGN_TWICE) {
@@ -145,8 +152,9 @@ impl Script<'_> {
         }
     }
 
-    /// Notes that `next` is meant to lead from here on.
-    pub(crate) fn make_leader(&mut self, next: u64) {
+    /// Notes that `next` is meant to lead from here on, without adding an action. If it was the victim, the old leader takes
+    /// that role.
+    pub(crate) fn assume_leader_is(&mut self, next: u64) {
         if self.victim == next {
             self.victim = self.leader;
         }

@@ -7,6 +7,7 @@ use super::draw::Weighted;
 use super::moves::Activity;
 use super::schedule::{Impairment, Messages, millis};
 use super::script::{SETTLE_TIME, Script};
+use super::traffic::MAIN_KEY;
 use crate::scenarios::SystemDescription;
 use seaworthy_engine::base::declarations::capabilities::Feature;
 use seaworthy_engine::base::fault::FaultKind;
@@ -146,12 +147,13 @@ impl Script<'_> {
     /// Plays a random episode, often while one of the `kinds` of messages is held, or a link or a disk is impaired.
     pub(crate) fn any_episode(&mut self, kinds: &[MessageKind]) {
         match self.draw.of(DISTURBANCES) {
-            Disturbance::Impairment => self.impair(),
+            Disturbance::Impairment => self.impair_at_random(),
             Disturbance::HeldKind if !kinds.is_empty() => {
                 let kind = Some(self.draw.any_of(kinds));
                 let to = self.draw.any_of(&[None, Some(self.leader), Some(self.victim)]);
                 let messages = Messages { from: None, to, kind, within: None };
-                self.schedule.impair(&[Impairment::Hold(messages), Impairment::Drop(messages)]);
+                self.schedule
+                    .impair_with_first_supported(&[Impairment::Hold(messages), Impairment::Drop(messages)]);
             }
             Disturbance::HeldKind | Disturbance::Nothing => {}
         }
@@ -168,14 +170,14 @@ impl Script<'_> {
         if self.voters.contains(&self.victim) && self.draw.happens(CHOOSE_VICTIM_AS_FOLLOWER) {
             self.victim
         } else {
-            self.bystander()
+            self.any_bystander()
         }
     }
 
     /// Elects `next` while the leader is out of reach.
     pub(super) fn replace_leader(&mut self, next: u64) {
-        // Without the wait, a correct system refuses the election.
-        if self.scenario.cluster.lease_drift.is_some() && self.draw.happens(WAIT_FOR_LEASES) {
+        // Mostly wait for the leases to expire, because a correct system refuses the election until then.
+        if self.uses_leases() && self.draw.happens(WAIT_FOR_LEASES) {
             self.wait_for_leases();
             self.wait_for_election(next);
         } else if self.followers_ignore_campaigns() {
@@ -187,7 +189,7 @@ impl Script<'_> {
 
     /// Waits until all leases have expired, because no node votes while a lease that it may have granted is running.
     fn wait_for_leases(&mut self) {
-        if self.scenario.cluster.lease_drift.is_some() {
+        if self.uses_leases() {
             self.schedule.wait(self.timeouts(1));
         }
     }
@@ -196,7 +198,7 @@ impl Script<'_> {
     pub(super) fn hand_over(&mut self, next: u64) {
         if self.draw.happens(WRITE_BEFORE_HANDOVER) {
             // The followers may not learn that this write is committed.
-            self.write_key(0, self.leader);
+            self.write_key(MAIN_KEY, self.leader);
             self.wait_up_to_hops(5);
         }
         let transfers = self.system.has(Feature::LeadershipTransfer);
@@ -208,7 +210,7 @@ impl Script<'_> {
     }
 
     fn leader_restarts(&mut self) {
-        // A follower that remembers the leader may ignore its campaign.
+        // The followers must restart too if they would otherwise remember the leader, and ignore its campaign.
         let restarts_all =
             self.followers_ignore_campaigns() || self.draw.happens(RESTART_FOLLOWERS_WITH_LEADER);
         self.restart(if restarts_all { Target::All } else { Target::Node(self.leader) });
@@ -240,7 +242,7 @@ impl Script<'_> {
             [Messages::of_link(self.leader, self.victim), Messages::of_link(self.victim, self.leader)];
         let link = self.draw.any_of(&links);
         self.schedule.impair_for(&[Impairment::Drop(link)], length + SETTLE_TIME * 2);
-        self.writes(1..=1);
+        self.commit_writes(1..=1);
         self.schedule.act(Action::TransferLeadership(Target::Node(self.victim)));
         self.wait_up_to_hops(2);
     }
@@ -249,18 +251,19 @@ impl Script<'_> {
         let old = self.leader;
         let minority = self.cut_off_leader();
         self.ask_cut_off_leader();
-        // The tail may reach beyond everything that the next leader commits and compacts.
+        // Further writes may make the old leader's log longer than everything that the next leader commits and compacts.
         for _ in 0..self.draw.count_of(EXTRA_STALE_WRITES) {
             self.schedule.write_other_key(Target::Node(old));
         }
         self.wait_up_to_hops(2);
         self.elect_outside(&minority);
-        self.writes(0..=3);
+        self.commit_writes(0..=3);
         if self.draw.happens(COMPACT_BEFORE_LEADER_RETURNS) {
             self.compact();
         }
-        self.victim = self.draw.of(&[(old, 2), (minority[minority.len() - 1], 1)]);
-        self.release_all();
+        let last_of_minority = minority[minority.len() - 1];
+        self.victim = self.draw.of(&[(old, 2), (last_of_minority, 1)]);
+        self.release_all_impairments();
         self.wait_for_catch_up();
     }
 
@@ -269,13 +272,13 @@ impl Script<'_> {
         let voters = self.voters.clone();
         for _ in 0..self.draw.count(1..=4) {
             match self.draw.of(REQUESTS_TO_CUT_OFF_LEADER) {
-                Activity::ChangeMembership => self.change_membership(true),
+                Activity::ChangeMembership => self.ask_once_to_change_a_vote(),
                 Activity::Snapshot => self.schedule.act(Action::TakeSnapshot(Target::All)),
                 activity => self.perform(activity),
             }
             self.wait_up_to_hops(3);
         }
-        // A minority cannot commit a change of the membership.
+        // Forget the changes of the membership that were asked for, because a minority cannot commit them.
         self.voters = voters;
     }
 
@@ -286,12 +289,17 @@ impl Script<'_> {
         let mut side = vec![self.leader];
         if self.draw.happens(LEADER_KEEPS_MINORITY) {
             let largest_minority = self.voters.len().saturating_sub(1) / 2;
-            let mut voters_left = largest_minority.saturating_sub(1);
+            // The leader takes one place in the minority itself.
+            let mut places_for_voters = largest_minority.saturating_sub(1);
             let first_choice = self.draw.happens(MINORITY_INCLUDES_VICTIM).then_some(self.victim);
             for node in first_choice.into_iter().chain(all.iter().copied()) {
-                let is_voter = self.voters.contains(&node);
-                if !side.contains(&node) && (!is_voter || 0 < voters_left) {
-                    voters_left -= usize::from(is_voter);
+                if side.contains(&node) {
+                    continue;
+                }
+                if !self.voters.contains(&node) {
+                    side.push(node);
+                } else if 0 < places_for_voters {
+                    places_for_voters -= 1;
                     side.push(node);
                 }
             }
@@ -302,8 +310,8 @@ impl Script<'_> {
         }
         for other in all.into_iter().filter(|node| !side.contains(node)) {
             for node in side.iter().copied() {
-                self.schedule.impair(&[Impairment::Drop(Messages::of_link(node, other))]);
-                self.schedule.impair(&[Impairment::Drop(Messages::of_link(other, node))]);
+                self.schedule.impair(Impairment::Drop(Messages::of_link(node, other)));
+                self.schedule.impair(Impairment::Drop(Messages::of_link(other, node)));
             }
         }
         side
@@ -321,33 +329,31 @@ impl Script<'_> {
 
     fn follower_restarts(&mut self) {
         self.wait_up_to_hops(2);
-        self.schedule.impair(&[Impairment::Down(self.victim)]);
-        self.writes(0..=2);
-        self.release_all();
+        self.schedule.impair(Impairment::Down(self.victim));
+        self.commit_writes(0..=2);
+        self.release_all_impairments();
         self.wait_for_catch_up();
     }
 
     fn compaction(&mut self) {
         self.schedule.cut_off(&[self.victim]);
-        self.writes(1..=3);
+        self.commit_writes(1..=3);
         for _ in 0..self.draw.count_of(CHANGES_BEFORE_COMPACTION) {
-            self.change_membership(true);
+            self.ask_once_to_change_a_vote();
             self.wait_for_change();
         }
         self.compact();
-        self.writes(0..=1);
-        self.release_all();
+        self.commit_writes(0..=1);
+        self.release_all_impairments();
         self.wait_for_catch_up();
     }
 
     fn voter_leaves(&mut self) {
-        let bystander = self.bystander();
+        let bystander = self.any_bystander();
         let node = self.draw.of(&[(self.leader, 1), (self.victim, 2), (bystander, 1)]);
         let remaining = self.voters.len().saturating_sub(1) as u64;
-        if !self.voters.contains(&node)
-            || remaining < 2
-            || !self.system.declaration.supports_voters(remaining)
-        {
+        let may_shrink = 2 <= remaining && self.system.declaration.supports_voters(remaining);
+        if !self.voters.contains(&node) || !may_shrink {
             return;
         }
         self.voters.retain(|voter| *voter != node);
@@ -372,10 +378,10 @@ impl Script<'_> {
     }
 
     fn voter_joins(&mut self) {
-        if self.voters.len() as u64 == self.scenario.cluster.servers() || self.draw.happens(LEAVE_BEFORE_JOIN)
-        {
+        let all_nodes_vote = self.voters.len() as u64 == self.scenario.cluster.servers();
+        if all_nodes_vote || self.draw.happens(LEAVE_BEFORE_JOIN) {
             self.voter_leaves();
-            self.writes(0..=2);
+            self.commit_writes(0..=2);
         }
         let nodes = 1..=self.scenario.cluster.servers();
         let newcomers = Vec::from_iter(nodes.filter(|node| !self.voters.contains(node)));
@@ -389,6 +395,7 @@ impl Script<'_> {
         let newcomer = vec![Target::Node(node)];
         let asked = Some(Target::Leader);
         if self.system.has(Feature::Learners) && !self.scenario.cluster.learners.contains(&node) {
+            // The node catches up as a learner first.
             let learn = newcomer.clone();
             self.schedule.act(Action::ChangeMembership { add: vec![], learn, remove: vec![], node: asked });
             self.schedule.wait(self.heartbeat_round());
@@ -421,7 +428,8 @@ impl Script<'_> {
         }
         if self.draw.happens(CONTINUE_DURING_CATCH_UP) {
             let heartbeat = self.scenario.cluster.heartbeat_interval;
-            self.schedule.wait(Span::micros(self.draw.below(heartbeat.0 / 1_000 + 1)));
+            let heartbeat_micros = heartbeat.0 / 1_000;
+            self.schedule.wait(Span::micros(self.draw.below(heartbeat_micros + 1)));
             self.wait_up_to_hops(3);
         } else {
             self.schedule.wait(self.heartbeat_round() + SETTLE_TIME);

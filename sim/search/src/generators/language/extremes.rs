@@ -2,7 +2,7 @@
 //!
 //! Short runs find most bugs soonest, so every generator repeats a move only a few times. But a bug that needs more repetitions
 //! would then stay invisible, however long the sweep runs. A generator therefore passes each count and each length through
-//! [`Draw::stretched`], which makes one of them about ten times as large in a few runs.
+//! [`Draw::rarely_stretch`], which makes one of them about ten times as large in a few runs.
 
 use super::draw::Odds::{self, OneIn};
 use super::draw::{Draw, Extremes};
@@ -32,12 +32,12 @@ impl Draw {
     }
 
     /// Whether to choose an extreme that has these odds, such as a plot with very long runs.
-    pub(crate) fn is_extreme(&mut self, odds: Odds) -> bool {
+    pub(crate) fn chooses_extreme(&mut self, odds: Odds) -> bool {
         self.extremes.as_mut().is_some_and(|extremes| extremes.draw.happens(odds))
     }
 
     /// Usually returns `count`, and rarely a multiple of it.
-    pub(crate) fn stretched(&mut self, count: u64) -> u64 {
+    pub(crate) fn rarely_stretch(&mut self, count: u64) -> u64 {
         let Some(Extremes { draw, may_stretch }) = self.extremes.as_deref_mut() else { return count };
         if count == 0 || !*may_stretch || !draw.happens(STRETCH_COUNT) {
             return count;
@@ -46,16 +46,16 @@ impl Draw {
         count * draw.in_range(STRETCH_FACTORS)
     }
 
-    /// Draws one of the `counts`, and rarely [stretches](Self::stretched) it.
+    /// Draws one of the `counts`, and rarely [stretches](Self::rarely_stretch) it.
     pub(crate) fn count(&mut self, counts: RangeInclusive<u64>) -> u64 {
         let count = self.in_range(counts);
-        self.stretched(count)
+        self.rarely_stretch(count)
     }
 
-    /// Draws one of the `weighted` counts, and rarely [stretches](Self::stretched) it.
+    /// Draws one of the `weighted` counts, and rarely [stretches](Self::rarely_stretch) it.
     pub(crate) fn count_of(&mut self, weighted: &[(u64, u32)]) -> u64 {
         let count = self.of(weighted);
-        self.stretched(count)
+        self.rarely_stretch(count)
     }
 }
 
@@ -68,11 +68,11 @@ mod tests {
         let counts = |seed| {
             let mut draw = Draw::seeded(seed);
             draw.allow_extremes(seed);
-            Vec::from_iter((0..20).map(|_| draw.stretched(4)).filter(|count| *count != 4))
+            Vec::from_iter((0..20).map(|_| draw.rarely_stretch(4)).filter(|count| *count != 4))
         };
         let stretched = Vec::from_iter((0..1_000).map(counts).filter(|counts| !counts.is_empty()));
         assert!((15..60).contains(&stretched.len()), "{}", stretched.len());
         assert!(stretched.iter().all(|counts| matches!(counts[..], [20..=48])), "{stretched:?}");
-        assert_eq!(Draw::seeded(0).stretched(4), 4);
+        assert_eq!(Draw::seeded(0).rarely_stretch(4), 4);
     }
 }

@@ -16,15 +16,21 @@ use seaworthy_engine::scenarios::model::{Action, Distribution, ReadModeName};
 use seaworthy_engine::scenarios::scalar::Target;
 
 /// The usual longest latency, in percent of the election timeout.
-const LATENCIES: [u64; 4] = [15, 40, 100, 250];
+const LATENCY_PERCENTAGES: [u64; 4] = [15, 40, 100, 250];
 
 /// The mean time between two events, in percent of that latency.
-const PAUSES: [u64; 3] = [20, 50, 120];
+const PAUSE_PERCENTAGES: [u64; 3] = [20, 50, 120];
 
 const EVENT_COUNTS: [u64; 3] = [10, 30, 60];
 
-/// The shortest fault, in percent of the election timeout. The longest is 32 times as long.
-const SHORTEST_FAULTS: [u64; 2] = [4, 12];
+/// The shortest fault, in percent of the election timeout.
+const SHORTEST_FAULT_PERCENTAGES: [u64; 2] = [4, 12];
+
+/// How often the length of the shortest fault may double.
+const FAULT_DOUBLINGS_MAX: u64 = 5;
+
+/// A write that is not from a new client comes from one of this many.
+const REUSED_CLIENTS: u64 = 3;
 
 /// The shortest time that a message or a sync takes.
 const FASTEST: Span = Span::micros(100);
@@ -33,7 +39,7 @@ const FASTEST: Span = Span::micros(100);
 const WEIGHT_FACTORS: [u32; 3] = [0, 1, 3];
 
 /// The longest sync of a slow disk, in percent of the latency.
-const SYNCS: [u64; 2] = [30, 100];
+const SYNC_PERCENTAGES: [u64; 2] = [30, 100];
 
 // The odds of a whole burst.
 const UNIFORM_LATENCY: Odds = OneIn(2);
@@ -89,15 +95,16 @@ enum Scope {
 
 impl Script<'_> {
     pub(crate) fn fault_burst(&mut self) {
-        let latency = percent(self.timeouts(1), self.draw.any_of(&LATENCIES));
-        let pause = percent(latency, self.draw.any_of(&PAUSES));
-        let shortest_fault = percent(self.timeouts(1), self.draw.any_of(&SHORTEST_FAULTS));
+        let latency = percent(self.timeouts(1), self.draw.any_of(&LATENCY_PERCENTAGES));
+        let pause = percent(latency, self.draw.any_of(&PAUSE_PERCENTAGES));
+        let shortest_fault = percent(self.timeouts(1), self.draw.any_of(&SHORTEST_FAULT_PERCENTAGES));
         let events = self.weighted_events();
         self.slow_down(latency);
         for _ in 0..self.draw.any_of(&EVENT_COUNTS) {
             let event = self.draw.of(&events);
-            let length = shortest_fault * self.draw.any_magnitude(5);
-            self.cause(event, length);
+            let length = shortest_fault * self.draw.any_magnitude(FAULT_DOUBLINGS_MAX);
+            self.cause_event(event, length);
+            // On average, this wait is one `pause`.
             let wait = percent(pause, self.draw.below(200));
             self.schedule.wait(wait);
         }
@@ -126,7 +133,7 @@ impl Script<'_> {
             (Event::Episode, 2),
         ];
         let drawn = usual.map(|(event, weight)| (event, weight * self.draw.any_of(&WEIGHT_FACTORS)));
-        // Without clients, few faults have any effect.
+        // Some writes and reads are always possible, because few faults have any effect without clients.
         [(Event::Write, 2), (Event::Read, 1)].into_iter().chain(drawn).collect()
     }
 
@@ -136,21 +143,21 @@ impl Script<'_> {
         let skewed = Distribution::LogNormal { median: percent(latency, 25), p99: percent(latency, 300) };
         self.schedule.act(Action::Latency(if self.draw.happens(UNIFORM_LATENCY) { uniform } else { skewed }));
         if self.draw.happens(SLOW_DISKS) {
-            let max = percent(latency, self.draw.any_of(&SYNCS)).max(FASTEST);
+            let max = percent(latency, self.draw.any_of(&SYNC_PERCENTAGES)).max(FASTEST);
             let sync = Distribution::Uniform { min: FASTEST, max };
             self.schedule.act(Action::SlowDisk { node: Target::All, sync });
         }
     }
 
     /// Makes one event happen, mostly to the victim. A fault that lasts ends after `length`.
-    fn cause(&mut self, event: Event, length: Span) {
+    fn cause_event(&mut self, event: Event, length: Span) {
         let servers = self.scenario.cluster.servers();
         if self.draw.happens(NEW_VICTIM) {
             self.victim = self.draw.between(1, servers);
         }
         let any = self.draw.between(1, servers);
         let node = self.draw.of(&[(self.victim, 3), (self.leader, 1), (any, 1)]);
-        // After a few events the script can only guess who leads, but the run knows.
+        // `Target::Leader` is resolved during the run. It hits the real leader, which the script can only guess after a few events.
         let target = self.draw.of(&[(Target::Node(node), 3), (Target::Leader, 1)]);
         match event {
             Event::Write => self.write_any_key(),
@@ -194,7 +201,7 @@ impl Script<'_> {
             }
             Event::Campaign => {
                 self.schedule.act(Action::Campaign(Target::Node(node)));
-                self.make_leader(node);
+                self.assume_leader_is(node);
             }
             Event::Transfer => self.schedule.act(Action::TransferLeadership(Target::Node(node))),
             Event::MembershipChange if self.draw.happens(CHANGE_ONLY_ONE_VOTE) => {
@@ -209,10 +216,10 @@ impl Script<'_> {
         }
     }
 
-    /// A client that has written before already has a session, so its write costs only one entry.
+    /// A new or a reused client writes. One that has written before already has a session, so its write costs only one entry.
     fn write_any_key(&mut self) {
         let new = self.schedule.next_client();
-        let client = if self.draw.happens(NEW_CLIENT) { new } else { self.draw.below(3) as u32 };
+        let client = if self.draw.happens(NEW_CLIENT) { new } else { self.draw.below(REUSED_CLIENTS) as u32 };
         let command = format!("SET a{} v{new}", self.draw.below(KEYS));
         self.schedule.ask_as(client, command, Target::Leader);
     }
@@ -221,7 +228,7 @@ impl Script<'_> {
         let mode = self.draw.of(&[
             (ReadModeName::Leader, 1),
             (ReadModeName::Follower, 2),
-            (ReadModeName::Lease, 3 * u32::from(self.scenario.cluster.lease_drift.is_some())),
+            (ReadModeName::Lease, if self.uses_leases() { 3 } else { 0 }),
         ]);
         self.schedule.read(node, mode);
         if self.draw.happens(READER_STAYS_WITH_NODE) {

@@ -55,6 +55,7 @@ impl Script<'_> {
         let mut disks = self.draw.diverged_logs(cluster);
         let electable = electable_positions(&Vec::from_iter(disks.iter().map(|disk| disk.log.clone())));
         let first = self.draw.any_of(&electable);
+        // The first leader is node 1, so it gets the electable log and the highest term.
         disks.swap(0, first);
         disks[0].term = disks.iter().map(|disk| disk.term).max().unwrap_or(0);
         // A node with entries that the leader lacks has the most to repair, so it makes the best victim.
@@ -70,22 +71,26 @@ impl Script<'_> {
     /// The leader has led term 2 and the victim term 3, and the entries of neither reached a majority (Raft Figure 8). The
     /// `follower` may have some of the leader's entries. Returns the length of the leader's log.
     pub(crate) fn diverge_logs_with_outvoted_victim(&mut self, follower: u64) -> u64 {
+        const COMMON_TERM: u64 = 1;
+        const LEADERS_TERM: u64 = 2;
+        const VICTIMS_TERM: u64 = 3;
         let common_entries = self.draw.below(2);
         let leader_entries = self.draw.count(UNCOMMITTED_ENTRIES);
         let victim_entries = self.draw.count(UNCOMMITTED_ENTRIES);
-        let follower_entries = if 4 < self.voters.len() { self.draw.between(1, leader_entries) } else { 0 };
+        let are_two_a_minority = 4 < self.voters.len();
+        let follower_entries = if are_two_a_minority { self.draw.between(1, leader_entries) } else { 0 };
         let disk = |node| {
-            let mut log = vec![1; common_entries as usize];
+            let mut log = vec![COMMON_TERM; common_entries as usize];
             if node == self.leader {
-                log.extend(repeat_n(2, leader_entries as usize));
+                log.extend(repeat_n(LEADERS_TERM, leader_entries as usize));
             }
             if node == follower {
-                log.extend(repeat_n(2, follower_entries as usize));
+                log.extend(repeat_n(LEADERS_TERM, follower_entries as usize));
             }
             if node == self.victim {
-                log.extend(repeat_n(3, victim_entries as usize));
+                log.extend(repeat_n(VICTIMS_TERM, victim_entries as usize));
             }
-            InitialDisk { node, term: 3, vote: None, log }
+            InitialDisk { node, term: VICTIMS_TERM, vote: None, log }
         };
         // With only two voters, these logs are impossible, because each would have needed the other's vote.
         if 2 < self.voters.len() {

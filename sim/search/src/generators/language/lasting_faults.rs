@@ -14,6 +14,9 @@ use seaworthy_engine::scenarios::scalar::Target;
 /// How long a stalled cluster must stay unchanged until the checkers detect it, in longest election timeouts.
 const TIMEOUTS_TO_DETECT_STALL: u64 = 20;
 
+/// How long a sync takes on a disk that hangs, in longest election timeouts.
+const HANGING_SYNC_TIMEOUTS: u64 = 1_000;
+
 // A fault that targets the leader.
 const HIT_LEADER_FIRST: Odds = AllButOneIn(5);
 const KEEP_ONE_LINK: Odds = OneIn(5);
@@ -78,8 +81,13 @@ enum LinkState {
 }
 
 impl Script<'_> {
-    /// The time after which a stalled cluster is detected, plus a `margin` in longest election timeouts.
-    pub(crate) fn time_to_detect_stall(&self, margin: u64) -> Span {
+    /// The time after which a stalled cluster is detected.
+    pub(crate) fn time_to_detect_stall(&self) -> Span {
+        self.time_to_detect_stall_plus_timeouts(0)
+    }
+
+    /// Like [`Self::time_to_detect_stall`], with a `margin` in longest election timeouts.
+    pub(crate) fn time_to_detect_stall_plus_timeouts(&self, margin: u64) -> Span {
         self.scenario.cluster.election_timeout_max * (TIMEOUTS_TO_DETECT_STALL + margin)
     }
 
@@ -106,11 +114,13 @@ impl Script<'_> {
         let mut others = self.voters.clone();
         others.retain(|node| *node != self.victim);
         let mut minority = Vec::new();
-        for _ in 0..self.voters.len().saturating_sub(1) / 2 {
-            let any = self.draw.below(others.len() as u64) as usize;
+        let largest_minority = self.voters.len().saturating_sub(1) / 2;
+        for _ in 0..largest_minority {
+            let random_position = self.draw.below(others.len() as u64) as usize;
+            // The leader is mostly the first member of the minority, and otherwise the second.
             let position = match others.iter().position(|node| *node == self.leader) {
-                Some(leader) if !minority.is_empty() || self.draw.happens(HIT_LEADER_FIRST) => leader,
-                _ => any,
+                Some(of_leader) if !minority.is_empty() || self.draw.happens(HIT_LEADER_FIRST) => of_leader,
+                _ => random_position,
             };
             minority.push(others.swap_remove(position));
         }
@@ -118,9 +128,10 @@ impl Script<'_> {
             return;
         }
         let first = minority[0];
-        if self.varies(KEEP_ONE_LINK) {
+        if self.chooses_variation(KEEP_ONE_LINK) {
             self.impair_each(&minority[1..], Impairment::Down);
-            let peer = self.draw.any_of(&[others.first().copied().unwrap_or(self.victim), self.victim]);
+            let healthy_voter = others.first().copied().unwrap_or(self.victim);
+            let peer = self.draw.any_of(&[healthy_voter, self.victim]);
             return self.keep_one_link(first, peer);
         }
         match self.draw.of(LEADER_FAULTS) {
@@ -129,7 +140,7 @@ impl Script<'_> {
             LeaderFault::StalledDisks => self.impair_each(&minority, Impairment::StallDisk),
             LeaderFault::DownDuringTransfer => {
                 self.schedule.act(Action::TransferLeadership(Target::Node(first)));
-                self.schedule.impair(&[Impairment::Down(first)]);
+                self.schedule.impair(Impairment::Down(first));
             }
             LeaderFault::PartialPartition => {
                 self.lasting_fault(LastingFault::PartialPartition);
@@ -139,19 +150,18 @@ impl Script<'_> {
 
     fn impair_each(&mut self, nodes: &[u64], impairment: fn(u64) -> Impairment) {
         for &node in nodes {
-            self.schedule.impair(&[impairment(node)]);
+            self.schedule.impair(impairment(node));
         }
     }
 
     /// `node` loses its links to all voters but `peer`, and that link may work in only one direction. Its links to learners stay.
     fn keep_one_link(&mut self, node: u64, peer: u64) {
         let lost = self.voters.iter().filter(|voter| ![node, peer].contains(voter));
-        let and = lost.copied().map(Target::Node).collect();
-        self.schedule.act(Action::Sever { between: vec![Target::Node(node)], and });
+        let lost = lost.copied().map(Target::Node).collect();
+        self.schedule.act(Action::Sever { between: vec![Target::Node(node)], and: lost });
         if self.draw.happens(LAST_LINK_IS_ONE_WAY) {
-            let [from, to] =
-                self.draw.any_of(&[[node, peer], [peer, node]]).map(|end| vec![Target::Node(end)]);
-            self.schedule.act(Action::Cut { from, to });
+            let (from, to) = self.draw.any_of(&[(node, peer), (peer, node)]);
+            self.schedule.act(Action::Cut { from: vec![Target::Node(from)], to: vec![Target::Node(to)] });
         }
     }
 
@@ -186,10 +196,14 @@ impl Draw {
     /// of them in one direction only.
     fn partial_partition(&mut self, voters: &[u64]) -> Vec<Action> {
         let mut minority = voters.to_vec();
-        let majority = Vec::from_iter((0..voters.len() / 2 + 1).map(|_| self.take_any(&mut minority)));
+        let mut majority = Vec::new();
+        while majority.len() <= voters.len() / 2 {
+            majority.push(self.take_any(&mut minority));
+        }
         let mut actions = Vec::new();
         for (position, node) in minority.iter().enumerate() {
             let node = vec![Target::Node(*node)];
+            // A link within the minority is drawn only once, by the later of its two nodes.
             for peer in majority.iter().chain(&minority[..position]) {
                 let peer = vec![Target::Node(*peer)];
                 match self.of(LINK_STATES) {
@@ -206,9 +220,10 @@ impl Draw {
     /// The disks of a minority hang, so that their writes no longer become durable.
     fn hanging_disks(&mut self, cluster: &Cluster, voters: &[u64]) -> Vec<Action> {
         let mut healthy = voters.to_vec();
-        let sync = Distribution::Constant(cluster.election_timeout_max * 1_000);
+        let sync = Distribution::Constant(cluster.election_timeout_max * HANGING_SYNC_TIMEOUTS);
         let mut actions = Vec::new();
-        for _ in 0..self.between(1, (voters.len() as u64 - 1) / 2) {
+        let largest_minority = (voters.len() as u64 - 1) / 2;
+        for _ in 0..self.between(1, largest_minority) {
             let node = Target::Node(self.take_any(&mut healthy));
             actions.push(Action::SlowDisk { node, sync: sync.clone() });
         }

@@ -6,9 +6,10 @@
 use super::draw::Odds::{self, OneIn};
 use super::draw::Weighted;
 use super::episodes::Episode;
+use super::moves::BareMajority;
 use super::schedule::{Messages, rule_for_all};
 use super::script::{LATENCY, SETTLE_TIME, Script};
-use super::traffic::KEYS;
+use super::traffic::{KEYS, MAIN_KEY};
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::MessageKind;
@@ -32,7 +33,8 @@ const DELAY_ON_ALL_LINKS: Odds = OneIn(2);
 
 // The arrival.
 const USE_COPIES: Odds = OneIn(2);
-const LATE_PERCENTAGES: [u64; 2] = [50, 100];
+const ALL_SLICES_PERCENT: u64 = 100;
+const LATE_PERCENTAGES: [u64; 2] = [50, ALL_SLICES_PERCENT];
 const READS_DURING_ARRIVAL: RangeInclusive<u64> = 1..=4;
 
 // The ending that misleads a replaced leader.
@@ -67,7 +69,7 @@ impl<'a> Script<'a> {
     /// Plays the episode `change`, and ends the run. The `late` messages arrive in the ending, or sometimes during the change. In
     /// further episodes, any of the `kinds` of messages may be held.
     pub(crate) fn late_across(&mut self, change: Episode, mut late: LateMessages, kinds: &[MessageKind]) {
-        self.aim_at_receiver(&late);
+        self.make_receiver_the_victim(&late);
         let start = self.schedule.now;
         self.episode(change);
         let end = self.schedule.now;
@@ -81,31 +83,34 @@ impl<'a> Script<'a> {
         for _ in 0..self.draw.of(FURTHER_EPISODES) {
             self.any_episode(kinds);
         }
-        self.aim_at_receiver(&late);
+        self.make_receiver_the_victim(&late);
         if !arrives_early && self.draw.happens(DELAY_MESSAGES_OF_CHANGE) {
             // The messages of the change are late too, so the cluster has to act while the change is incomplete.
             self.traffic(1..=3);
             late.are_copies &= self.draw.happens(KEEP_USING_COPIES);
-            late.sent = self.draw.any_of(&[late.sent.start, start])..self.schedule.now;
+            let first_sent = self.draw.any_of(&[late.sent.start, start]);
+            late.sent = first_sent..self.schedule.now;
             if self.draw.happens(DELAY_ON_ALL_LINKS) {
                 late.messages.from = None;
                 late.messages.to = None;
             }
         }
-        self.expose(&late, !arrives_early);
+        let receiver = late.messages.to;
+        let still_to_arrive = if arrives_early { None } else { Some(&late) };
+        self.play_ending(receiver, still_to_arrive);
     }
 
     /// Makes the receiver of the `late` messages the victim of the next moves, unless it leads.
-    fn aim_at_receiver(&mut self, late: &LateMessages) {
+    fn make_receiver_the_victim(&mut self, late: &LateMessages) {
         if let Some(receiver) = late.messages.to.filter(|node| *node != self.leader) {
             self.victim = receiver;
         }
     }
 
-    /// Ends a run so that a client would notice the effect of the `late` messages. If they are still `on_their_way`, they arrive in
-    /// this ending.
-    fn expose(&mut self, late: &LateMessages, on_their_way: bool) {
-        let is_for_leader = late.messages.to == Some(self.leader);
+    /// Ends a run so that a client would notice what late messages do to their `receiver`. Those that are `still_to_arrive` do
+    /// so in this ending.
+    fn play_ending(&mut self, receiver: Option<u64>, still_to_arrive: Option<&LateMessages>) {
+        let is_for_leader = receiver == Some(self.leader);
         let endings: [(Ending<'a>, u32); 4] = [
             (Self::mislead_replaced_leader, if is_for_leader { 12 } else { 2 }),
             (Self::mislead_follower, 2),
@@ -113,7 +118,7 @@ impl<'a> Script<'a> {
             (Self::leave_alone, if is_for_leader { 4 } else { 2 }),
         ];
         let ending = self.draw.of(&endings);
-        ending(self, on_their_way.then_some(late));
+        ending(self, still_to_arrive);
         for key in 0..KEYS {
             self.read_key(key, self.leader);
         }
@@ -126,7 +131,7 @@ impl<'a> Script<'a> {
         may_overtake && self.system.supports(FaultKind::Duplicate) && self.draw.happens(USE_COPIES)
     }
 
-    /// The `late` messages begin to arrive now, and take up to a `SLICE` to do so.
+    /// The `late` messages begin to arrive now, and take up to a `SLICE` to do so. `None` means that they have arrived already.
     fn let_arrive(&mut self, late: Option<&LateMessages>) {
         let Some(late) = late else { return };
         let Range { start, end } = late.sent;
@@ -134,28 +139,34 @@ impl<'a> Script<'a> {
             // No message may overtake another, so the link stalls, and its later messages wait too.
             let messages = Messages { kind: None, ..late.messages };
             let sent = start..(start + SLICE).min(end);
-            return self.add_slices(&LateMessages { messages, sent, are_copies: false }, 100);
+            return self
+                .delay_slices(&LateMessages { messages, sent, are_copies: false }, ALL_SLICES_PERCENT);
         }
         if self.draws_copies() {
             // Copies change nothing until they arrive, so one run can try all the other kinds too.
             let messages = Messages { kind: None, from: None, ..late.messages };
             let start = self.draw.any_of(&[start, Span::ZERO]);
-            self.add_slices(&LateMessages { messages, sent: start..end, are_copies: true }, 100);
+            self.delay_slices(
+                &LateMessages { messages, sent: start..end, are_copies: true },
+                ALL_SLICES_PERCENT,
+            );
         }
         // If only some messages are late, a retry can take their place, and the cluster moves on.
         let percent = self.draw.any_of(&LATE_PERCENTAGES);
-        self.add_slices(late, percent);
+        self.delay_slices(late, percent);
     }
 
-    /// Adds a rule for about `percent` of the slices, and for at least one.
-    fn add_slices(&mut self, late: &LateMessages, percent: u64) {
+    /// Cuts the period in which the `late` messages are sent into slices. About `percent` of the slices, and at least one, get
+    /// a rule that delays their messages until now.
+    fn delay_slices(&mut self, late: &LateMessages, percent: u64) {
         let Range { start, end } = late.sent;
         let from = late.messages.from.map(Target::Node);
         let to = late.messages.to.map(Target::Node);
         let kind = late.messages.kind;
         let arrival = self.schedule.now.max(end);
         let count = (end.0 - start.0).div_ceil(SLICE.0);
-        let percent = if late.are_copies { percent.min(100 * SLICES_MAX / count.max(1)) } else { percent };
+        let copied_percent_max = 100 * SLICES_MAX / count.max(1);
+        let percent = if late.are_copies { percent.min(copied_percent_max) } else { percent };
         let always_late = self.draw.below(count.max(1));
         for slice in 0..count {
             let is_late = slice == always_late || self.draw.below(100) < percent;
@@ -184,7 +195,8 @@ impl<'a> Script<'a> {
         }
         // Late acknowledgements could seem to commit this write.
         if self.draw.happens(WRITE_AT_CUT_OFF_LEADER) {
-            self.write_key(1, old);
+            let other_key = MAIN_KEY + 1;
+            self.write_key(other_key, old);
             self.schedule.insist();
         }
         let arrives_first = self.draw.happens(ARRIVE_BEFORE_ELECTION);
@@ -195,18 +207,20 @@ impl<'a> Script<'a> {
         }
         if arrives_first && !minority.contains(&self.victim) && self.draw.happens(ASSUME_VICTIM_LEADS) {
             // The messages may have started an election themselves.
-            self.make_leader(self.victim);
+            self.assume_leader_is(self.victim);
         } else {
             self.elect_outside(&minority);
         }
-        self.write_key(0, self.leader);
+        self.write_key(MAIN_KEY, self.leader);
         self.schedule.wait(SETTLE_TIME + LATENCY);
         let partner = self.draw.any_of(&minority);
-        self.read_during_arrival(&[old, old, partner], if arrives_first { None } else { late });
+        let still_to_arrive = if arrives_first { None } else { late };
+        // The old leader is listed twice, so that it gets most of the reads.
+        self.read_during_arrival(&[old, old, partner], still_to_arrive);
         if self.draw.happens(OLD_LEADER_RETURNS) {
             // The reads may still be waiting when the old leader learns of the new one, or leads again.
-            self.release_all();
-            self.writes(1..=1);
+            self.release_all_impairments();
+            self.commit_writes(1..=1);
             self.hand_over(old);
         }
     }
@@ -225,29 +239,29 @@ impl<'a> Script<'a> {
             self.schedule.wait(self.heartbeat_round());
         }
         self.schedule.cut_off(&[victim]);
-        self.write_key(0, self.leader);
+        self.write_key(MAIN_KEY, self.leader);
         self.schedule.wait(SETTLE_TIME + LATENCY);
         if self.draw.happens(RECONNECT_FOLLOWER) {
-            self.release_all();
+            self.release_all_impairments();
         }
         self.read_during_arrival(&[victim], late);
     }
 
     /// A bare majority commits writes, and the late messages arrive. Then the leader is lost before it can repair anything.
     fn rely_on_victim(&mut self, late: Option<&LateMessages>) {
-        let (mut outsiders, partners) = self.outsiders_and_partners();
+        let BareMajority { partners, mut outsiders } = self.bare_majority();
         if self.draw.happens(KEEP_ALL_VOTERS) {
             outsiders.clear();
         }
         self.schedule.cut_off(&outsiders);
-        self.writes(1..=2);
+        self.commit_writes(1..=2);
         let arrives_first = self.draw.happens(ARRIVE_BEFORE_LEADER_IS_LOST);
         if arrives_first {
             self.let_arrive(late);
             self.traffic(0..=2);
             self.schedule.wait(SLICE);
         }
-        self.release_all();
+        self.release_all_impairments();
         let mut lost = vec![self.leader];
         lost.extend(partners);
         self.schedule.cut_off(&lost);
@@ -263,14 +277,14 @@ impl<'a> Script<'a> {
 
     /// One read is waiting before the first late message arrives, and others begin between them.
     fn read_during_arrival(&mut self, nodes: &[u64], late: Option<&LateMessages>) {
-        self.read_key(0, nodes[0]);
+        self.read_key(MAIN_KEY, nodes[0]);
         self.schedule.wait(Span::millis(2));
         self.let_arrive(late);
         let reads = self.draw.in_range(READS_DURING_ARRIVAL);
         for _ in 0..reads {
             self.schedule.wait(Span::micros(SLICE.0 / reads / 1_000));
             let node = self.draw.any_of(nodes);
-            self.read_key(0, node);
+            self.read_key(MAIN_KEY, node);
         }
         self.schedule.wait(LATENCY * 3);
     }

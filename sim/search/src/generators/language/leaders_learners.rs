@@ -18,10 +18,9 @@ impl Script<'_> {
     pub(super) fn add_leaders_learners(&mut self) {
         let count = self.draw.of(LEARNERS);
         let Self { system, scenario, .. } = self;
-        if !system.has(Feature::Learners)
-            || !system.declaration.roles.0.is_empty()
-            || MAX_NODES < scenario.cluster.servers() + count
-        {
+        let has_declared_roles = !system.declaration.roles.0.is_empty();
+        let has_room = scenario.cluster.servers() + count <= MAX_NODES;
+        if !system.has(Feature::Learners) || has_declared_roles || !has_room {
             return;
         }
         let first_candidate = scenario.timeline.iter().find_map(|event| match event.action {
@@ -36,6 +35,7 @@ impl Script<'_> {
             }
         };
         for event in &mut scenario.timeline {
+            // An isolation becomes a partition, whose group the learners can join.
             if event.action == Action::Isolate(Target::Node(leader)) && system.supports(FaultKind::Partition)
             {
                 event.action = Action::Partition { groups: vec![vec![Target::Node(leader)]] };

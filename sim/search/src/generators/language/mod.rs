@@ -6,6 +6,8 @@
 //! - The **leader** is the node that is meant to lead. The script is written before the run, so it can't know who really does.
 //! - The **victim** is the other node that most moves target. Any further voter is a **bystander**.
 //! - An **impairment** is a fault that lasts until a later move releases it.
+//! - A **hop** is the time of one message and one sync.
+//! - A **variation** is a rare change to a plot, and an **extreme** makes a run much larger. Both have their own random numbers.
 //!
 //! Each move draws its details, and writes only what the system supports. The order of the draws decides which scenario a seed
 //! gives, so a new draw in a move changes the scenarios of all generators that use it.

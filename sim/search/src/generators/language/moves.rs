@@ -29,7 +29,9 @@ const SLOW_SYNC_MILLIS: RangeInclusive<u64> = 5..=60;
 
 // Activities.
 const GAPS: Weighted<Gap> = &[(Gap::FewHops, 2), (Gap::UntilSettled, 3), (Gap::Heartbeat, 1)];
-const READ_KEYS: Weighted<&str> = &[("a0", 3), ("a", 1)];
+const WRITTEN_KEY: &str = "a0";
+const UNWRITTEN_KEY: &str = "a";
+const READ_KEYS: Weighted<&str> = &[(WRITTEN_KEY, 3), (UNWRITTEN_KEY, 1)];
 const READ_MODES: Weighted<ReadModeName> = &[(ReadModeName::Follower, 3), (ReadModeName::Stale, 1)];
 const ASK_FOR_CHANGE_ONCE: Odds = OneIn(2);
 const WRITES_AT_ONCE: Weighted<u64> = &[(1, 3), (2, 1)];
@@ -64,6 +66,13 @@ pub(crate) enum Activity {
     Restart,
 }
 
+/// Divides the voters other than the leader and the victim.
+pub(crate) struct BareMajority {
+    /// The voters that the leader and the victim need for a majority.
+    pub(crate) partners: Vec<u64>,
+    pub(crate) outsiders: Vec<u64>,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ImpairedPart {
     Victim,
@@ -89,7 +98,7 @@ enum Gap {
 
 impl Script<'_> {
     /// Impairs one to three of these: the victim, the replies to the leader, the leader's messages, and a disk.
-    pub(crate) fn impair(&mut self) {
+    pub(crate) fn impair_at_random(&mut self) {
         let mut parts = IMPAIRED_PARTS.to_vec();
         for _ in 0..self.draw.of(IMPAIRMENTS_AT_ONCE) {
             let part = self.draw.of(&parts);
@@ -97,7 +106,7 @@ impl Script<'_> {
             match part {
                 ImpairedPart::Victim => self.impair_victim(),
                 ImpairedPart::RepliesToLeader => self.impair_replies(),
-                ImpairedPart::ReachOfLeader => self.limit_reach(),
+                ImpairedPart::ReachOfLeader => self.limit_reach_of_leader(),
                 ImpairedPart::Disk => {
                     let node = self.draw.of(&[(self.victim, 3), (self.leader, 1)]);
                     self.impair_disk(node);
@@ -111,10 +120,10 @@ impl Script<'_> {
         use MessageKind::*;
         let victim = self.victim;
         match self.draw.of(VICTIM_FAULTS) {
-            VictimFault::Down => self.schedule.impair(&[Impairment::Down(victim)]),
-            VictimFault::Isolated => self.schedule.impair(&[Impairment::Separate(victim, victim)]),
+            VictimFault::Down => self.schedule.impair(Impairment::Down(victim)),
+            VictimFault::Isolated => self.schedule.impair(Impairment::isolation_of(victim)),
             VictimFault::ImpairedMessages => {
-                let messages = self.some_of(
+                let messages = self.maybe_narrow(
                     Messages::of_link(self.leader, victim),
                     &[AppendEntries, InstallSnapshot, RequestVote, TimeoutNow],
                 );
@@ -127,40 +136,44 @@ impl Script<'_> {
     pub(crate) fn impair_replies(&mut self) {
         use MessageKind::*;
         let all = self.draw.any_of(&[Messages::of_link(self.victim, self.leader), Messages::to(self.leader)]);
-        let messages = self.some_of(all, &[AppendReply, AppendReply, VoteReply, RequestVote]);
+        // `AppendReply` is listed twice, which doubles its chance.
+        let messages = self.maybe_narrow(all, &[AppendReply, AppendReply, VoteReply, RequestVote]);
         self.impair_messages(messages, self.victim);
     }
 
     /// Drops, holds or repeats messages from or to `node`.
     pub(crate) fn impair_messages(&mut self, messages: Messages, node: u64) {
         if self.draw.happens(DROP_INSTEAD_OF_DELAY) {
-            self.schedule.impair(&[Impairment::Drop(messages), Impairment::Separate(node, node)]);
+            self.schedule
+                .impair_with_first_supported(&[Impairment::Drop(messages), Impairment::isolation_of(node)]);
         } else {
-            self.delay(messages, node);
+            self.delay_messages(messages, node);
         }
     }
 
     /// Holds or repeats messages. If the system supports neither, all messages of `node` wait.
-    pub(crate) fn delay(&mut self, messages: Messages, node: u64) {
+    pub(crate) fn delay_messages(&mut self, messages: Messages, node: u64) {
         use Impairment::*;
-        let choices =
-            [Repeat(messages), Hold(messages), Hold(Messages { kind: None, ..messages }), Clog(node)];
-        let choices = if self.draw.happens(REPEAT_INSTEAD_OF_HOLD) { &choices[..] } else { &choices[1..] };
-        self.schedule.impair(choices);
+        let mut choices = vec![Hold(messages), Hold(Messages { kind: None, ..messages }), Clog(node)];
+        if self.draw.happens(REPEAT_INSTEAD_OF_HOLD) {
+            choices.insert(0, Repeat(messages));
+        }
+        self.schedule.impair_with_first_supported(&choices);
     }
 
     /// The leader's messages reach only the victim, or no node at all.
-    pub(crate) fn limit_reach(&mut self) {
+    pub(crate) fn limit_reach_of_leader(&mut self) {
         let reached = self.draw.of(&[(self.victim, 3), (self.leader, 1)]);
-        self.reach_only(reached);
+        self.let_leader_reach_only(reached);
     }
 
-    /// The leader's messages reach no other node than `reached`.
-    pub(crate) fn reach_only(&mut self, reached: u64) {
+    /// The leader's messages reach no other node than `reached`. If that is the leader itself, they reach none.
+    pub(crate) fn let_leader_reach_only(&mut self, reached: u64) {
         for to in (1..=self.scenario.cluster.servers()).filter(|node| ![self.leader, reached].contains(node))
         {
             let messages = Messages::of_link(self.leader, to);
-            self.schedule.impair(&[Impairment::Drop(messages), Impairment::Hold(messages)]);
+            self.schedule
+                .impair_with_first_supported(&[Impairment::Drop(messages), Impairment::Hold(messages)]);
         }
     }
 
@@ -170,18 +183,18 @@ impl Script<'_> {
         let choices = [Impairment::LoseWrites(node), Impairment::StallDisk(node), slow];
         // The choices after the preferred one are fallbacks for a system that doesn't support it.
         let preferred = self.draw.below(choices.len() as u64) as usize;
-        self.schedule.impair(&choices[preferred..]);
+        self.schedule.impair_with_first_supported(&choices[preferred..]);
     }
 
     /// May narrow `messages` down to one of the `kinds`, or to those that are sent soon.
-    fn some_of(&mut self, messages: Messages, kinds: &[MessageKind]) -> Messages {
+    fn maybe_narrow(&mut self, messages: Messages, kinds: &[MessageKind]) -> Messages {
         let is_single_kind = self.system.shows_raft_state() && self.draw.happens(IMPAIR_SINGLE_KIND);
-        let kind = is_single_kind.then(|| self.draw.any_of(kinds));
+        let kind = if is_single_kind { Some(self.draw.any_of(kinds)) } else { None };
         let within = self.draw.any_of(&[Some(SETTLE_TIME), Some(self.heartbeat_round()), None, None]);
         Messages { kind, within: if is_single_kind { None } else { within }, ..messages }
     }
 
-    pub(crate) fn release_all(&mut self) {
+    pub(crate) fn release_all_impairments(&mut self) {
         self.release_percent(100);
     }
 
@@ -221,10 +234,10 @@ impl Script<'_> {
         let victim = Target::Node(self.victim);
         let any = Target::Node(self.any_node());
         match activity {
-            Activity::Write => self.write(),
+            Activity::Write => self.write_at_leader(),
             Activity::Read => {
+                // The victim is listed twice, which doubles its chance.
                 let node = self.draw.any_of(&[leader, victim, victim, any]);
-                // No client writes the second key.
                 let key = self.draw.of(READ_KEYS);
                 let mode = self.draw.of(READ_MODES);
                 self.schedule.read_key(key, node, mode);
@@ -234,8 +247,11 @@ impl Script<'_> {
                 self.schedule.act(Action::TakeSnapshot(node));
             }
             Activity::ChangeMembership => {
-                let once = self.draw.happens(ASK_FOR_CHANGE_ONCE);
-                self.change_membership(once);
+                if self.draw.happens(ASK_FOR_CHANGE_ONCE) {
+                    self.ask_once_to_change_a_vote();
+                } else {
+                    self.keep_asking_to_change_a_vote();
+                }
             }
             Activity::Transfer => self.schedule.act(Action::TransferLeadership(victim)),
             Activity::Campaign => self.schedule.act(Action::Campaign(victim)),
@@ -247,11 +263,11 @@ impl Script<'_> {
     }
 
     /// One or two clients write at the leader.
-    pub(crate) fn write(&mut self) {
+    pub(crate) fn write_at_leader(&mut self) {
         for _ in 0..self.draw.of(WRITES_AT_ONCE) {
             let leader = Target::Node(self.leader);
             if self.draw.happens(REUSE_CLIENT) {
-                self.schedule.write_as(0, leader)
+                self.schedule.write_as_regular_client(leader)
             } else {
                 self.schedule.write(leader)
             }
@@ -263,16 +279,22 @@ impl Script<'_> {
         self.schedule.act(Action::Restart(vec![node]));
     }
 
-    /// Gives a vote to a node that has none, or takes one away. The operator asks the leader `once`, or retries until it succeeds.
-    pub(crate) fn change_membership(&mut self, once: bool) {
-        self.change_one_vote(once.then_some(Target::Node(self.leader)));
+    /// An operator sends the leader one request to add or remove a voter.
+    pub(crate) fn ask_once_to_change_a_vote(&mut self) {
+        self.change_one_vote(Some(Target::Node(self.leader)));
     }
 
-    /// Like [`Self::change_membership`], but with one request to the `asked` node, or with retries if that is `None`.
+    /// An operator asks to add or remove a voter, and retries until that succeeds.
+    pub(crate) fn keep_asking_to_change_a_vote(&mut self) {
+        self.change_one_vote(None);
+    }
+
+    /// Gives a vote to a node that has none, or takes one away. The operator sends one request to the `asked` node, or retries
+    /// until it succeeds if that is `None`.
     pub(crate) fn change_one_vote(&mut self, asked: Option<Target>) {
-        let voters = self.voters.len() as u64;
-        let may_grow = self.system.declaration.supports_voters(voters + 1);
-        let may_shrink = 0 < voters && self.system.declaration.supports_voters(voters - 1);
+        let voter_count = self.voters.len() as u64;
+        let may_grow = self.system.declaration.supports_voters(voter_count + 1);
+        let may_shrink = 0 < voter_count && self.system.declaration.supports_voters(voter_count - 1);
         let mut add = Vec::new();
         let mut learn = Vec::new();
         let mut remove = Vec::new();
@@ -309,17 +331,17 @@ impl Script<'_> {
         } else if self.draw.happens(REMOVE_VICTIM) {
             self.victim
         } else {
-            self.bystander()
+            self.any_bystander()
         }
     }
 
-    /// Forms a bare majority with the leader and the victim. Returns the voters outside it, and its other members.
-    pub(crate) fn outsiders_and_partners(&self) -> (Vec<u64>, Vec<u64>) {
+    /// Forms the smallest majority that includes the leader and the victim.
+    pub(crate) fn bare_majority(&self) -> BareMajority {
         let mut outsiders = self.voters.clone();
         outsiders.retain(|node| ![self.leader, self.victim].contains(node));
-        let minority = (self.voters.len().max(1) - 1) / 2;
-        let partners = outsiders.split_off(minority.min(outsiders.len()));
-        (outsiders, partners)
+        let largest_minority = self.voters.len().saturating_sub(1) / 2;
+        let partners = outsiders.split_off(largest_minority.min(outsiders.len()));
+        BareMajority { partners, outsiders }
     }
 
     /// Writes at the leader, and then reads at the `old` leader and often at the victim, which must not return the older value.
@@ -327,8 +349,7 @@ impl Script<'_> {
         let writer = self.schedule.next_client();
         self.schedule.write_as(writer, Target::Node(self.leader));
         self.schedule.wait(SETTLE_TIME);
-        let has_leases = self.scenario.cluster.lease_drift.is_some();
-        let mode = if has_leases && self.draw.happens(READ_ON_LEASE) {
+        let mode = if self.uses_leases() && self.draw.happens(READ_ON_LEASE) {
             ReadModeName::Lease
         } else {
             ReadModeName::Leader
@@ -337,14 +358,14 @@ impl Script<'_> {
         if self.draw.happens(READ_AT_VICTIM) {
             self.schedule.read(Target::Node(self.victim), ReadModeName::Follower);
         }
-        if self.varies(WRITE_AT_OLD_LEADER) {
+        if self.chooses_variation(WRITE_AT_OLD_LEADER) {
             self.schedule.write_as(writer, Target::Node(old));
         }
         self.schedule.wait(LATENCY * 3 / 2);
     }
 
     /// Releases nearly all impairments, may perform an activity, and may change the leader once more.
-    pub(crate) fn recover(&mut self) {
+    pub(crate) fn release_and_recover(&mut self) {
         self.release_percent(RELEASED_PERCENT);
         if self.draw.happens(WAIT_FOR_RELEASED_MESSAGES) {
             self.schedule.wait_for_released();
@@ -353,7 +374,7 @@ impl Script<'_> {
         self.random_activities(0..=1);
         if self.draw.happens(CHANGE_LEADER_AGAIN) {
             // What the victim has kept or lost decides the next recovery.
-            let next = if self.draw.happens(ELECT_VICTIM) { self.victim } else { self.bystander() };
+            let next = if self.draw.happens(ELECT_VICTIM) { self.victim } else { self.any_bystander() };
             self.change_leader(next);
         }
     }

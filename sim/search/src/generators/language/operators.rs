@@ -48,7 +48,8 @@ impl Script<'_> {
                 }
             }
         }
-        if add.len() + learn.len() + remove.len() != 0 {
+        let changes_nothing = add.is_empty() && learn.is_empty() && remove.is_empty();
+        if !changes_nothing {
             self.schedule.act(Action::ChangeMembership { add, learn, remove, node: Some(asked) });
         }
     }
@@ -58,18 +59,18 @@ impl Script<'_> {
     pub(crate) fn add_concurrent_requests(&mut self, nodes: &[Target]) {
         let now = self.schedule.now;
         let count = self.draw.in_range(CONCURRENT_REQUESTS);
-        // If this equals `count`, no client writes.
+        // This is the number of the request that writes. If it equals `count`, all requests read.
         let writer = self.draw.below(count + 1);
-        let has_leases = self.scenario.cluster.lease_drift.is_some();
+        let has_leases = self.uses_leases();
         for number in 0..count {
             let node = self.draw.any_of(nodes);
             if number == writer {
-                self.schedule.write_as(0, node);
+                self.schedule.write_as_regular_client(node);
             } else {
                 let modes = [
                     (ReadModeName::Leader, 2),
                     (ReadModeName::Follower, 1),
-                    (ReadModeName::Lease, 6 * u32::from(has_leases)),
+                    (ReadModeName::Lease, if has_leases { 6 } else { 0 }),
                 ];
                 self.schedule.read(node, self.draw.of(&modes));
             }
@@ -78,17 +79,17 @@ impl Script<'_> {
         self.schedule.now = now;
     }
 
-    /// Operators check that the recovered cluster obeys them, if the system supports all their requests.
-    pub(crate) fn check_recovery(&mut self) {
+    /// Operators check that the recovered cluster obeys them, if the system supports all their requests and all nodes survive.
+    pub(crate) fn enable_recovery_check(&mut self) {
         let needs = [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown];
-        // The check also needs more nodes than a quorum.
-        self.scenario.liveness.recovery_check =
-            !self.wanted.surviving_quorum && needs.iter().all(|feature| self.system.has(*feature));
+        let supports_requests = needs.iter().all(|feature| self.system.has(*feature));
+        let all_nodes_survive = !self.wanted.surviving_quorum;
+        self.scenario.liveness.recovery_check = all_nodes_survive && supports_requests;
     }
 
     /// Clients wait so long for each reply that a request which a node has lost is noticed.
     pub(crate) fn make_clients_patient(&mut self) {
-        let timeout = self.time_to_detect_stall(0);
+        let timeout = self.time_to_detect_stall();
         let workload = self.workload();
         workload.attempt_timeout = timeout;
         workload.operation_timeout = timeout;

@@ -30,6 +30,9 @@ const CLIENTS: u32 = 100;
 /// The number of the schedule's first client. The lower numbers are left to a workload.
 pub(crate) const FIRST_CLIENT: u32 = 10;
 
+/// The client that is used again and again, so that it mostly has a session already. It counts from [`FIRST_CLIENT`].
+pub(crate) const REGULAR_CLIENT: u32 = 0;
+
 /// All appends of a run may be open at once, and the search for their order takes time that is exponential in their number.
 const APPENDS_MAX: u32 = 6;
 
@@ -43,8 +46,9 @@ pub struct Schedule<'a> {
     /// The rules that apply only if no rule of an impairment matches.
     last_rules: Vec<Rule>,
     impairments: Vec<Period>,
-    operations: u32,
-    appends: u32,
+    /// How many operations there are so far. This also numbers new clients and values.
+    operation_count: u32,
+    append_count: u32,
 }
 
 /// A filter that selects some of the messages between nodes.
@@ -106,6 +110,11 @@ impl Messages {
 }
 
 impl Impairment {
+    /// The node reaches no other, and no other reaches it.
+    pub(crate) fn isolation_of(node: u64) -> Self {
+        Self::Separate(node, node)
+    }
+
     fn delays_messages(self) -> bool {
         matches!(self, Self::Hold(_) | Self::Repeat(_) | Self::Clog(_))
     }
@@ -114,7 +123,7 @@ impl Impairment {
         let supports_all = |kinds: &[FaultKind]| kinds.iter().all(|kind| system.supports(*kind));
         let may_reorder = !system.capabilities.assumes_ordered_links;
         match self {
-            // In a small cluster, one node may have two roles.
+            // A node sends nothing to itself. Moves ask for such a link if one node has two roles, as in a small cluster.
             Self::Drop(link) | Self::Hold(link) | Self::Repeat(link) if link.is_loop() => false,
             Self::Drop(_) => supports_all(&[FaultKind::Rule, FaultKind::Drop]),
             Self::Hold(messages) => {
@@ -141,8 +150,8 @@ impl<'a> Schedule<'a> {
             rules: Vec::new(),
             last_rules: Vec::new(),
             impairments: Vec::new(),
-            operations: 0,
-            appends: 0,
+            operation_count: 0,
+            append_count: 0,
         }
     }
 
@@ -150,7 +159,7 @@ impl<'a> Schedule<'a> {
     pub fn within(system: &'a Declaration, timeline: &[TimelineEvent], now: Span) -> Self {
         let operations =
             timeline.iter().filter(|event| matches!(event.action, Action::Invoke { .. })).count();
-        Self { now, operations: operations as u32, ..Self::new(system) }
+        Self { now, operation_count: operations as u32, ..Self::new(system) }
     }
 
     /// A new client issues a command, and asks `node` first.
@@ -252,24 +261,28 @@ impl<'a> Schedule<'a> {
 
     /// The number of a new client.
     pub(crate) fn next_client(&self) -> u32 {
-        self.operations + 1
+        self.operation_count + 1
     }
 
     /// The `client` writes a new value. If it already has a session, the write is its only new entry in the log.
     pub fn write_as(&mut self, client: u32, node: Target) {
-        self.ask_as(client, format!("SET a0 v{}", self.operations + 1), node);
+        self.ask_as(client, format!("SET a0 v{}", self.operation_count + 1), node);
+    }
+
+    pub(crate) fn write_as_regular_client(&mut self, node: Target) {
+        self.write_as(REGULAR_CLIENT, node);
     }
 
     /// The `client` writes a key that no other write uses.
     pub fn write_cold_as(&mut self, client: u32, node: Target) {
-        self.ask_as(client, format!("SET {COLD_KEY}{0} v{0}", self.operations + 1), node);
+        self.ask_as(client, format!("SET {COLD_KEY}{0} v{0}", self.operation_count + 1), node);
     }
 
     /// A new client appends to the value, so that every later read shows whether the write is lost.
     pub(crate) fn append(&mut self, node: Target) {
-        self.appends += 1;
-        if self.appends <= APPENDS_MAX {
-            self.ask(format!("APPEND a0 v{}", self.operations + 1), node);
+        self.append_count += 1;
+        if self.append_count <= APPENDS_MAX {
+            self.ask(format!("APPEND a0 v{}", self.operation_count + 1), node);
         } else {
             self.write_other_key(node);
         }
@@ -277,12 +290,12 @@ impl<'a> Schedule<'a> {
 
     /// A new client writes a key of its own.
     pub(crate) fn write_other_key(&mut self, node: Target) {
-        self.ask(format!("SET a{0} v{0}", self.operations + 1), node);
+        self.ask(format!("SET a{0} v{0}", self.operation_count + 1), node);
     }
 
     /// A new client writes a value of about this length.
     pub(crate) fn write_bytes(&mut self, node: Target, length: u64) {
-        self.ask(format!("SET a0 {}{}", "v".repeat(length as usize), self.operations + 1), node);
+        self.ask(format!("SET a0 {}{}", "v".repeat(length as usize), self.operation_count + 1), node);
     }
 
     /// Makes the client of the last operation stay with the node that it asks first.
@@ -303,21 +316,27 @@ impl<'a> Schedule<'a> {
     }
 
     pub(crate) fn read_key(&mut self, key: &str, node: Target, mode: ReadModeName) {
-        self.invoke(self.operations + 1, format!("GET {key}"), node, Some(mode));
+        self.invoke(self.operation_count + 1, format!("GET {key}"), node, Some(mode));
+    }
+
+    /// Begins an impairment, unless the system does not support it.
+    pub(crate) fn impair(&mut self, impairment: Impairment) {
+        self.impair_with_first_supported(&[impairment]);
     }
 
     /// Begins the first of these impairments that the system supports.
-    pub(crate) fn impair(&mut self, choices: &[Impairment]) {
+    pub(crate) fn impair_with_first_supported(&mut self, choices: &[Impairment]) {
         if let Some(&impairment) = choices.iter().find(|impairment| impairment.is_supported(self.system)) {
             self.impairments.push(Period { impairment, start: self.now, end: None });
         }
     }
 
-    /// Like [`Self::impair`], but the impairment ends by itself after `length`, which is also the delay of the messages it holds.
+    /// Begins the first of these impairments that the system supports. It ends by itself after `length`, which is also the delay
+    /// of the messages that it holds.
     pub fn impair_for(&mut self, choices: &[Impairment], length: Span) {
-        let count = self.impairments.len();
-        self.impair(choices);
-        if let Some(added) = self.impairments.get_mut(count) {
+        let next_position = self.impairments.len();
+        self.impair_with_first_supported(choices);
+        if let Some(added) = self.impairments.get_mut(next_position) {
             added.end = Some(added.start + length);
         }
     }
@@ -325,8 +344,11 @@ impl<'a> Schedule<'a> {
     /// Isolates each of `nodes`, so that it neither sends nor receives messages.
     pub(crate) fn cut_off(&mut self, nodes: &[u64]) {
         for node in nodes {
-            self.impair(&[Impairment::Drop(Messages::to(*node)), Impairment::Down(*node)]);
-            self.impair(&[Impairment::Drop(Messages::from(*node))]);
+            self.impair_with_first_supported(&[
+                Impairment::Drop(Messages::to(*node)),
+                Impairment::Down(*node),
+            ]);
+            self.impair(Impairment::Drop(Messages::from(*node)));
         }
     }
 
@@ -369,6 +391,7 @@ impl<'a> Schedule<'a> {
     /// Releases all impairments. Returns the sorted timeline, the rules, and the time at which the faults end.
     pub fn finish(mut self) -> (Vec<TimelineEvent>, Vec<Rule>, Span) {
         if let Some(end) = self.end {
+            // The release below takes this long, and so brings the time to exactly `end`.
             self.now = end - SHORTEST_IMPAIRMENT;
         }
         self.release(&mut |_| true);
@@ -391,7 +414,7 @@ impl<'a> Schedule<'a> {
     }
 
     fn invoke(&mut self, client: u32, command: String, node: Target, read: Option<ReadModeName>) {
-        self.operations += 1;
+        self.operation_count += 1;
         let client = FIRST_CLIENT + client % CLIENTS;
         self.act(Action::Invoke { client, command, node: Some(node), stay: false, read });
     }

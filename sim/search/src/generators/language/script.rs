@@ -26,6 +26,11 @@ const DROP_FIRST_CAMPAIGNS: Odds = AllButOneIn(4);
 
 const WRITE_AFTER_FIRST_ELECTION: Odds = AllButOneIn(3);
 
+// The parts of the time that a cluster gets to recover after the last move.
+pub(crate) const RECOVERY_TIMEOUTS: u64 = 80;
+const RECOVERY_MARGIN: Span = Span::seconds(8);
+const PATIENT_ATTEMPTS_PER_NODE: u64 = 12;
+
 pub struct Script<'a> {
     pub seed: u64,
     pub draw: Draw,
@@ -122,10 +127,9 @@ impl<'a> Script<'a> {
 
     /// Adds a fault at random times, unless the system does not support it.
     pub(crate) fn add_nemesis(&mut self, nemesis: Nemesis) {
-        if self.system.declaration.supports_nemesis(nemesis.fault)
-            && nemesis.fault.properties().min_nodes <= self.scenario.cluster.servers()
-            && (nemesis.fault != Fault::Stragglers || self.allows_stragglers())
-        {
+        let has_enough_nodes = nemesis.fault.properties().min_nodes <= self.scenario.cluster.servers();
+        let suits_links = nemesis.fault != Fault::Stragglers || self.allows_stragglers();
+        if self.system.declaration.supports_nemesis(nemesis.fault) && has_enough_nodes && suits_links {
             self.scenario.nemesis.push(nemesis);
         }
     }
@@ -137,23 +141,22 @@ impl<'a> Script<'a> {
     }
 
     /// Makes the first leader campaign.
-    pub(crate) fn start(&mut self) {
+    pub(crate) fn start_first_election(&mut self) {
         if self.system.declaration.design.campaigns_at_boot && self.draw.happens(DROP_FIRST_CAMPAIGNS) {
             // If any node could win, the moves would miss the leader. The requests for votes may be sent only after a sync.
             self.schedule.wait(SYNC);
             self.schedule.add_rule(rule_for_all(self.schedule.now + SYNC, Verdict::Drop));
         }
         // A node that starts may have granted a lease before, so it doesn't vote until that lease would have expired.
-        let has_leases = self.scenario.cluster.lease_drift.is_some();
-        self.schedule.wait(if has_leases { self.timeouts(1) } else { Span::millis(1) });
+        self.schedule.wait(if self.uses_leases() { self.timeouts(1) } else { Span::millis(1) });
         self.schedule.act(Action::Campaign(Target::Node(FIRST_LEADER)));
     }
 
     /// Waits for the election, and often for a first write.
-    pub(crate) fn settle(&mut self) {
+    pub(crate) fn wait_until_settled(&mut self) {
         self.schedule.wait(SETTLE_TIME);
         if self.draw.happens(WRITE_AFTER_FIRST_ELECTION) {
-            self.schedule.write_as(0, Target::Node(self.leader));
+            self.schedule.write_as_regular_client(Target::Node(self.leader));
         }
         self.schedule.wait(SETTLE_TIME);
     }
@@ -162,7 +165,7 @@ impl<'a> Script<'a> {
     pub fn finish(mut self, name: &str) -> Scenario {
         let shared_start = std::mem::take(&mut self.scenario.timeline);
         self.move_schedule_into_scenario();
-        self.vary();
+        self.add_variations();
         let Self { seed, system, mut scenario, delay, window, .. } = self;
         postpone(&mut scenario, delay);
         system.declaration.design.scale(&mut scenario);
@@ -181,7 +184,7 @@ impl<'a> Script<'a> {
         self.scenario.duration = end;
         if ends_after_last_move {
             // A held message can be delayed by as much as the whole run, so the limit includes `end`.
-            self.scenario.liveness.within = Some(end + self.time_to_recover() + Span::seconds(8));
+            self.scenario.liveness.within = Some(end + self.time_to_recover() + RECOVERY_MARGIN);
             // Without a workload, one client starts when the faults have ended, so that the cluster has to answer.
             self.scenario.workload.get_or_insert_with(|| Workload {
                 clients: 1,
@@ -197,8 +200,13 @@ impl<'a> Script<'a> {
         let attempt_timeout =
             self.scenario.workload.as_ref().map_or(Span::ZERO, |workload| workload.attempt_timeout);
         let are_clients_patient = self.timeouts(2) < attempt_timeout;
-        let attempts = if are_clients_patient { 12 * self.scenario.cluster.servers() } else { 0 };
-        self.timeouts(80) + attempt_timeout * attempts
+        let attempts =
+            if are_clients_patient { PATIENT_ATTEMPTS_PER_NODE * self.scenario.cluster.servers() } else { 0 };
+        self.timeouts(RECOVERY_TIMEOUTS) + attempt_timeout * attempts
+    }
+
+    pub(crate) fn uses_leases(&self) -> bool {
+        self.scenario.cluster.lease_drift.is_some()
     }
 
     /// The length of `count` election timeouts, at their shortest.
@@ -216,11 +224,12 @@ impl<'a> Script<'a> {
         self.schedule.wait(span);
     }
 
-    /// Waits for a random time of up to `hops` messages with their syncs, so that the next move can fall between any two of them.
+    /// Waits for a random time of up to this many `hops`, each of which is one message and one sync. The next move can then fall
+    /// between any two steps of an exchange.
     pub(crate) fn wait_up_to_hops(&mut self, hops: u64) {
         let longest = (LATENCY + SYNC) * hops;
         let micros = self.draw.below(longest.0 / 1_000);
-        // Round numbers make the scenario easier to read.
+        // Round down to 100 µs, which makes the scenario easier to read.
         self.schedule.wait(Span::micros(micros / 100 * 100));
     }
 
@@ -229,7 +238,7 @@ impl<'a> Script<'a> {
     }
 
     /// Draws a voter that is neither the leader nor the victim. Returns the victim if there is none.
-    pub(crate) fn bystander(&mut self) -> u64 {
+    pub(crate) fn any_bystander(&mut self) -> u64 {
         let mut others = self.voters.clone();
         others.retain(|node| ![self.leader, self.victim].contains(node));
         if others.is_empty() { self.victim } else { self.draw.any_of(&others) }

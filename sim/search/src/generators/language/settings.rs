@@ -2,7 +2,7 @@
 //! by choosing it again.
 
 use super::draw::Odds::{self, Always, OneIn};
-use super::draw::{Weighted, whole_micros};
+use super::draw::{Weighted, only, whole_micros};
 use super::schedule::{SYNC, millis};
 use super::script::{LATENCY, Script};
 use Setting::*;
@@ -16,6 +16,9 @@ use seaworthy_engine::scenarios::scalar::Ppm;
 
 /// The bound on the drift of clocks that leases assume. Any bound would do, because no clock drifts in these scenarios.
 const LEASE_DRIFT: Ppm = Ppm::new(10_000);
+
+/// If leases are wanted, this is added to the weight of the reads that may use them.
+const LEASE_READ_WEIGHT: u32 = 4;
 
 /// A variation gives a cluster of three nodes a fourth.
 const FOURTH_NODE: Odds = OneIn(12);
@@ -82,7 +85,8 @@ impl Script<'_> {
         match setting {
             Nodes(sizes) => {
                 let allowed = draw.of_allowed(sizes, |nodes| system.declaration.supports_voters(nodes));
-                cluster.nodes = allowed.unwrap_or_else(|| system.declaration.voters_near(sizes[0].0));
+                let (first_size, _) = sizes[0];
+                cluster.nodes = allowed.unwrap_or_else(|| system.declaration.voters_near(first_size));
                 let adds_node = variations.as_mut().is_some_and(|draw| draw.happens(FOURTH_NODE));
                 if adds_node && cluster.nodes == 3 && system.declaration.supports_voters(4) {
                     cluster.nodes = 4;
@@ -90,6 +94,7 @@ impl Script<'_> {
                 self.voters = Vec::from_iter(1..=cluster.nodes);
             }
             Learner(odds) => {
+                // A system without learners still notes the wish, so that its later draws are the same as any other system's.
                 let has_learners = system.has(Feature::Learners);
                 let is_needed_as_voter =
                     has_learners && !system.declaration.supports_voters(cluster.nodes - 1);
@@ -147,7 +152,7 @@ impl Script<'_> {
     pub(crate) fn cluster_of(&mut self, nodes: u64, election_timeout: Span) {
         let allows_learner = self.system.has(Feature::Learners) && self.system.min_voters() < nodes;
         self.choose(&[
-            Nodes(&[(nodes, 1)]),
+            Nodes(&only(nodes)),
             Learner(OneIn(4).only_if(allows_learner)),
             CheckQuorum(OneIn(4)),
             Leases(Always),
@@ -162,7 +167,7 @@ impl Script<'_> {
     }
 
     /// Chooses the victim, and gives links and disks the speeds that the waits in the moves assume.
-    pub(crate) fn prepare_moves(&mut self) {
+    pub(crate) fn choose_victim_and_speeds(&mut self) {
         let Scenario { cluster, network, disk, .. } = &mut self.scenario;
         self.victim = match cluster.learners.first() {
             Some(&learner) if self.draw.happens(LEARNER_AS_VICTIM) => learner,
@@ -181,7 +186,7 @@ impl Script<'_> {
     }
 
     /// Draws the probability of a fault, up to `percent`. Returns zero if the system does not support the fault.
-    pub(crate) fn rate_of(&mut self, fault: FaultKind, percent: u64) -> Ppm {
+    pub(crate) fn rate_up_to_percent(&mut self, fault: FaultKind, percent: u64) -> Ppm {
         let rate = self.draw.percent(percent);
         if self.system.supports(fault) { rate } else { Ppm::ZERO }
     }
@@ -196,7 +201,7 @@ impl Script<'_> {
         if self.wanted.leases {
             let mode =
                 if self.system.has(Feature::Leases) { ReadModeName::Lease } else { ReadModeName::Leader };
-            *self.workload().reads.entry(mode).or_default() += 4;
+            *self.workload().reads.entry(mode).or_default() += LEASE_READ_WEIGHT;
         }
     }
 
@@ -206,7 +211,10 @@ impl Script<'_> {
         let operation = self.workload().operation_timeout;
         let Scenario { cluster, duration, liveness, .. } = &mut self.scenario;
         let timeouts = cluster.election_timeout_min + cluster.election_timeout_max;
-        liveness.within = Some(*duration * 4 + timeouts * 40 + operation * 4);
+        let time_to_catch_up = *duration * 4;
+        let time_for_elections = timeouts * 40;
+        let time_for_operations = operation * 4;
+        liveness.within = Some(time_to_catch_up + time_for_elections + time_for_operations);
     }
 
     /// Makes the clock of one node run fast, so that its election timeouts are shorter than those of the others. The node is mostly

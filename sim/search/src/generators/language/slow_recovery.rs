@@ -65,8 +65,9 @@ impl Script<'_> {
             events.push(TimelineEvent { at: Span::ZERO, action: usual_disks });
         }
         self.scenario.timeline.splice(..0, events);
-        let factor = 2 * latency.0.div_ceil((LATENCY + SYNC).0);
-        self.scenario.change_time_to_recover(|time| (time * factor).min(MAX_SPAN));
+        let usual_hop = LATENCY + SYNC;
+        let slowdown = latency.0.div_ceil(usual_hop.0);
+        self.scenario.change_time_to_recover(|time| (time * (2 * slowdown)).min(MAX_SPAN));
     }
 
     /// Makes heartbeats ten times as frequent, so that several are under way at once.

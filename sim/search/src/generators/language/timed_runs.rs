@@ -2,7 +2,7 @@
 //! milliseconds, and not one after the other.
 
 use super::draw::Odds::{self, AllButOneIn, Always, OneIn};
-use super::draw::Weighted;
+use super::draw::{Weighted, only};
 use super::schedule::rule_for_all;
 use super::script::Script;
 use super::settings::Setting::*;
@@ -19,6 +19,8 @@ const SMALL_BYTE_LIMITS: Odds = OneIn(4);
 
 // Clients.
 const CLIENTS: Weighted<u32> = &[(1, 1), (2, 2), (3, 1)];
+const OVERLAPPING_CLIENTS: u32 = 4;
+const MISDIRECTED_OR_RESENT_PERCENT_MAX: u64 = 30;
 const FOLLOWER_READS: Odds = OneIn(3);
 const SHORT_SESSIONS: Odds = OneIn(4);
 const ATTEMPT_TIMEOUT_MILLIS: Weighted<u64> = &[(50, 1), (300, 2)];
@@ -28,6 +30,8 @@ const UNNECESSARY_RETRIES: Odds = OneIn(4);
 
 // The network and the disks.
 const DUPLICATED_MESSAGES: Odds = OneIn(4);
+const DUPLICATED_PERCENT_MAX: u64 = 50;
+pub(crate) const SMALL_SEGMENT_BYTES: u64 = 300;
 const LONGEST_SYNC_MILLIS: Weighted<u64> = &[(1, 3), (10, 1)];
 const DISKS_WITH_FILES: Odds = OneIn(8);
 
@@ -92,7 +96,7 @@ impl Script<'_> {
     pub(crate) fn cluster_with_short_timeouts(&mut self) {
         self.choose(&[
             TimeoutMillis(60),
-            HeartbeatMillis(&[(20, 1)]),
+            HeartbeatMillis(&only(20)),
             CheckQuorum(Always),
             Nodes(&[(3, 1), (5, 2)]),
         ]);
@@ -102,34 +106,44 @@ impl Script<'_> {
     /// Adds a few clients that use one key, and sets the time that they get to finish.
     pub(crate) fn few_clients(&mut self, operations: Operations) {
         let Self { draw, scenario, .. } = self;
-        let overlap = operations == Operations::Many;
-        let clients = if overlap { 4 } else { draw.of(CLIENTS) };
-        let count = match operations {
+        let has_overlap = operations == Operations::Many;
+        let clients = if has_overlap { OVERLAPPING_CLIENTS } else { draw.of(CLIENTS) };
+        let operation_count = match operations {
             Operations::One => 1,
             Operations::Few => draw.between(2, 8),
             Operations::ForEachVoter => 12,
             Operations::Many => 100,
         };
-        let pause = scenario.duration * u64::from(clients) / count;
+        let mean_pause = scenario.duration * u64::from(clients) / operation_count;
         let mut reads = vec![(ReadModeName::Leader, 2)];
-        if overlap || draw.happens(FOLLOWER_READS) {
+        if has_overlap || draw.happens(FOLLOWER_READS) {
             reads.push((ReadModeName::Follower, 4));
         }
         if draw.happens(SHORT_SESSIONS) {
             scenario.cluster.session_lifetime = u64::from(clients) + draw.between(1, 4);
         }
         let operation_timeout = Span::seconds(2);
-        scenario.liveness.within = Some(scenario.cluster.election_timeout_max * 40 + operation_timeout * 4);
+        let time_for_elections = scenario.cluster.election_timeout_max * 40;
+        let time_for_operations = operation_timeout * 4;
+        scenario.liveness.within = Some(time_for_elections + time_for_operations);
         scenario.workload = Some(Workload {
             clients,
-            think_time: Distribution::Uniform { min: Span::ZERO, max: pause * 2 },
+            think_time: Distribution::Uniform { min: Span::ZERO, max: mean_pause * 2 },
             attempt_timeout: Span::millis(draw.of(ATTEMPT_TIMEOUT_MILLIS)),
             operation_timeout,
             keys: 1,
             reads: tree_of(reads),
             sticky_readers: u32::from(1 < clients && draw.happens(STICKY_READER)),
-            misdirected: if draw.happens(MISDIRECTED_REQUESTS) { draw.percent(30) } else { Ppm::ZERO },
-            resend: if draw.happens(UNNECESSARY_RETRIES) { draw.percent(30) } else { Ppm::ZERO },
+            misdirected: if draw.happens(MISDIRECTED_REQUESTS) {
+                draw.percent(MISDIRECTED_OR_RESENT_PERCENT_MAX)
+            } else {
+                Ppm::ZERO
+            },
+            resend: if draw.happens(UNNECESSARY_RETRIES) {
+                draw.percent(MISDIRECTED_OR_RESENT_PERCENT_MAX)
+            } else {
+                Ppm::ZERO
+            },
             ..Workload::default()
         });
         self.read_on_leases();
@@ -137,17 +151,18 @@ impl Script<'_> {
 
     /// Makes the scenario's own network fast. It is in force again when the faults end, so that liveness can be checked.
     pub(crate) fn fast_network(&mut self) {
-        self.scenario.network.latency = up_to(1);
-        self.scenario.network.client_latency = up_to(1);
+        self.scenario.network.latency = up_to_millis(1);
+        self.scenario.network.client_latency = up_to_millis(1);
         if self.draw.happens(DUPLICATED_MESSAGES) {
-            self.scenario.network.duplicate = self.rate_of(FaultKind::Duplicate, 50);
+            self.scenario.network.duplicate =
+                self.rate_up_to_percent(FaultKind::Duplicate, DUPLICATED_PERCENT_MAX);
         }
     }
 
     /// Chooses the disks, whose files are small. Most runs have no files, unless a move has asked for them.
     pub(crate) fn small_disks(&mut self) {
-        self.scenario.disk.sync = up_to(self.draw.of(LONGEST_SYNC_MILLIS));
-        self.scenario.disk.segment_size = 300;
+        self.scenario.disk.sync = up_to_millis(self.draw.of(LONGEST_SYNC_MILLIS));
+        self.scenario.disk.segment_size = SMALL_SEGMENT_BYTES;
         if self.draw.happens(DISKS_WITH_FILES) {
             self.choose(&[Files(Always)]);
         }
@@ -155,7 +170,7 @@ impl Script<'_> {
 
     /// From now on, each message takes a random time of up to `latency` milliseconds.
     pub(crate) fn reorder_messages(&mut self, latency: u64) {
-        self.schedule.act(Action::Latency(up_to(latency)));
+        self.schedule.act(Action::Latency(up_to_millis(latency)));
     }
 
     /// From now on, each message takes `latency` milliseconds.
@@ -184,7 +199,7 @@ impl Script<'_> {
     pub(crate) fn lose_disk(&mut self, node: Target) {
         self.wanted.lost_disk = true;
         self.schedule.act(Action::Wipe(node));
-        // A cluster that has lost a disk and a further node may have no quorum left.
+        // Don't check liveness, because a cluster that has lost a disk and a further node may have no quorum left.
         self.scenario.liveness.check = false;
     }
 
@@ -203,6 +218,7 @@ impl Script<'_> {
         let spare =
             if 0 < spares { vec![Target::Node(nodes + self.draw.between(1, spares))] } else { vec![] };
         let asked = self.draw.of(&[(None, 1), (Some(Target::Leader), 3), (Some(node), 1)]);
+        // The arguments are the nodes that get a vote, that become learners, and that leave.
         let change = |add, learn, remove| Action::ChangeMembership { add, learn, remove, node: asked };
         let request = match self.draw.of(OPERATOR_REQUESTS) {
             Transfer => Action::TransferLeadership(node),
@@ -213,7 +229,8 @@ impl Script<'_> {
             // This needs a joint configuration, and no new node has to catch up first.
             DemoteOneAndRemoveAnother if 2 < nodes => {
                 let first = self.any_node();
-                change(vec![], vec![Target::Node(first)], vec![Target::Node(first % nodes + 1)])
+                let second = first % nodes + 1;
+                change(vec![], vec![Target::Node(first)], vec![Target::Node(second)])
             }
             Remove | AddSpare | ReplaceWithSpare | DemoteOneAndRemoveAnother => {
                 change(vec![], vec![], vec![node])
@@ -223,6 +240,6 @@ impl Script<'_> {
     }
 }
 
-fn up_to(millis: u64) -> Distribution {
+fn up_to_millis(millis: u64) -> Distribution {
     Distribution::Uniform { min: Span::micros(100), max: Span::millis(millis) }
 }

@@ -11,6 +11,9 @@ use std::ops::RangeInclusive;
 /// The clients use the keys `a0` to `a2`. With more than one key, some values are old enough to be in a snapshot.
 pub(super) const KEYS: u64 = 3;
 
+/// The key that most requests use, and with which the endings probe for stale reads.
+pub(super) const MAIN_KEY: u64 = 0;
+
 const REPEAT_FAVOURITE_REQUEST: Odds = OneIn(2);
 
 #[derive(Clone, Copy)]
@@ -27,10 +30,11 @@ impl Request {
 impl Script<'_> {
     /// Clients write at the leader, and read there and at the victim. Some of their requests overlap.
     pub(crate) fn traffic(&mut self, counts: RangeInclusive<u64>) {
-        // Systems number their requests. A late reply is only mistaken for another if there were many of its kind.
+        // One kind of request is favoured. Systems number their requests, and mistake a late reply for another only if there were
+        // many of its kind.
         let favourite = self.draw.any_of(&Request::ALL);
         for _ in 0..self.draw.count(counts) {
-            // More than half of the requests use the first key.
+            // The subtraction turns more than half of the draws into 0, which is the main key.
             let key = self.draw.below(2 * KEYS).saturating_sub(KEYS);
             let request = if self.draw.happens(REPEAT_FAVOURITE_REQUEST) {
                 favourite
@@ -53,11 +57,11 @@ impl Script<'_> {
 
     /// Reads a key at `node`. A follower may answer the read itself, if the system supports that.
     pub(super) fn read_key(&mut self, key: u64, node: u64) {
-        let has_leases = self.scenario.cluster.lease_drift.is_some();
+        let has_leases = self.uses_leases();
         let mode = self.draw.of(&[
-            (ReadModeName::Leader, u32::from(node == self.leader)),
+            (ReadModeName::Leader, if node == self.leader { 1 } else { 0 }),
             (ReadModeName::Follower, 1),
-            (ReadModeName::Lease, 4 * u32::from(has_leases)),
+            (ReadModeName::Lease, if has_leases { 4 } else { 0 }),
         ]);
         let is_supported = mode != ReadModeName::Follower || self.system.has(Feature::FollowerReads);
         let mode = if is_supported { mode } else { ReadModeName::Leader };
@@ -65,7 +69,7 @@ impl Script<'_> {
     }
 
     /// The leader commits writes one after the other.
-    pub(crate) fn writes(&mut self, counts: RangeInclusive<u64>) {
+    pub(crate) fn commit_writes(&mut self, counts: RangeInclusive<u64>) {
         for _ in 0..self.draw.count(counts) {
             let key = self.draw.below(KEYS);
             self.write_key(key, self.leader);

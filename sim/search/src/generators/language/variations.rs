@@ -10,6 +10,7 @@
 //! - Clients read at the followers for some election timeouts after the last move.
 //! - The cluster [recovers on a slow network](super::slow_recovery), or sends very frequent heartbeats.
 
+use super::draw::Draw;
 use super::draw::Odds::{self, OneIn};
 use super::operators::is_operator_request;
 use super::schedule::{Schedule, millis};
@@ -40,34 +41,48 @@ const FREQUENT_HEARTBEATS: Odds = OneIn(100);
 /// How long the reads at the followers last, in longest election timeouts. That is enough to judge `node_availability`.
 const FOLLOWER_READ_TIMEOUTS: u64 = 9;
 
+/// With more heartbeats than this, the reads at the followers would cost more than the moves.
+const HEARTBEATS_PER_TIMEOUT_MAX: u64 = 8;
+
 impl Script<'_> {
     /// Draws whether to make a variation that has these odds. A script without variations never does.
-    pub(crate) fn varies(&mut self, odds: Odds) -> bool {
+    pub(crate) fn chooses_variation(&mut self, odds: Odds) -> bool {
         self.variations.as_mut().is_some_and(|draw| draw.happens(odds))
     }
 
+    pub(crate) fn enable_variations(&mut self) {
+        // The inverted seed gives the variations other random numbers than the moves.
+        self.variations = Some(Draw::seeded(!self.seed));
+    }
+
+    /// Keeps the variations out of a plot that they would spoil.
+    pub(crate) fn disable_variations(&mut self) {
+        self.variations = None;
+    }
+
     /// Varies the scenario, whose timeline and rules are complete.
-    pub(super) fn vary(&mut self) {
+    pub(super) fn add_variations(&mut self) {
         let Some(draw) = self.variations.take() else { return };
-        let reads_at_followers = self.draw.is_extreme(FOLLOWER_READS);
-        let is_slow = self.draw.is_extreme(SLOW_RECOVERY);
-        let has_frequent_heartbeats = self.draw.is_extreme(FREQUENT_HEARTBEATS);
+        let reads_at_followers = self.draw.chooses_extreme(FOLLOWER_READS);
+        let is_slow = self.draw.chooses_extreme(SLOW_RECOVERY);
+        let has_frequent_heartbeats = self.draw.chooses_extreme(FREQUENT_HEARTBEATS);
+        // From here on, moves use the variations' random numbers, and go into a new schedule that is merged into the timeline
+        // below.
         self.draw = draw;
         self.schedule = Schedule::within(&self.system.declaration, &self.scenario.timeline, Span::ZERO);
         self.schedule.end = Some(self.scenario.duration);
         // Runs with a lasting fault are rare, and only they can show a leader that fails to step down because learners answer it.
-        let is_long = self.time_to_detect_stall(0) <= self.scenario.duration;
+        let is_long = self.time_to_detect_stall() <= self.scenario.duration;
         if self.draw.happens(if is_long { LEARNERS_IN_LONG_RUN } else { LEARNERS_IN_SHORT_RUN }) {
             self.add_leaders_learners();
         }
-        // A run that doesn't check liveness may have lost a disk, or have a clock under which no Raft survives a change.
+        // Roles change only if liveness is checked. Any other run may have lost a disk, or have a clock under which no Raft
+        // survives a change.
         if self.draw.happens(CHANGE_ROLES_BEFORE_FAULT) && self.scenario.liveness.check {
             self.change_roles_before_a_fault();
         }
-        if self.draw.happens(CLIENTS_DURING_OPERATOR_REQUEST)
-            && self.go_to_any(self.times_of(is_operator_request))
-        {
-            self.add_concurrent_requests(&[Target::Leader, Target::Leader, Target::Any]);
+        if self.draw.happens(CLIENTS_DURING_OPERATOR_REQUEST) {
+            self.add_clients_during_an_operator_request();
         }
         if self.draw.happens(LOSE_SENDER_OF_HELD_MESSAGE) {
             self.lose_sender_of_held_message();
@@ -79,7 +94,7 @@ impl Script<'_> {
         }
         let is_change = |event: &TimelineEvent| matches!(event.action, Action::ChangeMembership { .. });
         if self.scenario.timeline.iter().any(is_change) && self.draw.happens(RECOVERY_CHECK_AFTER_CHANGE) {
-            self.check_recovery();
+            self.enable_recovery_check();
         }
         if reads_at_followers && !is_long && !has_frequent_heartbeats {
             self.read_at_followers();
@@ -97,11 +112,12 @@ impl Script<'_> {
     fn read_at_followers(&mut self) {
         let Scenario { cluster, duration, workload, .. } = &mut self.scenario;
         let Some(workload) = workload else { return };
-        if workload.start != *duration {
+        let starts_after_faults = workload.start == *duration;
+        if !starts_after_faults {
             return;
         }
-        // With more heartbeats, the wait would cost more than the moves.
-        let is_cheap = cluster.election_timeout_min <= cluster.heartbeat_interval * 8;
+        let is_cheap =
+            cluster.election_timeout_min <= cluster.heartbeat_interval * HEARTBEATS_PER_TIMEOUT_MAX;
         if is_cheap && self.system.has(Feature::FollowerReads) {
             *duration += cluster.election_timeout_max * FOLLOWER_READ_TIMEOUTS;
             workload.think_time = Distribution::Constant(cluster.election_timeout_min / 2);
@@ -124,24 +140,36 @@ impl Script<'_> {
             times.push(Span::millis(self.draw.below(millis(self.scenario.duration))));
         }
         times.retain(|time| SETTLE_TIME < *time);
-        if self.go_to_any(times) {
-            self.schedule.now = self.schedule.now - LATENCY * self.draw.below(4);
-            self.change_roles(Target::Leader);
-            if self.draw.happens(CLIENTS_DURING_ROLE_CHANGE) {
-                self.add_concurrent_requests(&[Target::Leader]);
-            }
+        if times.is_empty() {
+            return;
+        }
+        let start_of_fault = self.draw.any_of(&times);
+        let head_start = LATENCY * self.draw.below(4);
+        self.schedule.now = start_of_fault - head_start;
+        self.change_roles(Target::Leader);
+        if self.draw.happens(CLIENTS_DURING_ROLE_CHANGE) {
+            self.add_concurrent_requests(&[Target::Leader]);
+        }
+    }
+
+    fn add_clients_during_an_operator_request(&mut self) {
+        let times = self.times_of(is_operator_request);
+        if !times.is_empty() {
+            self.schedule.now = self.draw.any_of(&times);
+            self.add_concurrent_requests(&[Target::Leader, Target::Leader, Target::Any]);
         }
     }
 
     fn lose_sender_of_held_message(&mut self) {
-        let last_arrival = |rule: &Rule| {
+        let sender_and_last_arrival = |rule: &Rule| {
             let (Verdict::Delay(delay) | Verdict::Duplicate(delay)) = rule.verdict else { return None };
             Some((rule.from?, rule.before? + delay))
         };
-        let arrivals = Vec::from_iter(self.scenario.rules.iter().filter_map(last_arrival));
+        let arrivals = Vec::from_iter(self.scenario.rules.iter().filter_map(sender_and_last_arrival));
         if !arrivals.is_empty() {
-            let (sender, at) = self.draw.any_of(&arrivals);
-            self.schedule.now = at - LATENCY * self.draw.below(8);
+            let (sender, arrival) = self.draw.any_of(&arrivals);
+            let head_start = LATENCY * self.draw.below(8);
+            self.schedule.now = arrival - head_start;
             self.schedule.act(Action::Crash(vec![sender]));
         }
     }
@@ -149,14 +177,5 @@ impl Script<'_> {
     fn times_of(&self, is_wanted: fn(&Action) -> bool) -> Vec<Span> {
         let time = |event: &TimelineEvent| is_wanted(&event.action).then_some(event.at);
         self.scenario.timeline.iter().filter_map(time).collect()
-    }
-
-    /// Moves the schedule to one of the `times`. Returns false if there is none.
-    fn go_to_any(&mut self, times: Vec<Span>) -> bool {
-        if times.is_empty() {
-            return false;
-        }
-        self.schedule.now = self.draw.any_of(&times);
-        true
     }
 }

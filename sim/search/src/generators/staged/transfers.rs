@@ -55,24 +55,24 @@ impl Script<'_> {
             BeforeTransfer::Target => self.impair_victim(),
             BeforeTransfer::MessagesToTarget => {
                 let messages = Messages { within: Some(SETTLE_TIME), ..Messages::of_link(old, self.victim) };
-                self.delay(messages, self.victim);
+                self.delay_messages(messages, self.victim);
             }
             BeforeTransfer::Replies => self.impair_replies(),
             BeforeTransfer::Nothing => {}
         }
         if self.draw.happens(WRITE_BEFORE_TRANSFER) {
-            self.write();
+            self.write_at_leader();
             self.wait_up_to_hops(5);
         }
         self.perform(Activity::Transfer);
         match self.draw.of(DURING_TRANSFER) {
             DuringTransfer::RivalCampaign => {
-                let rival = self.bystander();
+                let rival = self.any_bystander();
                 self.schedule.act(Action::Campaign(Target::Node(rival)));
                 if self.draw.happens(HOLD_MESSAGES_OF_CANDIDATES) {
                     // The old leader hears the candidates only when their election is over.
                     for candidate in [rival, self.victim] {
-                        self.schedule.impair(&[Impairment::Hold(Messages::of_link(candidate, old))]);
+                        self.schedule.impair(Impairment::Hold(Messages::of_link(candidate, old)));
                     }
                     self.schedule.wait(self.heartbeat_round());
                     self.schedule.release_messages();
@@ -91,7 +91,7 @@ impl Script<'_> {
         self.wait_one_of(&[Span::ZERO, SETTLE_TIME, self.timeouts(2)]);
         if self.draw.happens(LEAD_AGAIN_AFTER_TRANSFER) {
             if self.draw.happens(THIRD_LEADER_IN_BETWEEN) {
-                let next = self.bystander();
+                let next = self.any_bystander();
                 self.change_leader(next);
             }
             self.schedule.release_all_but_messages();
@@ -100,9 +100,9 @@ impl Script<'_> {
             self.schedule.wait(SETTLE_TIME);
             self.schedule.release_messages();
             if self.draw.happens(PROBE_AFTER_LATE_MESSAGES) {
-                self.schedule.impair(&[Impairment::Drop(Messages::to(old))]);
+                self.schedule.impair(Impairment::Drop(Messages::to(old)));
                 self.schedule.wait_for_released();
-                self.make_leader(self.victim);
+                self.assume_leader_is(self.victim);
                 self.probe_for_stale_reads(old);
             }
         }

@@ -23,13 +23,15 @@ const FEW_SESSIONS: Odds = OneIn(4);
 const SHORT_SESSIONS: Odds = OneIn(4);
 const FOLLOWER_READS: Odds = OneIn(3);
 const STALE_READS: Odds = OneIn(8);
+const LEASE_DRIFT_PPM_MIN: u32 = 10_000;
+const LEASE_DRIFT_MARGIN_PPM: u32 = 30_000;
 
 impl Script<'_> {
     pub(super) fn any_cluster(&mut self) {
-        let sizes = if self.draw.is_extreme(EACH_EXTREME) { MANY_NODES } else { NODES };
+        let sizes = if self.draw.chooses_extreme(EACH_EXTREME) { MANY_NODES } else { NODES };
         self.choose(&[Nodes(sizes)]);
         self.any_timing_and_batches();
-        if self.draw.is_extreme(EACH_EXTREME) {
+        if self.draw.chooses_extreme(EACH_EXTREME) {
             self.choose(&[HeartbeatsPerTimeout(&[(25, 1), (50, 1)])]);
         }
     }
@@ -47,7 +49,8 @@ impl Script<'_> {
         let timeout = Span::millis(self.draw.of(TIMEOUT_MILLIS));
         self.scenario.cluster.election_timeout_min = timeout;
         // The range is at least as wide as the shortest timeout: in a narrower one, votes split repeatedly.
-        self.scenario.cluster.election_timeout_max = timeout * self.draw.between(20, 30) / 10;
+        let factor_in_tenths = self.draw.between(20, 30);
+        self.scenario.cluster.election_timeout_max = timeout * factor_in_tenths / 10;
         self.choose(&[
             HeartbeatsPerTimeout(&[(10, 2), (5, 2), (3, 1)]),
             PreVote(AllButOneIn(3)),
@@ -85,7 +88,7 @@ impl Script<'_> {
     pub(super) fn any_sessions_and_reads(&mut self) {
         let clients = self.workload().clients;
         let cluster = &mut self.scenario.cluster;
-        // With fewer sessions than clients, each request would expire the session of another client.
+        // Each client gets at least one session. With fewer, each request would expire the session of another client.
         if self.draw.happens(FEW_SESSIONS) {
             cluster.max_sessions = clients + self.draw.of(&[(0, 1), (1, 2), (5, 2)]);
         }
@@ -103,7 +106,8 @@ impl Script<'_> {
         if let Some(bound) = &mut self.scenario.cluster.lease_drift {
             // The bound must hold: if each clock drifts by at most `worst`, two clocks differ by at most twice that.
             let worst = self.scenario.clocks.iter().map(|clock| clock.drift_ppm.unsigned_abs()).max();
-            *bound = Ppm::new((2 * worst.unwrap_or(0) as u32).max(10_000) + 30_000);
+            let largest_difference = 2 * worst.unwrap_or(0) as u32;
+            *bound = Ppm::new(largest_difference.max(LEASE_DRIFT_PPM_MIN) + LEASE_DRIFT_MARGIN_PPM);
         }
     }
 }

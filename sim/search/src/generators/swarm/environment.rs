@@ -17,12 +17,31 @@ const CLIENT_LOSS: Odds = OneIn(4);
 const ONE_BAD_LINK: Odds = OneIn(6);
 const BAD_LINK_IS_SLOW: Odds = OneIn(2);
 
+// The highest rates of the network's faults.
+const LOW_LOSS_PERCENT: u64 = 2;
+const LOW_DUPLICATE_PERCENT: u64 = 5;
+const HIGH_DUPLICATE_PERCENT: u64 = 30;
+const CLIENT_LOSS_PERCENT: u64 = 10;
+const BAD_LINK_LOSS_PERCENT: u64 = 20;
+
 // The hosts.
 const ONE_SLOW_DISK: Odds = OneIn(6);
 const WORK_TAKES_TIME: Odds = OneIn(4);
 const SLOWDOWNS: Weighted<u32> = &[(1, 1), (3, 2), (10, 2)];
 const ONE_SLOW_HOST: Odds = OneIn(2);
 const WRONG_CLOCKS: Odds = OneIn(3);
+
+/// A window of fewer entries in flight counts as small.
+const SMALL_WINDOW_ENTRIES: u32 = 8;
+
+// Clocks.
+const OFFSET_MILLIS_MAX: u64 = 3_600_000;
+const DRIFT_PPM_MAX: u64 = 100_000;
+
+// The number of scales, each half of the one before, among which a distribution is drawn.
+const LATENCY_SCALES: u64 = 6;
+const SYNC_SCALES: u64 = 10;
+const ONLY_SLOWEST_SCALE: u64 = 1;
 
 /// How often a fault of the network happens.
 #[derive(Clone, Copy)]
@@ -46,8 +65,9 @@ impl Script<'_> {
         let cluster = &self.scenario.cluster.clone();
         let duration = self.draw.duration(cluster);
         self.end_at(duration);
-        // With so few entries in flight, a follower with a slower link or disk than the others would never catch up.
-        let has_small_window = cluster.max_batch_entries * cluster.max_inflight_messages < 8;
+        // With a small window, no single link or disk may be slow, because its follower would never catch up.
+        let has_small_window =
+            cluster.max_batch_entries * cluster.max_inflight_messages < SMALL_WINDOW_ENTRIES;
         self.any_network(cluster, has_small_window);
         self.scenario.disk = self.draw.disks(cluster, has_small_window);
         self.scenario.clocks = self.draw.clocks(cluster);
@@ -57,25 +77,30 @@ impl Script<'_> {
     fn any_network(&mut self, cluster: &Cluster, has_small_window: bool) {
         let timeout = cluster.election_timeout_min;
         self.choose(&[OrderedLinks(OneIn(4))]);
-        // On an ordered link, one late message delays all that follow it.
+        // The tail is short on an ordered link, where one late message delays all that follow it.
         let tail =
             if self.wanted.ordered_links { timeout / 2 } else { timeout * self.draw.of(TAIL_IN_TIMEOUTS) };
-        self.scenario.network.latency = self.any_latency(timeout / 10, 6, tail);
-        // With few heartbeats per election timeout, losing some of them causes elections.
-        let high_loss_percent = if cluster.heartbeat_interval * 5 <= timeout { 20 } else { 5 };
+        self.scenario.network.latency = self.any_latency(timeout / 10, LATENCY_SCALES, tail);
+        // The loss stays low if heartbeats are rare, because losing a few of them would cause elections.
+        let has_frequent_heartbeats = cluster.heartbeat_interval * 5 <= timeout;
+        let high_loss_percent = if has_frequent_heartbeats { 20 } else { 5 };
         self.scenario.network.loss = match self.draw.of(RATES) {
             Rate::Zero => Ppm::ZERO,
-            Rate::Low => self.rate_of(FaultKind::Drop, 2),
-            Rate::High => self.rate_of(FaultKind::Drop, high_loss_percent),
+            Rate::Low => self.rate_up_to_percent(FaultKind::Drop, LOW_LOSS_PERCENT),
+            Rate::High => self.rate_up_to_percent(FaultKind::Drop, high_loss_percent),
         };
         self.scenario.network.duplicate = match self.draw.of(RATES) {
             Rate::Zero => Ppm::ZERO,
-            Rate::Low => self.rate_of(FaultKind::Duplicate, 5),
-            Rate::High => self.rate_of(FaultKind::Duplicate, 30),
+            Rate::Low => self.rate_up_to_percent(FaultKind::Duplicate, LOW_DUPLICATE_PERCENT),
+            Rate::High => self.rate_up_to_percent(FaultKind::Duplicate, HIGH_DUPLICATE_PERCENT),
         };
-        self.scenario.network.client_latency = self.draw.random_distribution(timeout / 10, 6, timeout);
-        self.scenario.network.client_loss =
-            if self.draw.happens(CLIENT_LOSS) { self.rate_of(FaultKind::ClientDrop, 10) } else { Ppm::ZERO };
+        self.scenario.network.client_latency =
+            self.draw.random_distribution(timeout / 10, LATENCY_SCALES, timeout);
+        self.scenario.network.client_loss = if self.draw.happens(CLIENT_LOSS) {
+            self.rate_up_to_percent(FaultKind::ClientDrop, CLIENT_LOSS_PERCENT)
+        } else {
+            Ppm::ZERO
+        };
         if !has_small_window && 1 < cluster.nodes && self.draw.happens(ONE_BAD_LINK) {
             self.bad_link(cluster, tail);
         }
@@ -85,16 +110,20 @@ impl Script<'_> {
     fn bad_link(&mut self, cluster: &Cluster, tail: Span) {
         let from = self.draw.between(1, cluster.nodes);
         let to = self.draw.other_node(from, cluster.nodes);
-        let slow = self.draw.happens(BAD_LINK_IS_SLOW);
-        let latency = slow.then(|| self.any_latency(cluster.election_timeout_min / 8, 1, tail));
-        let loss = if slow { None } else { Some(self.draw.percent(20)) };
-        if slow || self.system.supports(FaultKind::Drop) {
-            self.scenario.network.links.push(Link { from, to, latency, loss, duplicate: None });
+        let link = Link { from, to, latency: None, loss: None, duplicate: None };
+        if self.draw.happens(BAD_LINK_IS_SLOW) {
+            let latency = self.any_latency(cluster.election_timeout_min / 8, ONLY_SLOWEST_SCALE, tail);
+            self.scenario.network.links.push(Link { latency: Some(latency), ..link });
+        } else {
+            let loss = self.draw.percent(BAD_LINK_LOSS_PERCENT);
+            if self.system.supports(FaultKind::Drop) {
+                self.scenario.network.links.push(Link { loss: Some(loss), ..link });
+            }
         }
     }
 
-    fn any_latency(&mut self, most: Span, halvings: u64, tail: Span) -> Distribution {
-        match self.draw.random_distribution(most, halvings, tail) {
+    fn any_latency(&mut self, most: Span, scales: u64, tail: Span) -> Distribution {
+        match self.draw.random_distribution(most, scales, tail) {
             Distribution::HeavyTail { min, max, .. } if !self.allows_stragglers() => {
                 Distribution::Uniform { min, max }
             }
@@ -110,7 +139,7 @@ impl Draw {
         let wanted = cluster.election_timeout_min * self.between(20, 80);
         let steps_per_heartbeat = 2 * cluster.nodes;
         let longest = cluster.heartbeat_interval * (STEPS / 2) / steps_per_heartbeat;
-        let factor = if self.is_extreme(EACH_EXTREME) { 10 } else { 1 };
+        let factor = if self.chooses_extreme(EACH_EXTREME) { 10 } else { 1 };
         let duration = (wanted.clamp(Span::seconds(3), Span::seconds(10)) * factor).min(longest);
         Span::millis(duration.0 / 1_000_000)
     }
@@ -121,11 +150,11 @@ impl Draw {
         let timeout = cluster.election_timeout_min;
         let most = timeout / 6;
         let tail = timeout / 2;
-        let sync = self.random_distribution(most, 10, tail);
+        let sync = self.random_distribution(most, SYNC_SCALES, tail);
         let slow = !has_small_window && self.happens(ONE_SLOW_DISK);
         let node = self.between(1, cluster.nodes);
         let nodes = if slow {
-            vec![Disk { node, sync: self.random_distribution(most, 1, tail) }]
+            vec![Disk { node, sync: self.random_distribution(most, ONLY_SLOWEST_SCALE, tail) }]
         } else {
             Vec::new()
         };
@@ -144,10 +173,12 @@ impl Draw {
         } else {
             Vec::new()
         };
-        let state_scale = if 100 <= cluster.snapshot_interval {
-            // The state has a few thousand bytes, each of which takes a few nanoseconds.
-            let part = cluster.election_timeout_min.0 / self.between(20, 200);
-            (part / (10_000 * u64::from(slowdown))).max(1) as u32
+        let are_snapshots_rare = 100 <= cluster.snapshot_interval;
+        let state_scale = if are_snapshots_rare {
+            /// The real state has a few thousand bytes, each of which takes a few nanoseconds.
+            const UNSCALED_SNAPSHOT_NANOS: u64 = 10_000;
+            let wanted_snapshot_nanos = cluster.election_timeout_min.0 / self.between(20, 200);
+            (wanted_snapshot_nanos / (UNSCALED_SNAPSHOT_NANOS * u64::from(slowdown))).max(1) as u32
         } else {
             1
         };
@@ -162,23 +193,23 @@ impl Draw {
         }
         let clock = |node| Clock {
             node,
-            offset: Span::millis(self.below(3_600_000)),
-            drift_ppm: self.between(0, 200_000) as i64 - 100_000,
+            offset: Span::millis(self.below(OFFSET_MILLIS_MAX)),
+            drift_ppm: self.between(0, 2 * DRIFT_PPM_MAX) as i64 - DRIFT_PPM_MAX as i64,
         };
         (1..=cluster.nodes).map(clock).collect()
     }
 
-    /// Draws a distribution of any shape. Its usual values are at most `most`, halved up to `halvings - 1` times. A heavy tail
+    /// Draws a distribution of any shape. Its usual values are at most `most`, halved up to `scales - 1` times. A heavy tail
     /// reaches up to `tail`.
-    fn random_distribution(&mut self, most: Span, halvings: u64, tail: Span) -> Distribution {
-        let scale = whole_micros(Span(most.0 >> self.below(halvings)));
+    fn random_distribution(&mut self, most: Span, scales: u64, tail: Span) -> Distribution {
+        let scale = whole_micros(Span(most.0 >> self.below(scales)));
         match self.any_of(&[Shape::Uniform, Shape::Constant, Shape::LogNormal, Shape::HeavyTail]) {
             Shape::Uniform => Distribution::Uniform { min: whole_micros(scale / 10), max: scale },
             Shape::Constant => Distribution::Constant(scale),
             Shape::LogNormal => Distribution::LogNormal { median: whole_micros(scale / 4), p99: scale },
             Shape::HeavyTail => {
                 let max = whole_micros(scale / 2);
-                // The tail is so rare that most round trips are not affected.
+                // At most 1 % of the values are in the tail, so most round trips are not affected.
                 let probability = Ppm::new(self.between(1, 20) as u32 * 500);
                 Distribution::HeavyTail { min: whole_micros(max / 4), max, tail: tail.max(max), probability }
             }

@@ -3,7 +3,7 @@
 
 use super::faults::{Intensity, nemesis_of};
 use crate::generators::language::draw::Odds::{self, Always, Never, OneIn};
-use crate::generators::language::draw::{Weighted, whole_micros};
+use crate::generators::language::draw::{Weighted, only, whole_micros};
 use crate::generators::language::lasting_faults::LastingFault;
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::*;
@@ -22,7 +22,7 @@ const ISOLATE_LEADER_TOO: Odds = OneIn(2);
 
 pub(crate) fn loss(script: &mut Script<'_>) {
     script.crash_test_base();
-    script.scenario.network.loss = script.rate_of(FaultKind::Drop, 5);
+    script.scenario.network.loss = script.rate_up_to_percent(FaultKind::Drop, 5);
     script.add_one_of(&[Fault::LossBurst]);
 }
 
@@ -34,7 +34,7 @@ pub(crate) fn reordering(script: &mut Script<'_>) {
 
 pub(crate) fn duplicates(script: &mut Script<'_>) {
     script.crash_test_base();
-    script.scenario.network.duplicate = script.rate_of(FaultKind::Duplicate, 30);
+    script.scenario.network.duplicate = script.rate_up_to_percent(FaultKind::Duplicate, 30);
     script.add_one_of(&[Fault::DuplicateBurst]);
 }
 
@@ -92,7 +92,7 @@ impl Script<'_> {
     /// Draws a cluster and clients as the swarm does, on ordered links without loss.
     fn crash_test_base(&mut self) {
         self.any_cluster_of(NODES);
-        self.choose(&[SnapshotInterval(&[(0, 1)]), OrderedLinks(Always), Files(Always)]);
+        self.choose(&[SnapshotInterval(&only(0)), OrderedLinks(Always), Files(Always)]);
         self.end_at(self.timeouts(30));
         let timeout = self.timeouts(1);
         let up_to = |max: Span| Distribution::Uniform { min: whole_micros(max / 10), max: whole_micros(max) };
@@ -120,10 +120,14 @@ impl Script<'_> {
     fn only_fault(&mut self, fault: LastingFault) {
         self.choose(&[PreVote(Always), CheckQuorum(Always)]);
         self.scenario.nemesis.clear();
-        self.end_at(self.time_to_detect_stall(2));
+        self.end_at(self.time_to_detect_stall_plus_timeouts(2));
         self.schedule.wait(self.scenario.cluster.election_timeout_max * 2);
         // A partial partition may happen to spare all links, and is then drawn again.
-        while self.lasting_fault(fault).is_none() && 3 <= self.voters.len() {}
+        let has_minority = 3 <= self.voters.len();
+        let mut first_action = self.lasting_fault(fault);
+        while first_action.is_none() && has_minority {
+            first_action = self.lasting_fault(fault);
+        }
         self.allow_long_recovery();
     }
 }

@@ -4,10 +4,10 @@ use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::generators::language::draw::{Draw, Weighted};
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::*;
-use seaworthy_engine::base::fault::{FaultProperties, SWARM_FAULTS};
+use seaworthy_engine::base::fault::SWARM_FAULTS;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
-use seaworthy_engine::scenarios::model::{Action, Cluster, Distribution, Fault, Nemesis, Rule};
+use seaworthy_engine::scenarios::model::{Cluster, Distribution, Fault, Nemesis, Rule, TimelineEvent};
 
 const FAULT_MIXES: Weighted<FaultMix> =
     &[(FaultMix::NoFaults, 2), (FaultMix::OneHeavyFault, 4), (FaultMix::Varied, 14)];
@@ -26,8 +26,7 @@ const FILE_FAULT_COUNTS: Weighted<u64> = &[(0, 2), (1, 2), (2, 1)];
 pub(super) struct ShortFaults {
     pub(super) nemeses: Vec<Nemesis>,
     pub(super) rules: Vec<Rule>,
-    /// The actions, each with its time in milliseconds.
-    pub(super) actions: Vec<(u64, Action)>,
+    pub(super) events: Vec<TimelineEvent>,
 }
 
 /// How often a fault happens.
@@ -58,11 +57,8 @@ impl Draw {
             FaultMix::OneHeavyFault => 1,
             FaultMix::Varied => self.of(VARIED_FAULT_COUNTS),
         };
-        let mut faults = SWARM_FAULTS.to_vec();
-        faults.retain(|fault| {
-            let FaultProperties { min_nodes, needs_files, .. } = fault.properties();
-            !needs_files && min_nodes <= cluster.nodes
-        });
+        let mut faults = faults_for(cluster);
+        faults.retain(|fault| !fault.properties().needs_files);
         let mut nemeses = Vec::new();
         for _ in 0..count {
             let weights: Vec<(usize, u32)> = faults
@@ -92,11 +88,8 @@ impl Script<'_> {
         if !self.wanted.files || nemeses.is_empty() {
             return;
         }
-        let mut faults = SWARM_FAULTS.to_vec();
-        faults.retain(|fault| {
-            let FaultProperties { min_nodes, needs_files, .. } = fault.properties();
-            needs_files && min_nodes <= cluster.nodes
-        });
+        let mut faults = faults_for(cluster);
+        faults.retain(|fault| fault.properties().needs_files);
         for _ in 0..self.draw.of(FILE_FAULT_COUNTS) {
             let fault = faults.swap_remove(self.draw.below(faults.len() as u64) as usize);
             let intensity = self.draw.of(INTENSITIES);
@@ -111,10 +104,18 @@ impl Script<'_> {
         for rule in faults.rules {
             self.schedule.add_rule(rule);
         }
-        for (millis, action) in faults.actions {
-            self.schedule.at(millis).act(action);
+        for TimelineEvent { at, action } in faults.events {
+            self.schedule.now = at;
+            self.schedule.act(action);
         }
     }
+}
+
+/// The faults for which the cluster has enough nodes.
+fn faults_for(cluster: &Cluster) -> Vec<Fault> {
+    let mut faults = SWARM_FAULTS.to_vec();
+    faults.retain(|fault| fault.properties().min_nodes <= cluster.nodes);
+    faults
 }
 
 /// A nemesis for `fault` whose durations are relative to the election timeout: a shorter fault is hardly noticed, and a

@@ -52,14 +52,17 @@ pub(super) fn write(script: &mut Script<'_>) {
         ShortFaults { nemeses: script.draw.nemeses(&script.scenario.cluster), ..ShortFaults::default() };
     script.any_members_and_limits();
     script.any_sessions_and_reads();
-    // A jump of a clock exceeds any bound on the drift.
-    faults.nemeses.retain(|nemesis| !script.wanted.leases || nemesis.fault != Fault::JumpClock);
+    if script.wanted.leases {
+        // Leases rely on a bound on the drift of clocks, which any jump would exceed.
+        faults.nemeses.retain(|nemesis| nemesis.fault != Fault::JumpClock);
+    }
     script.any_files(&mut faults);
     script.rare_conditions(&mut faults);
     if !script.wanted.surviving_quorum && script.draw.happens(RECOVERY_CHECK) {
-        script.check_recovery();
+        script.enable_recovery_check();
     }
-    if !script.perhaps_lasting_fault() {
+    let has_lasting_fault = script.perhaps_add_lasting_fault();
+    if !has_lasting_fault {
         script.add_short_faults(faults);
     }
     script.scenario.cpu = script.draw.cpus(&script.scenario.cluster);
@@ -67,8 +70,8 @@ pub(super) fn write(script: &mut Script<'_>) {
 
 impl Script<'_> {
     /// Gives one lasting fault to some of the runs that are long enough to check the cluster under it. Returns whether it did.
-    fn perhaps_lasting_fault(&mut self) -> bool {
-        let latest_start = self.scenario.duration - self.time_to_detect_stall(0);
+    fn perhaps_add_lasting_fault(&mut self) -> bool {
+        let latest_start = self.scenario.duration - self.time_to_detect_stall();
         // Without CheckQuorum no cluster is expected to make progress under such a fault.
         let is_possible =
             self.scenario.cluster.check_quorum && 3 <= self.voters.len() && Span::ZERO < latest_start;

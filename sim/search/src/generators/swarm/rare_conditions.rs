@@ -9,7 +9,7 @@ use crate::generators::language::script::Script;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::MessageKind;
 use seaworthy_engine::scenarios::Scenario;
-use seaworthy_engine::scenarios::model::{Action, Cluster, Fault, Rule, Verdict};
+use seaworthy_engine::scenarios::model::{Action, Cluster, Fault, Rule, TimelineEvent, Verdict};
 use seaworthy_engine::scenarios::scalar::Target;
 use std::ops::RangeInclusive;
 
@@ -34,15 +34,17 @@ const LATE_KINDS_PER_RUN: RangeInclusive<u64> = 1..=3;
 const STICKY_WRITERS: Weighted<u32> = &[(0, 3), (1, 2), (2, 1)];
 const ISOLATE_ALL_NODES: Odds = OneIn(3);
 const LATE_FROM_ONE_SENDER: Odds = OneIn(2);
+const DELAY_IN_HALF_TIMEOUTS: RangeInclusive<u64> = 1..=30;
+const NTH_MESSAGE_IS_DELAYED: RangeInclusive<u64> = 1..=40;
 const DELAY_INSTEAD_OF_DUPLICATE: Weighted<bool> = &[(true, 1), (false, 2)];
 
 impl Script<'_> {
     pub(super) fn rare_conditions(&mut self, faults: &mut ShortFaults) {
-        let ShortFaults { nemeses, rules, actions } = faults;
+        let ShortFaults { nemeses, rules, events } = faults;
         if 1 < self.scenario.cluster.nodes && self.draw.happens(DIVERGED_LOGS) {
             self.start_from_any_logs(Always);
             if self.draw.happens(ISOLATION_AT_START) {
-                *actions = self.draw.initial_isolation(&self.scenario.cluster, self.scenario.duration);
+                *events = self.draw.initial_isolation(&self.scenario.cluster, self.scenario.duration);
             }
         }
         let Scenario { cluster, workload, duration, .. } = &mut self.scenario;
@@ -55,7 +57,7 @@ impl Script<'_> {
                     rules.push(rule);
                 }
             }
-            // `TimeoutNow` is only sent in a leadership transfer.
+            // A rule for `TimeoutNow` needs leadership transfers, because only those send it.
             let transfer = Fault::TransferLeadership;
             if rules.iter().any(|rule| rule.kind == Some(MessageKind::TimeoutNow))
                 && nemeses.iter().all(|nemesis| nemesis.fault != transfer)
@@ -64,8 +66,9 @@ impl Script<'_> {
             }
         }
         if let Some(workload) = workload {
-            let rest = workload.clients - workload.sticky_readers;
-            workload.sticky_writers = self.draw.of(STICKY_WRITERS).min(rest.saturating_sub(1));
+            // At least one client stays free to move between the nodes.
+            let free_clients = workload.clients - workload.sticky_readers;
+            workload.sticky_writers = self.draw.of(STICKY_WRITERS).min(free_clients.saturating_sub(1));
         }
     }
 }
@@ -73,30 +76,31 @@ impl Script<'_> {
 impl Draw {
     /// Isolates one node or all nodes at the start. A single one returns with its old log when the others have appended
     /// more, and may need a snapshot. If all are isolated, the diverged logs are what the first election starts from.
-    fn initial_isolation(&mut self, cluster: &Cluster, duration: Span) -> Vec<(u64, Action)> {
+    fn initial_isolation(&mut self, cluster: &Cluster, duration: Span) -> Vec<TimelineEvent> {
         let count = if self.happens(ISOLATE_ALL_NODES) { cluster.nodes } else { 1 };
         let first = self.below(cluster.nodes);
         let healing = self.between(1, millis(duration) - 1);
-        let mut actions = Vec::new();
+        let mut events = Vec::new();
         for offset in 0..count {
             let node = (first + offset) % cluster.nodes + 1;
-            actions.push((0, Action::Isolate(Target::Node(node))));
+            events.push(TimelineEvent { at: Span::ZERO, action: Action::Isolate(Target::Node(node)) });
         }
-        actions.push((healing, Action::Heal {}));
-        actions
+        events.push(TimelineEvent { at: Span::millis(healing), action: Action::Heal {} });
+        events
     }
 
     /// A rule that delays or duplicates messages of one kind for so long that their sender may have lost the leadership
     /// and won it again.
     fn late_messages(&mut self, cluster: &Cluster, duration: Span) -> Rule {
         let kind = self.of(LATE_MESSAGE_KINDS);
-        let from = self.happens(LATE_FROM_ONE_SENDER).then(|| self.between(1, cluster.nodes));
-        let late = cluster.election_timeout_min * self.between(1, 30) / 2;
+        let from =
+            if self.happens(LATE_FROM_ONE_SENDER) { Some(self.between(1, cluster.nodes)) } else { None };
+        let late = cluster.election_timeout_min * self.in_range(DELAY_IN_HALF_TIMEOUTS) / 2;
         // Delaying all messages of a frequent kind would stop the cluster, so only one of them is delayed.
         let is_rare = matches!(kind, MessageKind::TimeoutNow | MessageKind::Stale);
         let is_delayed = self.of(DELAY_INSTEAD_OF_DUPLICATE);
         let verdict = if is_delayed { Verdict::Delay(late) } else { Verdict::Duplicate(late) };
-        let nth = if is_delayed && !is_rare { Some(self.between(1, 40)) } else { None };
+        let nth = if is_delayed && !is_rare { Some(self.in_range(NTH_MESSAGE_IS_DELAYED)) } else { None };
         Rule { from: from.map(Target::Node), kind: Some(kind), nth, ..rule_for_all(duration, verdict) }
     }
 }

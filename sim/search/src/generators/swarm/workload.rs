@@ -3,6 +3,7 @@
 use super::STEPS;
 use crate::generators::language::draw::Odds::{self, OneIn};
 use crate::generators::language::draw::{Draw, Weighted, whole_micros};
+use crate::generators::language::schedule::millis;
 use crate::generators::language::script::Script;
 use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::base::time::Span;
@@ -67,6 +68,7 @@ impl Draw {
         // An attempt is longer than a commit without faults, and two attempts are longer than an election.
         let attempt_timeout = timeout * self.between(2, 6) / 2;
         let operation_timeout = attempt_timeout * self.between(3, 8);
+        let halfway = Span::millis(millis(duration) / 2);
         Workload {
             clients,
             think_time: self.think_time(cluster, duration, clients),
@@ -82,7 +84,7 @@ impl Draw {
             start: Span::ZERO,
             // If clients stop early, leaders change without writes in between. Then the first read reaches a leader
             // that has committed nothing in its term, and may not answer yet.
-            stop: self.happens(STOP_HALFWAY).then_some(Span::millis(duration.0 / 2_000_000)),
+            stop: if self.happens(STOP_HALFWAY) { Some(halfway) } else { None },
         }
     }
 
@@ -91,10 +93,10 @@ impl Draw {
         /// The steps per node and operation: deliveries, syncs and those of the client.
         const STEPS_PER_OPERATION: u64 = 5;
         const OPERATIONS_PER_BURST: u64 = 20;
-        let heartbeats = 2 * cluster.nodes * duration.0 / cluster.heartbeat_interval.0;
-        let operations = STEPS.saturating_sub(heartbeats) / (STEPS_PER_OPERATION * cluster.nodes);
-        let shortest_mean = duration * u64::from(clients) / operations;
-        let mean = whole_micros(shortest_mean * self.of(PAUSE_FACTORS));
+        let heartbeat_steps = 2 * cluster.nodes * duration.0 / cluster.heartbeat_interval.0;
+        let operations = STEPS.saturating_sub(heartbeat_steps) / (STEPS_PER_OPERATION * cluster.nodes);
+        let shortest_mean_pause = duration * u64::from(clients) / operations;
+        let mean = whole_micros(shortest_mean_pause * self.of(PAUSE_FACTORS));
         match self.any_of(&[Pauses::Irregular, Pauses::Regular, Pauses::Bursts]) {
             Pauses::Irregular => Distribution::Uniform { min: Span::ZERO, max: mean * 2 },
             Pauses::Regular => Distribution::Uniform { min: mean / 2, max: mean * 3 / 2 },

@@ -4,6 +4,7 @@ mod tasks;
 
 use crate::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 use crate::generators::language::draw::Weighted;
+use crate::generators::language::schedule::REGULAR_CLIENT;
 use crate::generators::language::script::Script;
 use crate::generators::language::settings::Setting::SurvivingQuorum;
 use seaworthy_engine::base::cluster::version::Version;
@@ -35,6 +36,12 @@ const PLANS: Weighted<Plan> = &[
     (Plan::NewNodeLags, 3),
     (Plan::NewMember, 2),
 ];
+// The least and the most units of time for which the old version works.
+const SHORT_WORK: (u64, u64) = (1, 2);
+const MEDIUM_WORK: (u64, u64) = (3, 5);
+const LONG_WORK: (u64, u64) = (10, 12);
+/// A cold value has up to 2 to the power of this many bytes.
+const COLD_VALUE_LENGTH_BITS: u64 = 8;
 const COLD_KEYS: RangeInclusive<u64> = 3..=6;
 const STOP_CLIENTS_BEFORE_INTERRUPTED_STARTS: Odds = AllButOneIn(8);
 const STOP_CLIENTS_BEFORE_UPGRADE: Odds = OneIn(2);
@@ -55,6 +62,8 @@ const WAYS_TO_END: Weighted<FaultKind> = &[(FaultKind::Stop, 3), (FaultKind::Kil
 // An interrupted start.
 const INTERRUPT_START: Odds = OneIn(4);
 const INTERRUPTIONS: Weighted<u64> = &[(1, 3), (2, 1)];
+const SYNCS_BEFORE_INTERRUPTION: [u64; 3] = [0, 1, 2];
+const SYNCS_BEFORE_SERVER_IS_INTERRUPTED: [u64; 3] = [1, 4, 16];
 const INTERRUPT_AT_CRASH_POINT: Odds = OneIn(3);
 const CRASH_AT_POINT_INSTEAD_OF_KILL: Odds = OneIn(2);
 const KILL_INSTEAD_OF_CRASH: Odds = OneIn(3);
@@ -93,6 +102,7 @@ pub(super) struct Rollout<'s, 'a> {
 
 impl<'s, 'a> Rollout<'s, 'a> {
     pub(super) fn new(script: &'s mut Script<'a>, unit: Span) -> Self {
+        // Shuffle the nodes.
         let mut old = Vec::new();
         for node in 1..=script.scenario.cluster.nodes {
             old.insert(script.draw.between(0, old.len() as u64) as usize, node);
@@ -103,29 +113,30 @@ impl<'s, 'a> Rollout<'s, 'a> {
     /// Makes all moves. Returns the time at which the workload must stop, if any.
     pub(super) fn write(mut self) -> Option<Span> {
         let plan = self.begin();
-        // Busy clients replace the old data before all nodes have had to read it. The other plans need writes.
-        let is_quiet = match plan {
+        // The clients often stop, because they would replace the old data before all nodes have had to read it. In the
+        // remaining plans they go on, because those need writes.
+        let stops_clients = match plan {
             Plan::InterruptedStarts => self.script.draw.happens(STOP_CLIENTS_BEFORE_INTERRUPTED_STARTS),
             Plan::Rolling | Plan::FullStop | Plan::NewMember => {
                 self.script.draw.happens(STOP_CLIENTS_BEFORE_UPGRADE)
             }
             _ => false,
         };
-        if is_quiet {
+        if stops_clients {
             self.quiet_since = Some(self.script.schedule.now);
-            self.wait_tenths(2, 4);
+            self.wait_tenths_of_unit(2..=4);
         }
         match plan {
             Plan::Rolling => {}
-            Plan::FullStop => self.change(self.old.clone(), Version::New),
+            Plan::FullStop => self.change_version(self.old.clone(), Version::New),
             Plan::InterruptedStarts => self.interrupt_all_starts(),
             Plan::LongMixedPhase => {
                 let remaining = self.script.draw.between(1, self.old.len().max(2) as u64 - 1);
-                self.roll_until(remaining as usize);
+                self.upgrade_until_old_nodes_left(remaining as usize);
                 self.mixed_phase();
             }
             Plan::OldNodeLags => {
-                self.roll_until(1);
+                self.upgrade_until_old_nodes_left(1);
                 let node = self.old[0];
                 self.fall_behind(node);
                 self.script.schedule.act(Action::Restart(vec![Target::Node(node)]));
@@ -139,20 +150,20 @@ impl<'s, 'a> Rollout<'s, 'a> {
             }
             Plan::NewMember => self.add_new_member(),
         }
-        let may_go_back = self.script.system.supports(FaultKind::Downgrade);
+        let may_downgrade = self.script.system.supports(FaultKind::Downgrade);
         let stays_mixed =
             plan != Plan::Rolling && !self.new.is_empty() && self.script.draw.happens(STAY_MIXED);
         if !stays_mixed {
-            self.roll_until(0);
+            self.upgrade_until_old_nodes_left(0);
         }
-        if may_go_back && self.script.draw.happens(DOWNGRADE) {
-            self.go_back();
+        if may_downgrade && self.script.draw.happens(DOWNGRADE) {
+            self.downgrade();
         }
-        self.work(1..=2);
+        self.work_for_units(1..=2);
         if self.script.draw.happens(RESTART_ALL_AT_END) {
             // Only now does the new version read what it has made of the old data.
             self.restart(Target::All);
-            self.work(2..=2);
+            self.work_for_units(2..=2);
         }
         self.read_cold_data();
         if !self.old.is_empty() && !self.new.is_empty() {
@@ -168,17 +179,19 @@ impl<'s, 'a> Rollout<'s, 'a> {
         let system = self.script.system;
         let nodes = self.script.scenario.cluster.nodes;
         let servers = self.script.scenario.cluster.servers();
-        let can_restart = system.supports(FaultKind::Upgrade);
+        let can_upgrade = system.supports(FaultKind::Upgrade);
         let plan = self.choose_plan();
         let mut spares = Vec::from_iter(nodes + 1..=servers);
         if plan == NewMember && spares.is_empty() {
+            // Without a spare, a founding member that starts late plays the new member.
             self.absent = self.old.pop();
             self.script.scenario.late_nodes.extend(self.absent);
-        } else if !can_restart {
+        } else if !can_upgrade {
             // Such a system can have both versions only from the beginning.
             self.new = self.old.split_off(self.old.len().div_ceil(2));
         } else if plan == Rolling {
-            // In the other plans, an old spare could join a cluster that has no old member left.
+            // The spares start old too, and are upgraded first. In the other plans, an old spare could join a cluster that has
+            // no old member left.
             self.old.splice(..0, spares.drain(..));
         }
         if system.declaration.design.upgrades {
@@ -188,12 +201,13 @@ impl<'s, 'a> Rollout<'s, 'a> {
                 (1..=servers).filter(|node| self.old.contains(node)).map(Target::Node).collect()
             };
         }
-        self.wait_tenths(20, 20);
-        // A large cluster may still be taking in its members.
-        let long = if 3 < nodes { 7 } else { 1 };
-        let (least, most) = self.script.draw.of(&[((1, 2), 4), ((3, 5), 3), ((10, 12), long)]);
+        self.wait_tenths_of_unit(20..=20);
+        // A large cluster mostly works for long, because it may still be taking in its members.
+        let weight_of_long = if 3 < nodes { 7 } else { 1 };
+        let (least, most) =
+            self.script.draw.of(&[(SHORT_WORK, 4), (MEDIUM_WORK, 3), (LONG_WORK, weight_of_long)]);
         self.write_cold_data();
-        self.work(least..=most);
+        self.work_for_units(least..=most);
         plan
     }
 
@@ -220,9 +234,13 @@ impl<'s, 'a> Rollout<'s, 'a> {
         for number in 0..self.script.draw.in_range(COLD_KEYS) {
             let (write, read) = self.script.draw.any_of(&COLD_COMMANDS);
             let key = format!("{COLD_KEY}{number}");
-            let value = "v".repeat(self.script.draw.any_magnitude(8) as usize);
+            let value = "v".repeat(self.script.draw.any_magnitude(COLD_VALUE_LENGTH_BITS) as usize);
             let node = Target::Node(self.script.any_node());
-            self.script.schedule.ask_as(0, format!("{} {value}", write.replace("KEY", &key)), node);
+            self.script.schedule.ask_as(
+                REGULAR_CLIENT,
+                format!("{} {value}", write.replace("KEY", &key)),
+                node,
+            );
             self.cold_reads.push(format!("{read} {key}"));
         }
     }
@@ -230,44 +248,44 @@ impl<'s, 'a> Rollout<'s, 'a> {
     fn read_cold_data(&mut self) {
         for read in self.cold_reads.iter().cycle().take(COLD_READS) {
             let node = Target::Node(self.script.any_node());
-            self.script.schedule.ask_as(0, read.clone(), node);
+            self.script.schedule.ask_as(REGULAR_CLIENT, read.clone(), node);
         }
-        self.wait_tenths(5, 5);
+        self.wait_tenths_of_unit(5..=5);
     }
 
     /// Upgrades one node after the other, until only `remaining` old ones are left.
-    fn roll_until(&mut self, remaining: usize) {
+    fn upgrade_until_old_nodes_left(&mut self, remaining: usize) {
         while remaining < self.old.len() {
-            self.change(vec![self.old[0]], Version::New);
+            self.change_version(vec![self.old[0]], Version::New);
         }
     }
 
-    fn go_back(&mut self) {
-        self.work(1..=2);
+    fn downgrade(&mut self) {
+        self.work_for_units(1..=2);
         if self.script.draw.happens(DOWNGRADE_ALL_AT_ONCE) {
-            self.change(self.new.clone(), Version::Old);
+            self.change_version(self.new.clone(), Version::Old);
         }
         while let Some(node) = self.new.last() {
-            self.change(vec![*node], Version::Old);
+            self.change_version(vec![*node], Version::Old);
         }
         if self.script.draw.happens(UPGRADE_AGAIN) {
-            self.work(1..=2);
-            self.roll_until(0);
+            self.work_for_units(1..=2);
+            self.upgrade_until_old_nodes_left(0);
         }
     }
 
     /// Restarts nodes with `version`. Like an operator, it then mostly gives the cluster time to answer again.
-    fn change(&mut self, nodes: Vec<u64>, version: Version) {
+    fn change_version(&mut self, nodes: Vec<u64>, version: Version) {
         if self.script.draw.happens(STOP_BEFORE_CHANGE) {
             self.take_down(targets(&nodes));
             let longest = self.script.draw.any_of(&[1, 10]);
-            self.wait_tenths(1, longest);
+            self.wait_tenths_of_unit(1..=longest);
         }
         self.start_as(nodes, version);
         if self.script.draw.happens(CONTINUE_WITHOUT_RECOVERY) {
-            self.wait_tenths(1, 5)
+            self.wait_tenths_of_unit(1..=5)
         } else {
-            self.work(1..=2)
+            self.work_for_units(1..=2)
         }
     }
 
@@ -299,8 +317,13 @@ impl<'s, 'a> Rollout<'s, 'a> {
             _ => Span::millis(1),
         };
         let is_server = script.system.declaration.server.is_some();
-        let syncs = script.draw.any_of(if is_server { &[1, 4, 16] } else { &[0, 1, 2] });
-        script.schedule.wait(Span::micros(script.draw.between(0, syncs * sync.0 / 1_000)));
+        let syncs = script.draw.any_of(if is_server {
+            &SYNCS_BEFORE_SERVER_IS_INTERRUPTED
+        } else {
+            &SYNCS_BEFORE_INTERRUPTION
+        });
+        let longest_wait_micros = syncs * sync.0 / 1_000;
+        script.schedule.wait(Span::micros(script.draw.between(0, longest_wait_micros)));
         if script.scenario.disk.files && script.draw.happens(INTERRUPT_AT_CRASH_POINT) {
             let point = script.draw.any_of(&CRASH_POINTS);
             let crashes = script.draw.happens(CRASH_AT_POINT_INSTEAD_OF_KILL);
@@ -309,7 +332,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
             } else {
                 Action::KillAt { node, point }
             });
-            self.wait_tenths(2, 2);
+            self.wait_tenths_of_unit(2..=2);
         } else {
             let kills = script.system.supports(FaultKind::Kill)
                 && (!script.system.supports(FaultKind::Crash) || script.draw.happens(KILL_INSTEAD_OF_CRASH));
@@ -324,8 +347,9 @@ impl<'s, 'a> Rollout<'s, 'a> {
         let nodes = targets(&self.old);
         self.new.append(&mut self.old);
         self.take_down(nodes.clone());
-        self.wait_tenths(5, 10);
-        for nth in 1..=self.script.draw.any_of(&[1, 2, 4]) {
+        self.wait_tenths_of_unit(5..=10);
+        let interrupted_starts = self.script.draw.any_of(&[1, 2, 4]);
+        for nth in 1..=interrupted_starts {
             let schedule = &mut self.script.schedule;
             for node in &nodes {
                 schedule.act(Action::FileFault {
@@ -345,7 +369,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
             schedule.act(Action::Crash(nodes.clone()));
         }
         self.script.schedule.act(Action::Restart(nodes));
-        self.work(1..=2);
+        self.work_for_units(1..=2);
     }
 
     /// Stops nodes in any way that the system is meant to survive.
@@ -368,7 +392,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
     fn mixed_phase(&mut self) {
         for _ in 0..self.script.draw.between(1, 2) {
             for node in [self.new.first().copied(), self.old.first().copied()].into_iter().flatten() {
-                self.lead(node);
+                self.let_lead(node);
             }
         }
     }
@@ -377,29 +401,30 @@ impl<'s, 'a> Rollout<'s, 'a> {
     fn fall_behind(&mut self, node: u64) {
         self.take_down(vec![Target::Node(node)]);
         self.absent = Some(node);
-        self.work(2..=4);
+        self.work_for_units(2..=4);
         self.compact();
     }
 
     fn compact(&mut self) {
         self.script.schedule.act(Action::TakeSnapshot(Target::All));
-        self.operate();
-        self.wait_tenths(1, 3);
+        self.run_operator_command();
+        self.wait_tenths_of_unit(1..=3);
     }
 
     /// The node usually leads after it has caught up, because only that shows whether it has understood the data that it received.
     fn catch_up_and_lead(&mut self, node: u64) {
         self.absent = None;
-        self.work(1..=2);
+        self.work_for_units(1..=2);
         if self.script.draw.happens(LEAD_AFTER_CATCH_UP) {
-            self.lead(node);
+            self.let_lead(node);
         }
     }
 
     fn add_new_member(&mut self) {
         self.compact();
         let cluster = &self.script.scenario.cluster;
-        let node = self.absent.unwrap_or(cluster.servers());
+        let last_spare = cluster.servers();
+        let node = self.absent.unwrap_or(last_spare);
         let target = Target::Node(node);
         let voters = &mut self.script.voters;
         if self.absent.is_some() {
@@ -417,7 +442,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
     }
 
     /// Tries to make a node the leader, and lets it work. A server chooses its next leader itself.
-    fn lead(&mut self, node: u64) {
+    fn let_lead(&mut self, node: u64) {
         let script = &mut *self.script;
         let target = Target::Node(node);
         if script.system.has(Feature::LeadershipTransfer) {
@@ -427,14 +452,15 @@ impl<'s, 'a> Rollout<'s, 'a> {
             if script.system.declaration.server.is_none() {
                 script.schedule.act(Action::Campaign(target));
             }
-            self.wait_tenths(10, 15);
+            self.wait_tenths_of_unit(10..=15);
             self.script.schedule.act(Action::Heal {});
         }
-        self.work(1..=2);
+        self.work_for_units(1..=2);
     }
 
-    /// Waits for `least` to `most` tenths of a unit, in whole milliseconds.
-    fn wait_tenths(&mut self, least: u64, most: u64) {
+    /// Waits for a random time in this range, which is given in tenths of a unit. The wait is rounded down to whole milliseconds.
+    fn wait_tenths_of_unit(&mut self, tenths: RangeInclusive<u64>) {
+        let (least, most) = tenths.into_inner();
         let nanos = self.script.draw.between(least * self.unit.0, most * self.unit.0) / 10;
         self.script.schedule.wait(Span::millis(nanos / 1_000_000));
     }

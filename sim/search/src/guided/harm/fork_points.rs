@@ -8,6 +8,7 @@ use crate::generators::language::draw::Draw;
 use crate::generators::language::draw::Odds::{self, OneIn};
 use crate::scenarios::SystemDescription;
 use seaworthy_core::role::Role;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::property::broken_rules::BrokenRule;
 use seaworthy_engine::base::time::Time;
@@ -34,6 +35,13 @@ pub(super) struct ForkPoint {
     summary: ClusterSummary,
     /// `None` if a similar fork point is already known, and comes no later.
     parent: Option<Arc<Parent>>,
+}
+
+/// When and where a rule was broken, or a leader was elected.
+struct Moment {
+    at: Time,
+    node: Option<NodeId>,
+    rule: &'static str,
 }
 
 struct KnownPoint {
@@ -75,6 +83,26 @@ impl ForkPoint {
     }
 }
 
+/// The moments of the broken rules, and of the elections after the first of them, in their order.
+fn moments_of(notes: &[BrokenRule], records: &[(Time, Record)]) -> Vec<Moment> {
+    let mut moments = Vec::new();
+    for note in notes {
+        if let Some(at) = note.at {
+            moments.push(Moment { at, node: note.node, rule: note.rule.name });
+        }
+    }
+    let first_violation = moments.first().map_or(Time::ZERO, |moment| moment.at);
+    for (at, record) in records {
+        if let Record::Became { node, role: Role::Leader, .. } = record
+            && first_violation < *at
+        {
+            moments.push(Moment { at: *at, node: Some(*node), rule: ELECTION });
+        }
+    }
+    moments.sort_shared_by_key(|moment| moment.at);
+    moments
+}
+
 impl ForkPoints {
     pub(super) fn new(first: ForkPoint) -> Self {
         Self { first, by_rule: Vec::new() }
@@ -89,30 +117,24 @@ impl ForkPoints {
     ) -> Vec<ForkPoint> {
         let mut reader = SummaryReader::new(records, scenario.cluster.servers());
         let mut found: Vec<ForkPoint> = Vec::new();
-        let mut moments =
-            Vec::from_iter(notes.iter().filter_map(|note| Some((note.at?, note.node, note.rule.name))));
-        let first_violation = moments.first().map_or(Time::ZERO, |(at, ..)| *at);
-        moments.extend(records.iter().filter_map(|(at, record)| match record {
-            Record::Became { node, role: Role::Leader, .. } if first_violation < *at => {
-                Some((*at, Some(*node), ELECTION))
+        for Moment { at, node, rule } in moments_of(notes, records) {
+            if scenario.duration < at.since_start() {
+                break;
             }
-            _ => None,
-        }));
-        moments.sort_shared_by_key(|(at, ..)| *at);
-        for (at, node, rule) in
-            moments.into_iter().take_while(|(at, ..)| at.since_start() <= scenario.duration)
-        {
             let mut point = ForkPoint { rule, summary: reader.summary_at(at, node), parent: None };
             if self.first.summary.records + FURTHER_RECORDS_MAX < point.summary.records {
                 break;
             }
-            if !found.iter().any(|other| other.is_like(&point)) {
-                let known = self.by_rule.iter().flatten().find(|known| known.point.is_like(&point));
-                if known.is_none_or(|known| point.summary.records < known.point.summary.records) {
-                    point.parent = Some(Arc::new(Parent::new(scenario.clone(), point.summary.clone())));
-                }
-                found.push(point);
+            if found.iter().any(|other| other.is_like(&point)) {
+                continue;
             }
+            let known = self.by_rule.iter().flatten().find(|known| known.point.is_like(&point));
+            let is_soonest_of_kind =
+                known.is_none_or(|known| point.summary.records < known.point.summary.records);
+            if is_soonest_of_kind {
+                point.parent = Some(Arc::new(Parent::new(scenario.clone(), point.summary.clone())));
+            }
+            found.push(point);
         }
         found
     }

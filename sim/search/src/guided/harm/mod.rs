@@ -123,7 +123,7 @@ impl<'a> HarmSearch<'a> {
         let mut followed = Followed { runs: 0, harm: None, last_run: u64::MAX };
         let mut points = ForkPoints::new(self.first_fork_point());
         let mut draw = Draw::seeded(self.seed);
-        let first_outcome = self.examine(self.scenario.clone(), &points, false);
+        let first_outcome = self.examine(self.scenario.clone(), &points, followed.harm.is_some());
         let mut found = self.count(first_outcome, &mut followed);
         let mut may_go_on = |followed: &Followed| followed.runs < followed.last_run && goes_on(followed.runs);
         let mut is_over = !may_go_on(&followed);
@@ -145,7 +145,7 @@ impl<'a> HarmSearch<'a> {
                 is_over = !may_go_on(&followed);
                 if is_over { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             });
-            // A scenario at a limit of its size has no valid continuation.
+            // Stop if the round had no run, as happens when a scenario is at a limit of its size and has no valid continuation.
             is_over |= followed.runs == runs_before;
         }
         followed
@@ -225,10 +225,14 @@ impl<'a> HarmSearch<'a> {
                 notes.retain(|note| note.at < Some(end));
             }
         }
-        if notes.first().is_none_or(|first| first.rule.name != self.rule.name) {
+        let breaks_our_rule_first = notes.first().is_some_and(|first| first.rule.name == self.rule.name);
+        if !breaks_our_rule_first {
             return Outcome::ForkPoints(Vec::new());
         }
-        let is_wanted = |harm: FoundViolation| avoided.is_none() && !(has_harm && self.is_weak(&harm));
+        let is_wanted = |harm: FoundViolation| {
+            let is_no_better = has_harm && self.is_weak(&harm);
+            avoided.is_none() && !is_no_better
+        };
         if report.violation.is_some_and(is_wanted)
             && let Some(harm) = self.harm_in(&scenario)
         {
@@ -247,12 +251,13 @@ impl<'a> HarmSearch<'a> {
         self.same_rule_in(scenario, self.seed)?;
         let passes_without_bugs =
             || scenario.injected.is_empty() || run(&scenario.without_bugs()).verdict == Verdict::Ok;
-        let is_not_just_slow = || {
+        let is_before_time_limit = || harm.at.0 < scenario.duration.0 + scenario.time_to_recover().0;
+        let persists_with_more_time = || {
             let mut longer = scenario.clone();
             longer.change_time_to_recover(|time| time * WAIT_FACTOR);
-            harm.at.0 < scenario.duration.0 + scenario.time_to_recover().0
-                || run(&longer).verdict == Verdict::Violation
+            run(&longer).verdict == Verdict::Violation
         };
-        (passes_without_bugs() && is_not_just_slow()).then_some(harm)
+        let is_real = passes_without_bugs() && (is_before_time_limit() || persists_with_more_time());
+        is_real.then_some(harm)
     }
 }

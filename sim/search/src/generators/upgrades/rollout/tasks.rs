@@ -20,6 +20,9 @@ const TASKS: Weighted<Task> = &[
 ];
 const CARRY_OUT_RESTART: Odds = OneIn(2);
 
+/// A large value has up to 2 to the power of this many bytes.
+const LARGE_VALUE_LENGTH_BITS: u64 = 10;
+
 #[derive(Clone, Copy)]
 enum Task {
     Snapshot,
@@ -35,11 +38,11 @@ enum Task {
 
 impl Rollout<'_, '_> {
     /// Lets the cluster work for some units of time, in each of which a task may happen.
-    pub(super) fn work(&mut self, units: RangeInclusive<u64>) {
+    pub(super) fn work_for_units(&mut self, units: RangeInclusive<u64>) {
         for _ in 0..self.script.draw.in_range(units) {
-            self.wait_tenths(5, 8);
+            self.wait_tenths_of_unit(5..=8);
             self.any_task();
-            self.wait_tenths(2, 5);
+            self.wait_tenths_of_unit(2..=5);
         }
     }
 
@@ -48,19 +51,21 @@ impl Rollout<'_, '_> {
         let is_server = self.script.system.declaration.server.is_some();
         match self.script.draw.of(TASKS) {
             // A server has its own commands for such things.
-            Task::Snapshot | Task::LargeWrite | Task::MembershipChange if is_server => self.operate(),
+            Task::Snapshot | Task::LargeWrite | Task::MembershipChange if is_server => {
+                self.run_operator_command()
+            }
             Task::Replacement | Task::ReplacementOrChange if self.can_replace_a_member() => {
                 self.script.schedule.act(Action::Wipe(node))
             }
             Task::Snapshot => self.script.schedule.act(Action::TakeSnapshot(node)),
             Task::LargeWrite if self.quiet_since.is_none() => {
-                let length = self.script.draw.any_magnitude(10);
+                let length = self.script.draw.any_magnitude(LARGE_VALUE_LENGTH_BITS);
                 self.script.schedule.write_bytes(node, length);
             }
             Task::MembershipChange | Task::ReplacementOrChange
                 if self.script.system.has(Feature::MembershipChanges) =>
             {
-                self.script.change_membership(false)
+                self.script.keep_asking_to_change_a_vote()
             }
             Task::Transfer => self.script.schedule.act(Action::TransferLeadership(node)),
             Task::Restart if self.absent.is_none() && self.script.draw.happens(CARRY_OUT_RESTART) => {
@@ -77,7 +82,7 @@ impl Rollout<'_, '_> {
     }
 
     /// Runs one of the system's operator commands, if it has any.
-    pub(super) fn operate(&mut self) {
+    pub(super) fn run_operator_command(&mut self) {
         let commands = self.script.system.declaration.operator_commands();
         if !commands.is_empty() {
             let command = commands[self.script.draw.below(commands.len() as u64) as usize].clone();
