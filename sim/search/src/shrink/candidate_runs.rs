@@ -66,8 +66,9 @@ impl CandidateRuns<'_> {
         let hash = xxh3_64(scenario.flat_json().as_bytes());
         let mut fingerprints = Vec::new();
         for seed in seeds {
-            if fingerprints.len() == EQUAL_RUNS && fingerprints.iter().all(|other| *other == fingerprints[0])
-            {
+            let is_independent_of_seed = fingerprints.len() == EQUAL_RUNS
+                && fingerprints.iter().all(|other| *other == fingerprints[0]);
+            if is_independent_of_seed {
                 break;
             }
             let key = xxh3_64_with_seed(&seed.to_le_bytes(), hash);
@@ -80,8 +81,9 @@ impl CandidateRuns<'_> {
         true
     }
 
+    /// The report of a run, which is made only if no earlier one can stand in for it.
     fn report(&mut self, key: u64, scenario: &Scenario, seed: u64, max_steps: u64) -> &RunReport {
-        let records = std::mem::take(&mut self.records_next);
+        let should_record = std::mem::take(&mut self.records_next);
         let is_long_enough =
             |report: &RunReport| !may_have_run_out_of_steps(report) || max_steps <= report.steps;
         if let Some(report) = self.known.0.get(&key).filter(|report| is_long_enough(report)) {
@@ -91,10 +93,10 @@ impl CandidateRuns<'_> {
         let recent = || shared.lock().expect("nothing panics while it holds the lock");
         let found = recent().0.get(&key).filter(|report| is_long_enough(report)).cloned();
         let report = found.unwrap_or_else(|| {
-            // A run may fail in its last step.
+            // Allow one step more, so that a run which fails in its last step is not cut off.
             let options = WorldOptions { max_steps: max_steps + 1, ..WorldOptions::default() };
             let request = RunRequest::new(scenario, seed).with_options(options);
-            let report = if records {
+            let report = if should_record {
                 let (report, recording) = self.simulator.execute(request.recorded_in_any_process());
                 self.recorded = Some((report.clone(), recording));
                 report
@@ -122,7 +124,8 @@ pub fn has_last_phase(scenario: &Scenario) -> bool {
 
 /// The scenario without everything that is scheduled after the violation at `at`.
 pub(super) fn ending_after(simulator: &Simulator, scenario: Scenario, at: Time) -> Scenario {
-    let duration = Span::millis(at.0 / 1_000_000 + 1);
+    let whole_millis = at.0 / 1_000_000;
+    let duration = Span::millis(whole_millis + 1);
     if has_last_phase(&scenario) || scenario.duration <= duration {
         return scenario;
     }
@@ -139,7 +142,9 @@ pub(super) fn ending_after(simulator: &Simulator, scenario: Scenario, at: Time) 
 /// reason that was shrunk. The exception is availability without CheckQuorum, which is checked only if its violation is expected.
 pub(super) fn ending_at_first_violation(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
-    if scenario.cluster.check_quorum || !scenario.expects_violation_of(Property::Availability) {
+    let needs_expectation =
+        !scenario.cluster.check_quorum && scenario.expects_violation_of(Property::Availability);
+    if !needs_expectation {
         scenario.expect.retain(|expectation| !expectation.is_violation());
     }
     scenario

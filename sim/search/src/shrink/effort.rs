@@ -94,7 +94,9 @@ impl Effort {
     /// Begins a stage whose runs have about `run_steps` steps.
     pub(super) fn on_stage(&mut self, run_steps: u64) {
         if !self.is_optional {
-            self.exhausted_stages += u32::from(self.steps_left(run_steps) == 0);
+            if self.steps_left(run_steps) == 0 {
+                self.exhausted_stages += 1;
+            }
             self.fruitless_steps = 0;
         }
     }
@@ -107,7 +109,9 @@ impl Effort {
     pub(super) fn on_candidate(&mut self, steps: u64, nodes: u64) {
         self.cost += cost_of_run(steps, nodes);
         self.candidates += 1;
-        self.fruitless_steps += if self.is_thorough { 0 } else { steps };
+        if !self.is_thorough {
+            self.fruitless_steps += steps;
+        }
     }
 
     pub(super) fn on_gain(&mut self) {
@@ -131,18 +135,26 @@ impl Effort {
             return u64::MAX;
         }
         let halvings = if self.is_optional { 0 } else { self.exhausted_stages.min(u64::BITS - 1) };
-        (self.allowance.max(RUNS_IN_ALLOWANCE * run_steps) >> halvings).saturating_sub(self.fruitless_steps)
+        let full_allowance = self.allowance.max(RUNS_IN_ALLOWANCE * run_steps);
+        (full_allowance >> halvings).saturating_sub(self.fruitless_steps)
     }
 
     /// The number of other seeds for a candidate. Each change makes a run take another course, in which a rare failure may be
     /// common. Short runs get more seeds.
     pub(super) fn other_seeds(&self, run_steps: u64) -> u64 {
-        let steps = MOST_STEPS_FOR_SEEDS.min(self.allowance / 100);
-        if self.is_optional { (steps / (run_steps + 1)).clamp(1, MOST_SEEDS) } else { self.further_seeds }
+        if !self.is_optional {
+            return self.further_seeds;
+        }
+        let steps = MOST_STEPS_FOR_SEEDS.min(self.one_percent_of_allowance());
+        (steps / (run_steps + 1)).clamp(1, MOST_SEEDS)
     }
 
     /// The most steps of a candidate that is made from a run of this length.
     pub(super) fn max_steps(&self, run_steps: u64) -> u64 {
-        run_steps + run_steps / 4 + self.allowance / 100
+        run_steps + run_steps / 4 + self.one_percent_of_allowance()
+    }
+
+    fn one_percent_of_allowance(&self) -> u64 {
+        self.allowance / 100
     }
 }

@@ -26,7 +26,7 @@ pub(super) fn sync_of(scenario: &Scenario, node: u64) -> &Distribution {
 
 /// Whether a disk or a link of `candidate` is slower or less reliable than in `before`.
 pub(super) fn is_worse(candidate: &Scenario, before: &Scenario) -> bool {
-    // The step that removes a node renumbers the others, and changes nothing else.
+    // The nodes cannot be compared if one was removed, because that renumbers the others. But that step changes nothing else.
     if candidate.cluster.servers() < before.cluster.servers() {
         return false;
     }
@@ -69,7 +69,8 @@ fn harms_more_messages(new: &[Rule], old: &[Rule]) -> bool {
             continue;
         }
         let Some(former) = old.iter().position(|former| is_no_wider(rule, former)) else { return true };
-        if exceptions_to(rule, &new[..position]) < exceptions_to(rule, &old[..former]) {
+        let has_lost_exception = exceptions_to(rule, &new[..position]) < exceptions_to(rule, &old[..former]);
+        if has_lost_exception {
             return true;
         }
     }
@@ -104,6 +105,7 @@ fn lasts_no_longer(rule: &Rule, former: &Rule) -> bool {
     limits(rule) == limits(former) && length(rule) <= length(former)
 }
 
+/// Whether `new` differs from `old`, and may take longer than `old` usually does.
 fn is_slower(new: &Distribution, old: &Distribution) -> bool {
     let longest = match *new {
         Distribution::Constant(span)

@@ -45,6 +45,9 @@ const DELAYS: [Delays; 5] = [
     Delays { latency: Span::millis(5), sync: Span::millis(100) },
 ];
 
+/// How often the events are written out and then removed.
+const WRITING_ROUNDS: usize = 2;
+
 /// The duration of a sync on a slow disk.
 const SLOW_SYNC: Span = Span::millis(200);
 
@@ -87,9 +90,16 @@ enum Messages {
     Unchanged,
 }
 
+/// A candidate without its operations. They may be most of it, so they are added only when it is tried.
+#[derive(PartialEq)]
+struct Draft {
+    scenario: Scenario,
+    needs_operations: bool,
+}
+
 /// Writes as many events on the timeline as the failure allows, and removes those that it does not need.
 pub(super) fn write_out(search: &mut Search<'_>) {
-    for _ in 0..2 {
+    for _ in 0..WRITING_ROUNDS {
         search.enter("writing events to the timeline");
         write(search);
         search.enter("removing events");
@@ -109,25 +119,24 @@ fn write(search: &mut Search<'_>) {
     let Some((report, recording)) = search.recorded() else { return };
     let run = RecordedRun::new(&search.best, &recording, &report);
     let operations = run.operations();
-    // The operations may be most of a candidate, so they are added to its draft only when it is tried.
-    let mut drafts: Vec<(Scenario, bool)> = Vec::new();
+    let mut drafts: Vec<Draft> = Vec::new();
     for writing in ways_to_write(search, &report) {
         if search.is_over() {
             return;
         }
-        let has_operations = writing.clients && !operations.is_empty();
-        if has_operations && MAX_TIMELINE_EVENTS < operations.len() {
+        let needs_operations = writing.clients && !operations.is_empty();
+        if needs_operations && MAX_TIMELINE_EVENTS < operations.len() {
             continue;
         }
         let Some(scenario) = run.draft(writing) else { continue };
-        let draft = (scenario, has_operations);
+        let draft = Draft { scenario, needs_operations };
         if !drafts.contains(&draft) {
             drafts.push(draft);
         }
     }
     let build = |_: &Scenario, number: usize| {
-        let (draft, has_operations) = &drafts[number];
-        Some(completed(draft.clone(), if *has_operations { &operations } else { &[] }))
+        let Draft { scenario, needs_operations } = &drafts[number];
+        Some(completed(scenario.clone(), if *needs_operations { &operations } else { &[] }))
     };
     if search.take_for_any_seed(drafts.len(), &build).is_none() {
         search.take(drafts.len(), &build);
@@ -140,8 +149,8 @@ fn ways_to_write(search: &Search<'_>, report: &RunReport) -> Vec<TimelineOptions
     let may_write_end = search.best.liveness.check
         && report.violated().is_some_and(|property| property != Property::Liveness);
     let ends: &[bool] = if may_write_end { &[true, false] } else { &[false] };
-    // If election timeouts never elapse, a cluster may make no progress without any bug. And a scenario cannot change
-    // those that a system has built in.
+    // Written campaigns replace the election timeouts. These must stay if progress is judged, because a cluster without them may
+    // stall without any bug. They also stay if the system has them built in, because a scenario cannot change those.
     let system = search.system();
     let has_built_in_timeouts = system.declaration.design.timeouts.is_some() && !system.shows_raft_state();
     let keeps_timeouts = !search.can_judge_liveness() || has_built_in_timeouts;

@@ -16,7 +16,7 @@ pub(super) fn replace_ignored_campaigns(search: &mut Search<'_>) {
         let Some(event) = search.best.timeline.get(number).cloned() else { continue };
         let Action::Campaign(node) = event.action else { continue };
         let Some((_, recording)) = search.recorded() else { return };
-        if has_elections(&recording) {
+        if may_have_elections(&recording) {
             return;
         }
         let recorded_jumps = recording.trace.iter().filter_map(|line| match line.record? {
@@ -24,20 +24,21 @@ pub(super) fn replace_ignored_campaigns(search: &mut Search<'_>) {
             _ => None,
         });
         let Some(jump) = recorded_jumps.reduce(u64::saturating_add) else { continue };
-        // A random timer needs a longer jump at other seeds.
+        // Try the recorded jump, and a whole election timeout, because a random timer may need a longer jump at other seeds.
         let jumps = [Span::millis(jump.div_ceil(1_000_000)), search.best.cluster.election_timeout_max];
         search.take(WAITS.len() + jumps.len(), &|scenario, choice| {
-            let Some(jump) = choice.checked_sub(WAITS.len()) else {
+            if choice < WAITS.len() {
                 return Some(waiting(scenario, number, WAITS[choice]));
-            };
+            }
             let mut jumping = scenario.clone();
-            jumping.timeline[number].action = Action::JumpClock { node, by: jumps[jump] };
+            jumping.timeline[number].action = Action::JumpClock { node, by: jumps[choice - WAITS.len()] };
             Some(jumping)
         });
     }
 }
 
-fn has_elections(recording: &Recording) -> bool {
+/// Whether the system may be one with elections.
+fn may_have_elections(recording: &Recording) -> bool {
     let is_election =
         |record| matches!(record, Record::Became { term, role, .. } if 0 < term.0 || role == Role::Candidate);
     !recording.has_system_text || recording.trace.iter().filter_map(|line| line.record).any(is_election)

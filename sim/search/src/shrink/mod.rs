@@ -257,7 +257,7 @@ pub fn shrink_with_premise(
     if let Failure::Misses(_) = search.failure() {
         search.effort.set_optional(true);
         simplify_scenario::drop_features(&mut search);
-        // With other times or names, the expectation would say something else.
+        // The values are not simplified, because with other times or names the expectation would say something else.
         explicit_timeline::write_out(&mut search);
         simplify_rules::drop_counted_events(&mut search);
     } else {
@@ -291,7 +291,7 @@ pub(crate) fn reduce(search: &mut Search<'_>) {
     search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);
     simplify_scenario::take_large_steps(search);
     explicit_timeline::write_out(search);
-    // The events that are gone may have left new stretches.
+    // Cut again, because the events that are gone may have left new stretches in which nothing happens.
     stretches::cut(search);
     simplify_values::simplify(search, Timing::Rare);
     let first = search.best_candidate();
@@ -303,7 +303,7 @@ pub(crate) fn reduce(search: &mut Search<'_>) {
     search.effort.limit_candidates(u64::MAX);
     explicit_timeline::write_out(search);
     let written = search.best_candidate();
-    // Default timeouts are easier to read; rare heartbeats make a shorter explanation.
+    // Try both timings and keep the cheaper: default timeouts are easier to read, but rare heartbeats make a shorter explanation.
     let simplified = [Timing::Rare, Timing::Usual].map(|timing| {
         search.restore(written.clone());
         simplify_values::simplify(search, timing);
@@ -322,8 +322,15 @@ fn try_other_seeds(search: &mut Search<'_>, given: Candidate, mut best: Candidat
     for attempt in 0..ATTEMPTS {
         search.restore(reduced.clone());
         search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);
-        if attempt > 0 && (best.is_short() || !search.take_another(attempt, SEEDS_PER_ATTEMPT)) {
-            break;
+        // The first attempt uses the reduced run itself. Each further one needs another run that fails.
+        if 0 < attempt {
+            if best.is_short() {
+                break;
+            }
+            let has_other_run = search.take_another(attempt, SEEDS_PER_ATTEMPT);
+            if !has_other_run {
+                break;
+            }
         }
         explicit_timeline::write_out(search);
         simplify_values::simplify(search, Timing::Rare);

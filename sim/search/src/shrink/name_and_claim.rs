@@ -100,6 +100,7 @@ pub(super) fn regression_name(scenario: &Scenario, property: Property) -> String
 /// The name of an action in a file.
 fn kind(action: &Action) -> String {
     let json = serde_json::to_string(action).expect("an action is plain data");
+    // The name is the first string in the JSON.
     json.split('"').nth(1).unwrap_or_default().to_owned()
 }
 

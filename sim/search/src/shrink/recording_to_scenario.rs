@@ -36,9 +36,9 @@ pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Ve
         };
         let is_of_repaired_kind =
             |fault: &AppliedAction| fault.action.facts().begins.as_ref() == Some(&repaired);
-        let is_covered =
+        let is_reached_by_repair =
             |fault: &AppliedAction| applied.owner == Owner::Timeline || fault.owner == applied.owner;
-        in_force.retain(|fault| !(is_of_repaired_kind(fault) && is_covered(fault)));
+        in_force.retain(|fault| !(is_of_repaired_kind(fault) && is_reached_by_repair(fault)));
         for fault in in_force.iter().filter(|fault| is_of_repaired_kind(fault)) {
             events.push(TimelineEvent { at, action: fault.action.clone() });
         }
@@ -115,7 +115,7 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
             Some(Record::RequestDelivered { client, node }) => {
                 asked.get_or_default(client).push((line.at, node))
             }
-            // A server gets packets instead of requests.
+            // For a server, the replies show whom the client asked, because it gets packets instead of requests.
             Some(Record::ReplyDelivered { client, node }) if recording.is_of_server => {
                 asked.get_or_default(client).push((line.at, node));
             }
@@ -137,13 +137,15 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
         let at = if recording.is_of_server {
             *at - Time::ZERO
         } else {
-            // The operation begins just in time for the request from which on the client asked only that node.
+            // Skip the requests to other nodes: the operation begins just in time for the first of its final requests to `node`.
             let (arrival, _) = requests.iter().rev().take_while(|(_, other)| Some(*other) == node).last()?;
             let latency = (*arrival - *at).min(REQUEST_LATENCY);
             (*arrival - Time::ZERO) - latency
         };
-        (client.0 <= clients)
-            .then(|| TimelineEvent { at, action: invoke(*client, &command.text, *mode, node) })
+        if clients < client.0 {
+            return None;
+        }
+        Some(TimelineEvent { at, action: invoke(*client, &command.text, *mode, node) })
     };
     recording.history.iter().filter_map(to_timeline).collect()
 }
@@ -269,7 +271,7 @@ pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
                     original.verdict = Some(Verdict::Duplicate(arrival - at));
                 }
             }
-            // The action that has dropped it stays on the timeline.
+            // This needs no rule, because the action that has dropped the message stays on the timeline.
             Some(Record::Lost { cause: LossCause::Dropped, .. }) => {}
             Some(Record::Lost { message, cause }) => {
                 // A message that is lost on arrival was already listed when it was sent.
@@ -284,7 +286,7 @@ pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
                     verdict: is_dropped.then_some(Verdict::Drop),
                 });
             }
-            // A message that was held back is never delivered at its time of arrival.
+            // Forget this message, and any whose time of arrival has passed: those were held back.
             Some(Record::Delivered { message }) => {
                 in_flight.retain(|&(arrival, other)| at <= arrival && (arrival, other) != (at, message))
             }

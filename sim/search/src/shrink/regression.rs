@@ -56,8 +56,8 @@ impl ShrunkScenario {
     /// it lists a few of them. `stop` is asked before each further seed.
     pub fn regression(&self, simulator: &Simulator, stop: &dyn Fn() -> bool) -> Scenario {
         let mut test = self.exact_regression(simulator, stop);
-        if simulator.system().declaration.has_machine() && !test.timeline.is_empty() && test.expect.is_empty()
-        {
+        let may_vary_times = !test.timeline.is_empty() && test.expect.is_empty();
+        if simulator.system().declaration.has_machine() && may_vary_times {
             test.varied_times = true;
             if test.seeds.is_empty() {
                 test.seeds.push(self.seed);

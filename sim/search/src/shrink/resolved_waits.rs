@@ -16,12 +16,15 @@ pub(super) fn same_failure_without_waits(
     scenario: &Scenario,
     seed: u64,
 ) -> Option<ResolvedRun> {
-    scenario.waits().next()?;
+    let has_waits = scenario.waits().next().is_some();
+    if !has_waits {
+        return None;
+    }
     let run = |scenario: &Scenario| catch_panic(|| simulator.run(scenario, seed)).ok();
     let given = run(scenario)?;
     let resolved = scenario.with_waits_resolved(&given.reached.ended_waits);
     simulator.system().validate(&resolved).ok()?;
     let again = run(&resolved)?;
-    (again.verdict == given.verdict && again.cause() == given.cause())
-        .then_some(ResolvedRun { scenario: resolved, given_fingerprint: given.fingerprint })
+    let fails_alike = again.verdict == given.verdict && again.cause() == given.cause();
+    fails_alike.then_some(ResolvedRun { scenario: resolved, given_fingerprint: given.fingerprint })
 }

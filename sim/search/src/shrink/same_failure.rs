@@ -11,11 +11,15 @@ use seaworthy_engine::engine::report::{RunReport, Verdict};
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::scenarios::model::Scenario;
 
+// A run without the injected bugs doesn't end at the failure, so it gets many more steps than the given run.
+const STEP_FACTOR_WITHOUT_BUG: u64 = 20;
+const EXTRA_STEPS_WITHOUT_BUG: u64 = 200_000;
+
 pub(super) struct SameFailure<'a> {
     /// How candidates must fail.
     pub(super) failure: Failure,
     premise: Premise<'a>,
-    /// The [cause](RunReport::cause) of the violation.
+    /// The [cause](RunReport::cause) of the violation. It is `None` for a missed expectation.
     cause: Option<String>,
     /// For a missed expectation, the change under which candidates must meet it, if there is one.
     control: Option<Control>,
@@ -45,7 +49,7 @@ impl<'a> SameFailure<'a> {
                 Control::find(scenario, first.seed, run)
             },
             needed_bugs: scenario.injected.iter().filter(is_needed).cloned().collect(),
-            max_steps_without_bug: 20 * first.steps + 200_000,
+            max_steps_without_bug: STEP_FACTOR_WITHOUT_BUG * first.steps + EXTRA_STEPS_WITHOUT_BUG,
             failure,
             premise,
         }

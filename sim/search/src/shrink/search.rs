@@ -29,6 +29,12 @@ const SEEDS: [u64; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
 /// How many seeds are tried in search of another failing run.
 pub(super) const SEEDS_PER_ATTEMPT: u64 = 50;
 
+/// The first seeds of two consecutive attempts are this far apart.
+const SEED_DISTANCE_OF_ATTEMPTS: u64 = 1_000;
+
+/// The number of the candidate in a round that has only one.
+const ONLY_CANDIDATE: usize = 0;
+
 /// A candidate may need longer to fail than the best scenario, so it gets at least this much extra time.
 const GRACE: Span = Span::millis(500);
 
@@ -204,19 +210,24 @@ impl Search<'_> {
         len: &dyn Fn(&Scenario) -> usize,
         without: &(dyn Fn(&Scenario, Range<usize>) -> Option<Scenario> + Sync),
     ) {
-        self.effort.set_thorough(self.run.size.actions() <= 2 * self.smallest.run.size.actions());
+        let is_near_smallest = self.run.size.actions() <= 2 * self.smallest.run.size.actions();
+        self.effort.set_thorough(is_near_smallest);
         let mut chunk = len(&self.best);
         while 0 < chunk && !self.is_over() {
             let before = len(&self.best);
             let mut end = before;
             while 0 < end {
+                // The chunks are numbered backwards from `end`.
                 let part = |number: usize| end.saturating_sub((number + 1) * chunk)..end - number * chunk;
                 let build = |best: &Scenario, number| without(best, part(number));
                 let Some(taken) = self.take(end.div_ceil(chunk), &build) else { break };
                 end = part(taken).start.min(len(&self.best));
             }
-            // A part that was needed before may be removable after others are gone.
-            chunk = if chunk == 1 && len(&self.best) < before { 1 } else { chunk / 2 };
+            // Single parts are tried again after a success, because one that was needed may be removable once others are gone.
+            let tries_single_parts_again = chunk == 1 && len(&self.best) < before;
+            if !tries_single_parts_again {
+                chunk /= 2;
+            }
         }
         self.effort.set_thorough(false);
     }
@@ -224,7 +235,7 @@ impl Search<'_> {
     /// Tries this many `seeds`, and switches to the one at which the best scenario fails after the fewest steps.
     pub(super) fn take_fastest_seed(&mut self, seeds: u64) {
         while !self.any_seed {
-            let trials = self.at_other_seeds(0, 0..seeds);
+            let trials = self.at_other_seeds(ONLY_CANDIDATE, 0..seeds);
             let steps = self.run.size.steps;
             let taken =
                 self.take_first_failing(&trials, &|best, _| Some(best.clone()), steps.saturating_sub(1));
@@ -237,7 +248,8 @@ impl Search<'_> {
     /// Switches to another failing run of the best scenario, and returns whether there is one. It tries this many `seeds`, which
     /// differ for each `number`.
     pub fn take_another(&mut self, number: u64, seeds: u64) -> bool {
-        let trials = self.at_other_seeds(0, 1_000 * number..1_000 * number + seeds);
+        let first_seed = SEED_DISTANCE_OF_ATTEMPTS * number;
+        let trials = self.at_other_seeds(ONLY_CANDIDATE, first_seed..first_seed + seeds);
         !self.any_seed
             && self.take_first_failing(&trials, &|best, _| Some(best.clone()), self.max_steps()).is_some()
     }
@@ -261,7 +273,7 @@ impl Search<'_> {
         }
     }
 
-    /// Notes that the wait of the best scenario is shorter by this factor, until [`Self::confirm`].
+    /// Notes that the best scenario's wait after the last fault is shorter by this factor, until [`Self::confirm`].
     pub(super) fn on_short_wait(&mut self, factor: u64) {
         self.short_wait =
             Some(StepLimit { wait_factor: factor, steps: self.run.steps_with_longer_wait(factor) });
@@ -271,13 +283,13 @@ impl Search<'_> {
     pub(super) fn confirm(&mut self, candidate: Scenario, otherwise: Candidate) -> bool {
         self.short_wait = None;
         let seeds = self.seeds();
-        let mut confirm = |seeds: &[u64]| {
+        let mut accept_if_failing_at = |seeds: &[u64]| {
             let Outcome { runs, failing } =
                 self.run_candidate(candidate.clone(), seeds, self.result_limit.steps);
             self.known.add(runs);
             failing.is_some_and(|failing| self.accept(*failing, seeds))
         };
-        let is_confirmed = confirm(&seeds) || confirm(&seeds[..1]);
+        let is_confirmed = accept_if_failing_at(&seeds) || accept_if_failing_at(&seeds[..1]);
         if !is_confirmed {
             self.restore(otherwise);
         }

@@ -27,7 +27,8 @@ pub(super) fn drop_counted_events(search: &mut Search<'_>) {
         if recount(search, round_time_between) {
             drop_timeline_events(search);
             drop_rules(search);
-            recount(search, |_, _| None);
+            let from_start_of_run: Start = |_, _| None;
+            recount(search, from_start_of_run);
         }
     });
 }
@@ -84,14 +85,16 @@ fn recount(search: &mut Search<'_>, start: Start) -> bool {
     search.take(1, &changed).is_some()
 }
 
+/// A rule that selects the same message as `rule`, but counts from the time that `start` chooses. `None` if it selects no
+/// single one.
 fn recounted(rule: &Rule, sent: &[SentMessage], start: Start) -> Option<Rule> {
-    let counts = |rule: &Rule, position: usize| matches(rule, sent[position].at, &sent[position].facts);
+    let is_counted = |rule: &Rule, position: usize| matches(rule, sent[position].at, &sent[position].facts);
     let skipped = usize::try_from(rule.nth? - 1).ok()?;
-    let own = (0..sent.len()).filter(|position| counts(rule, *position)).nth(skipped)?;
+    let own = (0..sent.len()).filter(|position| is_counted(rule, *position)).nth(skipped)?;
     let mut rule = Rule { after: None, ..rule.clone() };
-    let previous = (0..own).rfind(|position| counts(&rule, *position));
+    let previous = (0..own).rfind(|position| is_counted(&rule, *position));
     rule.after = previous.and_then(|previous| start(sent[previous].at, sent[own].at));
-    rule.nth = Some((0..=own).filter(|position| counts(&rule, *position)).count() as u64);
+    rule.nth = Some((0..=own).filter(|position| is_counted(&rule, *position)).count() as u64);
     Some(rule)
 }
 

@@ -14,9 +14,13 @@ use seaworthy_engine::scenarios::model::{
     TimelineEvent, Workload,
 };
 use seaworthy_engine::scenarios::scalar::{Ppm, Target};
+use std::cmp::Ordering;
 
 /// The number of seeds among which the one with the shortest run is chosen.
 const SEEDS_TRIED: u64 = 160;
+
+/// How often all features are tried.
+const DROPPING_ROUNDS: usize = 2;
 
 /// Sets one part of a scenario to its simplest value.
 pub(super) type Simplification = fn(&mut Scenario);
@@ -88,7 +92,11 @@ const USUAL_LIMITS: [Simplification; 6] = [
     |scenario| scenario.cluster.session_lifetime = Cluster::default().session_lifetime,
     |scenario| scenario.cluster.snapshot_interval = Cluster::default().snapshot_interval,
     |scenario| scenario.cluster.trailing_entries = Cluster::default().trailing_entries,
-    |scenario| scenario.shared_start = scenario.shared_start.filter(|_| scenario.has_setup()),
+    |scenario| {
+        if !scenario.has_setup() {
+            scenario.shared_start = None;
+        }
+    },
     // By then the timeline has only the faults that happened. With the flag, an answered operation would have to stay.
     |scenario| scenario.faults_after_first_answer = false,
 ];
@@ -117,7 +125,7 @@ pub fn take_large_steps(search: &mut Search<'_>) {
 pub(super) fn drop_features(search: &mut Search<'_>) {
     search.enter("dropping features");
     shorten_run(search);
-    for _ in 0..2 {
+    for _ in 0..DROPPING_ROUNDS {
         drop_host_faults(search);
         drop_nemeses(search);
         drop_points(search);
@@ -278,12 +286,13 @@ fn drop_nemeses(search: &mut Search<'_>) {
 /// Removes clients: all of them, all but one that starts at the end, or some.
 pub fn drop_clients(search: &mut Search<'_>) {
     search.take(1, &|scenario, _| {
-        scenario
-            .workload
-            .is_some()
-            .then(|| without_cuts_of_absent_clients(Scenario { workload: None, ..scenario.clone() }))
+        let has_workload = scenario.workload.is_some();
+        if !has_workload {
+            return None;
+        }
+        Some(without_cuts_of_absent_clients(Scenario { workload: None, ..scenario.clone() }))
     });
-    // An operation at the end that is never answered may be what shows that the cluster makes no progress.
+    // For liveness, try one client that starts at the end. Its unanswered operation may be what shows that the cluster is stalled.
     if search.is_about(Property::Liveness) {
         search.take(1, &|scenario, _| {
             let start = scenario.duration;
@@ -317,6 +326,7 @@ pub(super) fn drop_slow_disks(search: &mut Search<'_>) {
 /// Removes nodes, one by one.
 pub fn drop_nodes(search: &mut Search<'_>) {
     search.minimize(&|scenario| scenario.cluster.servers() as usize, &|scenario, range| match range.len() {
+        // Positions count from 0 and nodes from 1, so the end of the range is the node's number.
         1 => without_node(scenario, range.end as u64),
         _ => None,
     });
@@ -324,7 +334,11 @@ pub fn drop_nodes(search: &mut Search<'_>) {
 
 /// The scenario without the node `gone`. Higher numbers decrease by one.
 pub fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
-    let renumbered = |node: u64| if node > gone { Some(node - 1) } else { (node < gone).then_some(node) };
+    let renumbered = |node: u64| match node.cmp(&gone) {
+        Ordering::Less => Some(node),
+        Ordering::Equal => None,
+        Ordering::Greater => Some(node - 1),
+    };
     let mut fewer = scenario.clone();
     let cluster = &mut fewer.cluster;
     if gone <= cluster.nodes {

@@ -79,11 +79,12 @@ fn with_margin(scenario: &Scenario, time: Span, margin: u64) -> Vec<Shortened> {
     // The wait of the liveness phase cannot be cut.
     let end = time.min(scenario.duration).0;
     let scenario = &truncated(scenario, Span(end + margin).min(scenario.duration));
-    let inside = |start: u64, end: u64| (start + 2 * margin < end).then(|| start + margin..end - margin);
+    let between_margins =
+        |start: u64, end: u64| (start + 2 * margin < end).then(|| start + margin..end - margin);
     let times = scheduled_times(scenario, end);
-    let gaps = Vec::from_iter(times.windows(2).filter_map(|pair| inside(pair[0], pair[1])));
+    let gaps = Vec::from_iter(times.windows(2).filter_map(|pair| between_margins(pair[0], pair[1])));
     let single_gaps = gaps.iter().map(|gap| vec![gap.clone()]);
-    let middle = Vec::from_iter(inside(0, end));
+    let middle = Vec::from_iter(between_margins(0, end));
     let mut all: Vec<Shortened> = Vec::new();
     for cuts in [gaps.clone(), middle].into_iter().chain(single_gaps) {
         let saved: u64 = cuts.iter().map(|cut| cut.end - cut.start).sum();
@@ -91,7 +92,8 @@ fn with_margin(scenario: &Scenario, time: Span, margin: u64) -> Vec<Shortened> {
             continue;
         }
         let shorter = with_prompt_nemeses(without_stretches(scenario, &cuts), Span(margin));
-        let sooner = with_lower_counts(&shorter, 2 * end / (end - saved));
+        let twice_the_shortening = 2 * end / (end - saved);
+        let sooner = with_lower_counts(&shorter, twice_the_shortening);
         for scenario in sooner.into_iter().chain([shorter]) {
             if all.iter().all(|other| other.scenario != scenario) {
                 all.push(Shortened { scenario, length: time.0 - saved + margin });
@@ -115,15 +117,17 @@ fn scheduled_times(scenario: &Scenario, end: u64) -> Vec<u64> {
 
 /// Removes the `cuts`, which are in order, and the events in them. Everything after a cut happens that much earlier.
 fn without_stretches(scenario: &Scenario, cuts: &[Range<u64>]) -> Scenario {
+    // For each cut, this is the time that the earlier ones save. The last element is the total.
     let mut saved_before = vec![0];
     for (position, cut) in cuts.iter().enumerate() {
         saved_before.push(saved_before[position] + cut.end - cut.start);
     }
     let next_cut = |at: Span| cuts.partition_point(|cut| cut.end <= at.0);
-    let start_of_cut = |at: Span| cuts.get(next_cut(at)).map(|cut| cut.start).filter(|start| *start < at.0);
+    let start_of_enclosing_cut =
+        |at: Span| cuts.get(next_cut(at)).map(|cut| cut.start).filter(|start| *start < at.0);
     let mut fewer = scenario.clone();
-    fewer.timeline.retain(|event| start_of_cut(event.at).is_none());
-    with_times(&fewer, &|at| Span(start_of_cut(at).unwrap_or(at.0) - saved_before[next_cut(at)]))
+    fewer.timeline.retain(|event| start_of_enclosing_cut(event.at).is_none());
+    with_times(&fewer, &|at| Span(start_of_enclosing_cut(at).unwrap_or(at.0) - saved_before[next_cut(at)]))
 }
 
 /// Limits the pauses and durations of the nemeses to `longest`. A nemesis that waits for minutes would never act in the shorter run.

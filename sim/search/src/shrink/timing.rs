@@ -201,10 +201,10 @@ fn redirect_operations(search: &mut Search<'_>) {
             return None;
         };
         *node = Target::Node((way % nodes) as u64 + 1);
-        if 0 < event
-            && let Some(wait) = (way / nodes).checked_sub(1)
-        {
-            other = with_wait(&other, event, WAITS[wait])?;
+        let timing = way / nodes;
+        let keeps_time = timing == 0 || event == 0;
+        if !keeps_time {
+            other = with_wait(&other, event, WAITS[timing - 1])?;
         }
         (other != *scenario).then_some(other)
     });

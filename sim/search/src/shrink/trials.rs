@@ -89,7 +89,14 @@ pub(super) fn outcomes(
     if jobs <= 1 {
         work();
     } else {
-        std::thread::scope(|scope| (0..jobs as u64).all(|job| spawn_job(scope, job, work)));
+        std::thread::scope(|scope| {
+            for job in 0..jobs as u64 {
+                let has_started = spawn_job(scope, job, work);
+                if !has_started {
+                    break;
+                }
+            }
+        });
     }
     as_if_in_order(all.into_inner().expect(NEVER_POISONED), budget)
 }

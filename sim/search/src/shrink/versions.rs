@@ -5,6 +5,7 @@ use seaworthy_engine::base::cluster::version::Version;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::scenarios::model::{Action, Scenario, TimelineEvent};
 use seaworthy_engine::scenarios::scalar::Target;
+use std::ops::Range;
 
 /// Tries the new version alone. If the failure needs the old one, as many nodes as possible begin with the new version. It also
 /// tries to let all nodes start on time.
@@ -13,20 +14,25 @@ pub fn drop_versions(search: &mut Search<'_>) {
         let stop = search.system().declaration.gentlest_stop();
         search.take(1, &|scenario, _| Some(with_plain_restarts(scenario, stop)));
         search.minimize(&|scenario| old_nodes(scenario).len(), &|scenario, range| {
-            let mut old = old_nodes(scenario);
-            let new = Vec::from_iter(old.drain(range));
-            let mut fewer = Scenario { old_nodes: old, ..scenario.clone() };
-            fewer.timeline.retain_mut(|event| {
-                let Action::Upgrade(nodes) = &mut event.action else { return true };
-                nodes.retain(|node| !new.contains(node));
-                !nodes.is_empty()
-            });
-            Some(fewer)
+            Some(with_fewer_old_nodes(scenario, range))
         });
     }
     if !search.best.late_nodes.is_empty() {
         search.take(1, &|scenario, _| Some(Scenario { late_nodes: Vec::new(), ..scenario.clone() }));
     }
+}
+
+/// The scenario in which this `range` of the old nodes begins with the new version, and so is not upgraded.
+fn with_fewer_old_nodes(scenario: &Scenario, range: Range<usize>) -> Scenario {
+    let mut old = old_nodes(scenario);
+    let new = Vec::from_iter(old.drain(range));
+    let mut fewer = Scenario { old_nodes: old, ..scenario.clone() };
+    fewer.timeline.retain_mut(|event| {
+        let Action::Upgrade(nodes) = &mut event.action else { return true };
+        nodes.retain(|node| !new.contains(node));
+        !nodes.is_empty()
+    });
+    fewer
 }
 
 fn old_nodes(scenario: &Scenario) -> Vec<Target> {

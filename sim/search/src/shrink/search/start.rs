@@ -59,7 +59,8 @@ impl<'a> Search<'a> {
                     catch_panic(|| MeasuredRun::repeat(simulator, scenario, seed, first.steps)).ok()
                 }
             };
-            // What follows the failure should not matter, but there must be a result even if it does.
+            // Take the shortest of these that still fails. Cutting off what follows the failure should not matter, but there
+            // must be a result even if it does.
             let shortest_first = [cut, short, whole.clone()].into_iter();
             let mut runs = shortest_first.filter_map(|scenario| Some((measure(&scenario)?, scenario)));
             runs.find(|(run, _)| same_failure.shows_in(&run.report)).ok_or_else(no_failure)?
