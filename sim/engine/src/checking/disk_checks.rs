@@ -20,8 +20,8 @@ impl Checkers {
         log: &LogFacts,
         initial: bool,
     ) -> Result<(), Violation> {
-        let known = DiskState::of(self.observed.node(node));
-        let held = durability::committed_on_disk(&self.observed, node);
+        let last_reported = DiskState::of(self.observed.node(node));
+        let committed_before = durability::committed_on_disk(&self.observed, node);
         let base = snapshot_matches_log::committed_base(&self.observed, node, log.base)?;
         self.log_compaction.on_boot(&self.limits, node, snapshot.as_ref(), log);
         if let Some(snapshot) = &snapshot {
@@ -37,10 +37,10 @@ impl Checkers {
             self.observed.record_initial_terms(log);
             return self.log_matching.on_initial(&self.observed, node);
         }
-        let consistent = self.crash_consistency.on_boot(&self.observed, node, known);
-        self.if_disks_are_visible(consistent)?;
+        let consistency = self.crash_consistency.on_boot(&self.observed, node, last_reported);
+        self.if_disks_are_visible(consistency)?;
         self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
-        self.if_disks_are_visible(durability::on_loss(&self.observed, node, held))
+        self.if_disks_are_visible(durability::on_loss(&self.observed, node, committed_before))
     }
 
     pub(super) fn on_durable_hard_state(
@@ -51,21 +51,21 @@ impl Checkers {
         self.if_disks_are_visible(monotonicity::on_durable(&self.observed, node, hard_state))?;
         self.if_disks_are_visible(vote_once::on_durable(&self.observed, node, hard_state))?;
         self.observed.persist_hard_state(node, hard_state);
-        let consistent = self.crash_consistency.on_durable(&self.observed, node);
-        self.if_disks_are_visible(consistent)
+        let consistency = self.crash_consistency.on_durable(&self.observed, node);
+        self.if_disks_are_visible(consistency)
     }
 
     pub(super) fn on_durable_append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Violation> {
         let end = self.observed.node(node).disk_log.end().min(self.observed.committed_log.end());
         let may_replace_committed = log.first_index() <= end;
-        let held =
+        let committed_before =
             if may_replace_committed { durability::committed_on_disk(&self.observed, node) } else { None };
         self.observed.persist_append(node, log).map_err(|gap| crash_consistency::gap(node, gap))?;
-        let consistent = self.crash_consistency.on_durable(&self.observed, node);
-        self.if_disks_are_visible(consistent)?;
+        let consistency = self.crash_consistency.on_durable(&self.observed, node);
+        self.if_disks_are_visible(consistency)?;
         self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
         if may_replace_committed {
-            self.if_disks_are_visible(durability::on_loss(&self.observed, node, held))?;
+            self.if_disks_are_visible(durability::on_loss(&self.observed, node, committed_before))?;
         }
         Ok(())
     }
@@ -78,13 +78,13 @@ impl Checkers {
     ) -> Result<(), Violation> {
         self.if_disks_are_visible(monotonicity::on_durable_snapshot(&self.observed, node, last))?;
         let link = snapshot_matches_log::committed_base(&self.observed, node, last)?;
-        let held = durability::committed_on_disk(&self.observed, node);
+        let committed_before = durability::committed_on_disk(&self.observed, node);
         let replaced = self.observed.persist_snapshot(node, last, compacted, link);
-        let consistent = self.crash_consistency.on_durable(&self.observed, node);
-        self.if_disks_are_visible(consistent)?;
+        let consistency = self.crash_consistency.on_durable(&self.observed, node);
+        self.if_disks_are_visible(consistency)?;
         if replaced {
             self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
-            self.if_disks_are_visible(durability::on_loss(&self.observed, node, held))?;
+            self.if_disks_are_visible(durability::on_loss(&self.observed, node, committed_before))?;
         }
         self.forget_compacted_entries();
         Ok(())

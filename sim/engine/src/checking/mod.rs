@@ -185,20 +185,24 @@ impl Checkers {
         if let Visibility::AllExcept(property) = visibility {
             self.observed.unchecked.by_user.push(property);
         }
-        if visibility == Visibility::Clients && self.without_raft_state.is_none() {
+        let hides_raft_state = visibility == Visibility::Clients && self.without_raft_state.is_none();
+        if hides_raft_state {
             self.progress.requests_answered = None;
             self.progress.answer_rate = None;
         }
-        // A system without Raft's state already shows less, and must not be made more visible.
+        // Keep the narrower visibility, which sorts higher: a system without Raft's state must not be made more visible.
         Self { visibility: self.visibility.max(visibility), ..self }
     }
 
+    /// Checks an observation whose violation may be of a rule that other checkers rely on. See `abandoned_checks`.
     #[inline(always)]
     fn check_fact(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
         self.seen_events.note(fact);
-        // This is inlined where the kind of fact is known, so the two most frequent kinds need no dispatch.
+        if self.visibility == Visibility::Clients {
+            return self.observe_without_raft_state(fact);
+        }
+        // Handle the two most frequent kinds here. This is inlined where the kind of fact is known, so they need no dispatch.
         match *fact {
-            _ if self.visibility == Visibility::Clients => self.observe_without_raft_state(fact),
             Observation::Stepped { at, view } => self.on_step(at, view),
             Observation::Released { from, to, term, promise, entries } => {
                 self.on_message(from, to, term, promise, entries)
@@ -254,7 +258,9 @@ impl Checkers {
     }
 
     fn observe_without_raft_state(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
-        if let (Observation::Stepped { view, .. }, Some(leaders)) = (fact, &mut self.leaders_of_terms) {
+        if let Observation::Stepped { view, .. } = fact
+            && let Some(leaders) = &mut self.leaders_of_terms
+        {
             leaders.on_step(&self.observed, view)?;
         }
         if let Some(checkers) = &mut self.without_raft_state {
@@ -264,6 +270,7 @@ impl Checkers {
         self.observe_as_client(fact)
     }
 
+    /// Checks the less frequent facts of a system that shows Raft's state.
     fn observe_other(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
         self.check_requests_are_served(fact)?;
         match *fact {
@@ -281,7 +288,8 @@ impl Checkers {
             }
             Observation::HandedOver(handover) => self.on_handover(handover),
             Observation::Wiped { node } | Observation::BackupRestored { node } => {
-                self.on_lost_disk(node, matches!(fact, Observation::Wiped { .. }));
+                let is_blank = matches!(fact, Observation::Wiped { .. });
+                self.on_lost_disk(node, is_blank);
                 Ok(())
             }
             Observation::HardStateWritten { node, hard_state } => {
@@ -413,9 +421,11 @@ impl Checkers {
 
     /// Like `missing_for_convergence`, but also returns the rule that is unmet.
     pub(crate) fn unmet_liveness_rule(&self) -> Option<(&'static PropertyRule, Sentence)> {
-        let missing = self.liveness.missing(self.visible_cluster(), &self.observed.unchecked);
-        let missing = missing.map(|missing| (missing.rule(), missing.sentence()));
-        missing.or_else(|| Some((rule::MEMBERS_CATCH_UP, self.lagging_node_without_raft_state()?)))
+        if let Some(missing) = self.liveness.missing(self.visible_cluster(), &self.observed.unchecked) {
+            return Some((missing.rule(), missing.sentence()));
+        }
+        let lagging = self.lagging_node_without_raft_state()?;
+        Some((rule::MEMBERS_CATCH_UP, lagging))
     }
 
     fn lagging_node_without_raft_state(&self) -> Option<Sentence> {

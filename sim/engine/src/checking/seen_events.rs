@@ -52,37 +52,37 @@ impl SeenEvents {
             Observation::Stepped { view, .. } => self.note_step(view),
             Observation::Released { promise, entries, .. } => {
                 let is_vote = matches!(promise, Promise::Campaign { .. } | Promise::Vote);
-                self.add(Event::Vote, is_vote);
-                self.add(Event::DurablePromise, is_vote || matches!(promise, Promise::Acknowledge { .. }));
-                self.add(Event::LeaderMessage, promise == Promise::Lead);
-                self.add(Event::Usage, 0 < entries.count);
+                self.add_if(Event::Vote, is_vote);
+                self.add_if(Event::DurablePromise, is_vote || matches!(promise, Promise::Acknowledge { .. }));
+                self.add_if(Event::LeaderMessage, promise == Promise::Lead);
+                self.add_if(Event::Usage, 0 < entries.count);
             }
             Observation::DurableHardState { hard_state, .. } => {
-                self.add(Event::Vote, hard_state.vote.is_some())
+                self.add_if(Event::Vote, hard_state.vote.is_some())
             }
             Observation::Appended { log, .. } => {
-                self.add(Event::Append, true);
-                self.add(Event::Configuration, !log.memberships.is_empty());
+                self.add(Event::Append);
+                self.add_if(Event::Configuration, !log.memberships.is_empty());
             }
             Observation::SnapshotWritten { snapshot, .. } => {
-                self.add(Event::Snapshot, LogIndex::ZERO < snapshot.last.index);
+                self.add_if(Event::Snapshot, LogIndex::ZERO < snapshot.last.index);
             }
             Observation::Booted { snapshot, initial, .. } => {
-                self.add(Event::Restart, !initial);
-                self.add(
+                self.add_if(Event::Restart, !initial);
+                self.add_if(
                     Event::Snapshot,
                     snapshot.is_some_and(|snapshot| LogIndex::ZERO < snapshot.last.index),
                 );
             }
             Observation::Applied { request, executed, .. } => {
-                self.add(Event::AppliedEntry, true);
+                self.add(Event::AppliedEntry);
                 let has_session = request.is_some_and(|(session, _)| session != SessionId::ZERO);
-                self.add(Event::Execution, has_session && executed);
+                self.add_if(Event::Execution, has_session && executed);
             }
-            Observation::Acknowledged { .. } => self.add(Event::Acknowledgement, true),
+            Observation::Acknowledged { .. } => self.add(Event::Acknowledgement),
             Observation::Requested { asks, .. } => {
-                self.add(Event::Request, true);
-                self.add(Event::FollowerRead, asks == RequestKind::Read(ReadMode::Follower));
+                self.add(Event::Request);
+                self.add_if(Event::FollowerRead, asks == RequestKind::Read(ReadMode::Follower));
             }
             _ => {}
         }
@@ -90,20 +90,25 @@ impl SeenEvents {
 
     #[inline(always)]
     fn note_step(&mut self, view: &View) {
-        self.add(Event::Step, true);
-        self.add(Event::Usage, !self.has(Event::Usage) && view.usage != ReportedUsage::default());
+        self.add(Event::Step);
+        self.add_if(Event::Usage, !self.has(Event::Usage) && view.usage != ReportedUsage::default());
         if view.role == Role::Leader {
-            self.add(Event::Leader, true);
-            self.add(Event::Commit, LogIndex::ZERO < view.commit);
-            self.add(Event::Lease, view.lease_until.is_some());
-            self.add(Event::Follower, !view.followers.is_empty());
+            self.add(Event::Leader);
+            self.add_if(Event::Commit, LogIndex::ZERO < view.commit);
+            self.add_if(Event::Lease, view.lease_until.is_some());
+            self.add_if(Event::Follower, !view.followers.is_empty());
             let has_match = || view.followers.iter().any(|follower| LogIndex::ZERO < follower.matched);
-            self.add(Event::Match, !self.has(Event::Match) && has_match());
+            self.add_if(Event::Match, !self.has(Event::Match) && has_match());
         }
     }
 
     #[inline(always)]
-    fn add(&mut self, event: Event, has_happened: bool) {
+    fn add(&mut self, event: Event) {
+        self.0 |= 1 << event as u32;
+    }
+
+    #[inline(always)]
+    fn add_if(&mut self, event: Event, has_happened: bool) {
         self.0 |= u32::from(has_happened) << event as u32;
     }
 

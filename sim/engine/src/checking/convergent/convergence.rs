@@ -31,16 +31,16 @@ pub(crate) trait Replicas<A: Application> {
 }
 
 /// Why the nodes have not converged.
-enum Missing<'a, A: Application> {
-    Everywhere(&'a Update<A>),
-    At { update: &'a Update<A>, lacks: NodeId, has: NodeId },
-    EqualValues([NodeId; 2]),
+enum Divergence<'a, A: Application> {
+    LostEverywhere(&'a Update<A>),
+    MissingAtNode { update: &'a Update<A>, lacks: NodeId, has: NodeId },
+    UnequalValues([NodeId; 2]),
 }
 
 impl<A: Application> ConvergentHistory<A> {
     /// A cheaper [`Self::check_convergence`] that doesn't build a report.
     pub(crate) fn has_converged(&self, replicas: &dyn Replicas<A>, unchecked: &Unchecked) -> bool {
-        self.missing(replicas, unchecked).next().is_none()
+        self.divergences(replicas, unchecked).next().is_none()
     }
 
     /// Names a lost update, or else one that a node lacks, or else two values that differ.
@@ -49,14 +49,14 @@ impl<A: Application> ConvergentHistory<A> {
         replicas: &dyn Replicas<A>,
         unchecked: &Unchecked,
     ) -> Result<(), Violation> {
-        let first = self.missing(replicas, unchecked).min_by_key(|missing| match missing {
-            Missing::Everywhere(_) => 0,
-            Missing::At { .. } => 1,
-            Missing::EqualValues(_) => 2,
+        let first = self.divergences(replicas, unchecked).min_by_key(|divergence| match divergence {
+            Divergence::LostEverywhere(_) => 0,
+            Divergence::MissingAtNode { .. } => 1,
+            Divergence::UnequalValues(_) => 2,
         });
-        let Some(missing) = first else { return Ok(()) };
-        let (node, detail) = match missing {
-            Missing::Everywhere(Update { answered, first_holder, .. }) => {
+        let Some(divergence) = first else { return Ok(()) };
+        let (node, detail) = match divergence {
+            Divergence::LostEverywhere(Update { answered, first_holder, .. }) => {
                 let crashed = replicas.last_crashed_with(answered.pair());
                 let cause = match (crashed, first_holder) {
                     (None, Some(node)) => {
@@ -72,46 +72,46 @@ impl<A: Application> ConvergentHistory<A> {
                     format!("{update} was acknowledged, but no node has it{cause}").about(&[&update, &cause]),
                 )
             }
-            Missing::At { update, lacks, has } => {
+            Divergence::MissingAtNode { update, lacks, has } => {
                 let update = update.answered.describe(&self.text);
                 (
                     Some(lacks),
                     format!("{lacks} still lacks {update}, which {has} has").about(&[&update, &has]),
                 )
             }
-            Missing::EqualValues(nodes) => (Some(nodes[1]), difference(replicas, nodes)),
+            Divergence::UnequalValues(nodes) => (Some(nodes[1]), difference(replicas, nodes)),
         };
-        Err(Violation { node, ..Violation::new(missing.property(), detail) })
+        Err(Violation { node, ..Violation::new(divergence.property(), detail) })
     }
 
-    /// Everything that is missing, except for properties that are switched off. What is cheapest to find comes first.
-    fn missing<'a>(
+    /// All divergences, except for properties that are switched off. What is cheapest to find comes first.
+    fn divergences<'a>(
         &'a self,
         replicas: &'a dyn Replicas<A>,
         unchecked: &'a Unchecked,
-    ) -> impl Iterator<Item = Missing<'a, A>> {
+    ) -> impl Iterator<Item = Divergence<'a, A>> {
         let nodes = replicas.running();
         let unequal = unequal(replicas, &nodes);
         let updates = self.updates.iter().filter_map(move |update| {
-            let find = |has| {
-                nodes.iter().copied().find(|node| replicas.contains(*node, update.answered.pair()) == has)
-            };
-            match (find(false)?, find(true)) {
-                (lacks, Some(has)) => Some(Missing::At { update, lacks, has }),
-                // It may be safe on the disk of a node that stays down.
-                (_, None) => (!replicas.is_any_down()).then_some(Missing::Everywhere(update)),
+            let has_update = |node: &NodeId| replicas.contains(*node, update.answered.pair());
+            let lacks = nodes.iter().copied().find(|node| !has_update(node))?;
+            match nodes.iter().copied().find(has_update) {
+                Some(has) => Some(Divergence::MissingAtNode { update, lacks, has }),
+                // Don't count the update as lost: it may be safe on the disk of a node that stays down.
+                None if replicas.is_any_down() => None,
+                None => Some(Divergence::LostEverywhere(update)),
             }
         });
-        let all = unequal.map(Missing::EqualValues).into_iter().chain(updates);
-        all.filter(|missing| !unchecked.contains(missing.property()))
+        let all = unequal.map(Divergence::UnequalValues).into_iter().chain(updates);
+        all.filter(|divergence| !unchecked.contains(divergence.property()))
     }
 }
 
-impl<A: Application> Missing<'_, A> {
+impl<A: Application> Divergence<'_, A> {
     fn property(&self) -> Property {
         match self {
-            Self::Everywhere(_) => Property::NO_LOST_UPDATES,
-            Self::At { .. } | Self::EqualValues(_) => Property::CONVERGENCE,
+            Self::LostEverywhere(_) => Property::NO_LOST_UPDATES,
+            Self::MissingAtNode { .. } | Self::UnequalValues(_) => Property::CONVERGENCE,
         }
     }
 }

@@ -26,10 +26,10 @@ const QUOTED_MAX: usize = 100;
 pub(crate) struct ConvergentHistory<A: Application> {
     text: Text<A>,
     /// The open operations, of which each client has at most one.
-    open: Vec<(OperationId, A::Command, ReadMode)>,
+    open: Vec<OpenOperation<A>>,
     /// The acknowledged updates, in the order of their answers.
     updates: Vec<Update<A>>,
-    /// The position in `updates` of each id.
+    /// The position in `updates` of each update that has an id from [`Replicas::update_id`].
     ids: BTreeMap<String, usize>,
     sessions: SessionGuarantees<A>,
 }
@@ -38,6 +38,12 @@ pub(crate) struct ConvergentHistory<A: Application> {
 pub(crate) struct Text<A: Application> {
     pub(crate) command: fn(&A::Command) -> String,
     pub(crate) answer: fn(&A::Answer) -> String,
+}
+
+struct OpenOperation<A: Application> {
+    operation: OperationId,
+    command: A::Command,
+    mode: ReadMode,
 }
 
 /// An operation that has ended with an answer.
@@ -70,22 +76,26 @@ impl<A: Application> ConvergentHistory<A> {
     ) -> Result<(), Violation> {
         let (operation, client, completion) = match event {
             HistoryEvent::Invoked { operation, command, mode, .. } => {
-                self.open.push((*operation, command.clone(), *mode));
+                self.open.push(OpenOperation {
+                    operation: *operation,
+                    command: command.clone(),
+                    mode: *mode,
+                });
                 return Ok(());
             }
             HistoryEvent::Completed { operation, client, completion, .. } => {
                 (*operation, *client, completion)
             }
         };
-        let position = self.open.iter().position(|(open, ..)| *open == operation);
-        let (_, command, mode) =
+        let position = self.open.iter().position(|open| open.operation == operation);
+        let OpenOperation { command, mode, .. } =
             self.open.swap_remove(position.expect("an operation ends after it has begun"));
         let Completion::Ok(answer) = completion else { return Ok(()) };
         let answered = Answered { operation, client, command, answer: answer.clone() };
         if !A::is_read(&answered.command) {
             self.on_update(answered, replicas)
         } else if mode == ReadMode::Stale {
-            // Its client has asked for any earlier state.
+            // Don't check a stale read: its client accepts any earlier state.
             Ok(())
         } else {
             self.sessions.on_read(answered, &mut self.updates, &self.text)
@@ -95,26 +105,27 @@ impl<A: Application> ConvergentHistory<A> {
     /// Whether one of the four properties of these checkers was judged in a run that has reached its end.
     pub(crate) fn was_judged(&self, property: Property, replicas: &dyn Replicas<A>) -> Result<(), Excuse> {
         let running = replicas.running();
-        let mut updates = self.updates.iter();
-        let is_shown = match property {
-            Property::CONVERGENCE => {
-                running.is_empty() || running.iter().any(|node| replicas.shows_value(*node))
-            }
-            _ => {
-                self.updates.is_empty() || updates.any(|update| replicas.can_follow(&update.answered.answer))
-            }
+        let shows_enough = if property == Property::CONVERGENCE {
+            running.is_empty() || running.iter().any(|node| replicas.shows_value(*node))
+        } else {
+            self.updates.is_empty()
+                || self.updates.iter().any(|update| replicas.can_follow(&update.answered.answer))
         };
+        if !shows_enough {
+            return Err(Excuse::NotShown);
+        }
         match property {
-            _ if !is_shown => Err(Excuse::NotShown),
             Property::READ_YOUR_WRITES => Excuse::unless_exercised(self.sessions.has_read_own),
             Property::MONOTONIC_READS => Excuse::unless_exercised(self.sessions.has_read_again),
             Property::CONVERGENCE if 1 < running.len() => Ok(()),
             Property::NO_LOST_UPDATES if self.updates.is_empty() => Err(Excuse::NoOccasion),
             _ if replicas.is_any_down() => Err(Excuse::HostDown),
-            _ => Excuse::unless_exercised(property == Property::NO_LOST_UPDATES && !running.is_empty()),
+            Property::NO_LOST_UPDATES => Excuse::unless_exercised(!running.is_empty()),
+            _ => Err(Excuse::NoOccasion),
         }
     }
 
+    /// Records an acknowledged update. If an earlier one has the same id, the system has lost that one.
     fn on_update(&mut self, answered: Answered<A>, replicas: &dyn Replicas<A>) -> Result<(), Violation> {
         let id = replicas.update_id(answered.pair());
         let first_holder =

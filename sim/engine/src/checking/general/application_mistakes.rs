@@ -23,11 +23,11 @@ const SNAPSHOT_INTERVAL: usize = 64;
 const REPETITIONS: usize = 16;
 
 // The likely causes that a violation names.
-const HASH_MAP: &str =
+const HASH_MAP_HINT: &str =
     "only the order differs, as it does when iterating over a HashMap or HashSet: use a BTreeMap or BTreeSet";
-const CLOCK: &str =
+const CLOCK_HINT: &str =
     "the application reads a clock, random numbers or a global variable: pass such values in the command";
-const ATTRIBUTES: &str =
+const ATTRIBUTES_HINT: &str =
     "the serde attributes `skip`, `skip_serializing_if`, `tag` and `untagged` do not work here";
 
 /// A copy of the application, and what each command did to it.
@@ -43,6 +43,13 @@ struct Execution<A: Application> {
     state: Option<Checksums>,
 }
 
+/// When a repetition of the commands checks that a snapshot restores the state.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Snapshots {
+    Never,
+    AfterEachCommand,
+}
+
 /// Two checksums of some bytes, which tell whether two byte strings differ only in their order.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Checksums {
@@ -52,6 +59,7 @@ struct Checksums {
 
 impl Checksums {
     fn of(bytes: &[u8]) -> Self {
+        // A sum ignores the order. The power makes it less likely that different bytes have the same sum.
         let in_any_order = bytes.iter().map(|byte| u64::from(*byte).pow(5)).fold(0, u64::wrapping_add);
         Self { in_order: xxh3_64(bytes), in_any_order }
     }
@@ -65,9 +73,9 @@ impl Checksums {
         if self == other {
             None
         } else if self.in_any_order == other.in_any_order {
-            Some(HASH_MAP)
+            Some(HASH_MAP_HINT)
         } else {
-            Some(CLOCK)
+            Some(CLOCK_HINT)
         }
     }
 }
@@ -116,21 +124,22 @@ impl<A: Application + PartialEq> ApplicationMistakes<A> {
 
     fn run(&mut self, command: &A::Command) -> Result<(), Violation> {
         let execution = Execution::run(&mut self.state, command)?;
-        let decodes = check_decodes(&execution.answer);
+        let answer_decodes = check_decodes(&execution.answer);
         self.executions.push(execution);
         let count = self.executions.len();
         if count < SNAPSHOT_INTERVAL || count.is_multiple_of(SNAPSHOT_INTERVAL) {
             check_snapshot(&self.state, command)?;
         }
-        decodes
+        answer_decodes
     }
 
-    fn run_again(&self, with_snapshots: bool) -> Result<(), Violation> {
+    /// Runs all commands on a fresh copy, and compares the results with the first ones.
+    fn run_again(&self, snapshots: Snapshots) -> Result<(), Violation> {
         let mut state = A::default();
         for first in &self.executions {
             let again = Execution::run(&mut state, &first.command)?;
             first.compare(&again)?;
-            if with_snapshots {
+            if snapshots == Snapshots::AfterEachCommand {
                 check_snapshot(&state, &first.command)?;
             }
         }
@@ -142,6 +151,7 @@ impl<A: Application + PartialEq> ApplicationChecker<A> for ApplicationMistakes<A
     fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation> {
         let HistoryEvent::Invoked { command, .. } = event else { return Ok(()) };
         check_decodes(command)?;
+        // A read runs at once. A write runs in `on_executed`, in the order of the log.
         if A::is_read(command) { self.run(command) } else { Ok(()) }
     }
 
@@ -161,9 +171,11 @@ impl<A: Application + PartialEq> ApplicationChecker<A> for ApplicationMistakes<A
     fn on_end(&mut self, violated: Option<Property>) -> Result<(), Violation> {
         use Property::{Linearizability, ReplicasAgree, SnapshotMatchesLog, StaleReads};
         match violated {
-            None => self.run_again(false),
+            None => self.run_again(Snapshots::Never),
+            // A mistake of the application may be the cause of these, so search harder for one.
             Some(Linearizability | ReplicasAgree | SnapshotMatchesLog | StaleReads) => {
-                (0..REPETITIONS).try_for_each(|number| self.run_again(number == 0))
+                self.run_again(Snapshots::AfterEachCommand)?;
+                (1..REPETITIONS).try_for_each(|_| self.run_again(Snapshots::Never))
             }
             Some(_) => Ok(()),
         }
@@ -178,7 +190,7 @@ fn check_snapshot<A: Application + PartialEq>(state: &A, command: &A::Command) -
             "restores a different state; a field is missing from the snapshot, for example because of `#[serde(skip)]`"
                 .into()
         }
-        Err(error) => format!("cannot be restored ({error}); {ATTRIBUTES}"),
+        Err(error) => format!("cannot be restored ({error}); {ATTRIBUTES_HINT}"),
     };
     let command = short_debug(command);
     let detail = format!("a snapshot after {command} {finding}").about(&[&Quoted(&command)]);
@@ -191,6 +203,6 @@ fn check_decodes<T: Encoding + Debug>(value: &T) -> Result<(), Violation> {
     }
     let value = short_debug(value);
     let detail =
-        format!("{value} cannot be decoded from its own bytes; {ATTRIBUTES}").about(&[&Quoted(&value)]);
+        format!("{value} cannot be decoded from its own bytes; {ATTRIBUTES_HINT}").about(&[&Quoted(&value)]);
     Err(Violation::new(Property::CompleteEncoding, detail))
 }

@@ -78,8 +78,8 @@ pub(crate) fn on_send(
 ) -> Result<(), Violation> {
     let node = observed.node(from);
     // The entries sent are those of its current log only while it is still leader.
-    let sends = node.leads() && node.last_view.term == term && previous.next() < last;
-    let bytes = if sends { node.log.bytes(previous, last).unwrap_or(0) } else { 0 };
+    let is_batch_from_log = node.leads() && node.last_view.term == term && previous.next() < last;
+    let bytes = if is_batch_from_log { node.log.bytes(previous, last).unwrap_or(0) } else { 0 };
     if bytes <= limits.batch_bytes {
         return Ok(());
     }
@@ -111,13 +111,14 @@ pub(crate) fn on_step(
 ) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let usage = &view.usage;
-    let failure = |rule: &'static PropertyRule, detail: Sentence| {
+    let report = |rule: &'static PropertyRule, detail: Sentence| {
         let me = NodeAtTerm(view.node, view.term);
         let detail = format!("{me} {detail}").about(&[&me, &detail]);
         observed.unchecked.report(rule, view.node, detail)
     };
-    check_waiting(limits, view, failure)?;
-    if let Some((reported, held, what)) = underreported_usage(observed, limits, outside, view) {
+    check_messages_and_reads(limits, view, report)?;
+    if let Some(Underreported { reported, held, what }) = underreported_usage(observed, limits, outside, view)
+    {
         let detail = if what == PENDING_READS {
             format!(
                 "dropped a read without answering it, or does not count it: it left {held} unanswered, but reports {reported} {what}"
@@ -125,23 +126,24 @@ pub(crate) fn on_step(
         } else {
             format!("reports {reported} {what}, but has at least {held}")
         };
-        failure(rule::TRUE_USAGE, detail.into())?;
+        report(rule::TRUE_USAGE, detail.into())?;
     }
     let before = node.last_view.uncommitted_bytes;
     let now = usage.uncommitted_bytes.unwrap_or(0);
-    let limit = match before {
-        0 => limits.uncommitted_bytes.max(limits.entry_bytes),
-        _ => limits.uncommitted_bytes,
-    };
+    // The only uncommitted entry may exceed the limit, up to the size of one entry.
+    let limit =
+        if before == 0 { limits.uncommitted_bytes.max(limits.entry_bytes) } else { limits.uncommitted_bytes };
+    let grows_past_limit = before < now && limit < now;
     let appends_configuration =
-        node.appended_from.is_some_and(|first| first <= node.configurations.latest().0);
-    if before < now && limit < now && !appends_configuration && !observed.becomes_leader(view) {
-        failure(
+        node.appended_from.is_some_and(|first| first <= node.configurations.latest_index());
+    if grows_past_limit && !appends_configuration && !observed.becomes_leader(view) {
+        report(
             rule::UNCOMMITTED_BYTES,
             format!("went from {before} to {now} uncommitted bytes, but the limit is {limit}").into(),
         )?;
     }
-    view.snapshot.map_or(Ok(()), |snapshot| check_log(node, limits, outside, view, snapshot, failure))
+    let Some(snapshot) = view.snapshot else { return Ok(()) };
+    check_log(node, limits, outside, view, snapshot, report)
 }
 
 /// A node that shows no log has taken a step. Only its own figures can be checked.
@@ -153,55 +155,70 @@ pub(crate) fn check_reported(limits: &Limits, view: &View, unchecked: &Unchecked
         let two_intervals = interval.get().saturating_mul(2);
         unapplied.saturating_add(two_intervals).saturating_add(limits.trailing_entries)
     });
-    let failure = |rule: &'static PropertyRule, detail| {
+    let report = |rule: &'static PropertyRule, detail| {
         unchecked.report(rule, view.node, format!("{} {detail}", view.node))
     };
-    check_waiting(limits, view, failure)?;
-    within(view.usage.uncommitted_bytes, bytes, "uncommitted bytes")
-        .or_else(|detail| failure(rule::UNCOMMITTED_BYTES, detail))?;
-    within(view.usage.log_entries, entries.try_into().unwrap_or(usize::MAX), "log entries")
-        .or_else(|detail| failure(rule::LOG_SIZE, detail))
+    check_messages_and_reads(limits, view, report)?;
+    check_limit(view.usage.uncommitted_bytes, bytes, "uncommitted bytes")
+        .or_else(|detail| report(rule::UNCOMMITTED_BYTES, detail))?;
+    check_limit(view.usage.log_entries, entries.try_into().unwrap_or(usize::MAX), "log entries")
+        .or_else(|detail| report(rule::LOG_SIZE, detail))
 }
 
 #[inline]
-fn check_waiting(
+fn check_messages_and_reads(
     limits: &Limits,
     view: &View,
-    failure: impl Fn(&'static PropertyRule, Sentence) -> Result<(), Violation>,
+    report: impl Fn(&'static PropertyRule, Sentence) -> Result<(), Violation>,
 ) -> Result<(), Violation> {
-    within(view.usage.inflight_messages, limits.inflight_messages, "messages in flight to one follower")
-        .or_else(|detail| failure(rule::INFLIGHT_MESSAGES, detail))?;
-    within(view.usage.pending_reads, limits.pending_reads, PENDING_READS)
-        .or_else(|detail| failure(rule::PENDING_READS, detail))
+    check_limit(view.usage.inflight_messages, limits.inflight_messages, "messages in flight to one follower")
+        .or_else(|detail| report(rule::INFLIGHT_MESSAGES, detail))?;
+    check_limit(view.usage.pending_reads, limits.pending_reads, PENDING_READS)
+        .or_else(|detail| report(rule::PENDING_READS, detail))
 }
 
 #[inline]
-fn within(held: Option<usize>, limit: usize, what: &str) -> Result<(), Sentence> {
+fn check_limit(held: Option<usize>, limit: usize, what: &str) -> Result<(), Sentence> {
     match held {
         Some(held) if limit < held => Err(format!("has {held} {what}, but the limit is {limit}").into()),
         _ => Ok(()),
     }
 }
 
-/// The first figure in a node's reported usage that is less than what the facts show: the reported number, the least
-/// possible number, and its name. A report may be higher than the facts: they do not show everything.
+/// A figure in a node's reported usage that is less than what the facts show.
+struct Underreported {
+    reported: u64,
+    /// The least that the node can hold.
+    held: u64,
+    /// The figure's name, such as "log entries".
+    what: &'static str,
+}
+
+impl Underreported {
+    fn if_below(reported: Option<usize>, held: u64, what: &'static str) -> Option<Self> {
+        let reported = reported? as u64;
+        (reported < held).then_some(Self { reported, held, what })
+    }
+}
+
+/// The first figure that a node reports too low. A report may be higher than the facts: they do not show everything.
 fn underreported_usage(
     observed: &ObservedCluster,
     limits: &Limits,
     outside: &Outside<'_>,
     view: &View,
-) -> Option<(u64, u64, &'static str)> {
+) -> Option<Underreported> {
     let Outside { requests, inflight, .. } = outside;
     let node = observed.node(view.node);
     let usage = &view.usage;
-    let less = |reported: Option<usize>, held: u64, what| {
-        let reported = reported? as u64;
-        (reported < held).then_some((reported, held, what))
-    };
-    let entries = view.last.index.0.saturating_sub(view.snapshot?.index.max(node.log.base()).0);
-    let wrong = less(usage.log_entries, entries, "log entries");
-    if wrong.is_some() || view.role != Role::Leader {
-        return wrong;
+    let compacted = view.snapshot?.index.max(node.log.base());
+    let entries = view.last.index.0.saturating_sub(compacted.0);
+    if let Some(too_low) = Underreported::if_below(usage.log_entries, entries, "log entries") {
+        return Some(too_low);
+    }
+    // Only a leader has the other figures.
+    if view.role != Role::Leader {
+        return None;
     }
     // A write that is neither answered nor in the log waits in memory, and has at least one byte.
     let held_back = requests.writes_beyond(view.node, view.last.index.0 - view.applied.0);
@@ -215,11 +232,15 @@ fn underreported_usage(
     // When the window is full, a leader may count one message as lost, so that replication continues.
     let window = limits.inflight_messages.saturating_sub(1);
     let reported = usage.inflight_messages.unwrap_or(usize::MAX);
-    let more = || inflight.count_if_more_than(reported, view, |node| !observed.node(node).has_lost_disk());
-    let sent = if reported < window { more().unwrap_or(0).min(window) } else { 0 };
-    less(usage.uncommitted_bytes, uncommitted, "uncommitted bytes")
-        .or_else(|| less(usage.pending_reads, reads as u64, PENDING_READS))
-        .or_else(|| less(usage.inflight_messages, sent as u64, "messages in flight"))
+    let sent = if reported < window {
+        let has_kept_disk = |follower: NodeId| !observed.node(follower).has_lost_disk();
+        inflight.count_if_more_than(reported, view, has_kept_disk).unwrap_or(0).min(window)
+    } else {
+        0
+    };
+    Underreported::if_below(usage.uncommitted_bytes, uncommitted, "uncommitted bytes")
+        .or_else(|| Underreported::if_below(usage.pending_reads, reads as u64, PENDING_READS))
+        .or_else(|| Underreported::if_below(usage.inflight_messages, sent as u64, "messages in flight"))
 }
 
 /// Checks that no snapshot is overdue, and that the log keeps little of what the snapshot covers.
@@ -229,21 +250,19 @@ fn check_log(
     outside: &Outside<'_>,
     view: &View,
     snapshot: EntryId,
-    failure: impl Fn(&'static PropertyRule, Sentence) -> Result<(), Violation>,
+    report: impl Fn(&'static PropertyRule, Sentence) -> Result<(), Violation>,
 ) -> Result<(), Violation> {
     let covered = snapshot.index;
     let applied = view.applied;
-    let may_wait = outside.has_background_work
-        || view.is_intermediate
-        || node.snapshot != Some(snapshot)
-        || node.snapshot != node.disk_snapshot;
+    let is_writing_snapshot = node.snapshot != Some(snapshot) || node.snapshot != node.disk_snapshot;
+    let snapshot_may_wait = outside.has_background_work || view.is_intermediate || is_writing_snapshot;
     let is_member = || view.membership.contains(node.id) && node.configurations.at(applied).contains(node.id);
     if let Some(interval) = limits.snapshot_interval
-        && !may_wait
+        && !snapshot_may_wait
         && covered.0.saturating_add(interval.get()) < applied.0
         && is_member()
     {
-        failure(
+        report(
             rule::SNAPSHOT_IS_DUE,
             format!(
                 "has applied up to index {applied}, but its last snapshot ends at {snapshot}, \
@@ -252,26 +271,28 @@ fn check_log(
             .about(&[&applied, &snapshot]),
         )?;
     }
-    let held = view.usage.log_entries.map_or(view.last.index.0 - covered.0, |held| held as u64);
-    let long_log = outside.long_log_base.map_or(0, |base| view.last.index.0 - base.0);
-    let kept = (view.last.index.0 - covered.0).saturating_add(limits.trailing_entries).max(long_log);
-    if held > kept {
-        failure(
+    let after_snapshot = view.last.index.0 - covered.0;
+    let held = view.usage.log_entries.map_or(after_snapshot, |held| held as u64);
+    let kept_for_follower = outside.long_log_base.map_or(0, |base| view.last.index.0 - base.0);
+    let allowed = after_snapshot.saturating_add(limits.trailing_entries).max(kept_for_follower);
+    if allowed < held {
+        report(
             rule::LOG_SIZE,
             format!(
-                "keeps {held} log entries, but the limit is {kept}: those after its snapshot up to {snapshot}, \
+                "keeps {held} log entries, but the limit is {allowed}: those after its snapshot up to {snapshot}, \
              and {} before",
                 limits.trailing_entries
             ).about(&[&snapshot]),
         )?;
     }
+    // The same two checks follow, in bytes instead of entries.
     let Some(limit) = limits.snapshot_bytes.map(NonZeroU64::get) else { return Ok(()) };
-    if !may_wait
+    if !snapshot_may_wait
         && node.log.bytes(covered, applied.previous()).is_some_and(|bytes| limit <= bytes)
         && is_member()
     {
         let since = node.log.bytes(covered, applied).expect("applied entries are in the log");
-        failure(
+        report(
             rule::SNAPSHOT_IS_DUE,
             format!(
                 "has applied {since} bytes since its last snapshot, which ends at {snapshot}, \
@@ -285,7 +306,7 @@ fn check_log(
     }
     let base = LogIndex(view.last.index.0.saturating_sub(held));
     let Some(trailing) = node.log.bytes(base, covered).filter(|bytes| limit < *bytes) else { return Ok(()) };
-    failure(
+    report(
         rule::LOG_SIZE,
         format!(
             "keeps {trailing} bytes of entries that its snapshot up to {snapshot} covers, but the limit is {limit}"

@@ -16,9 +16,15 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
 pub(crate) struct ExactlyOnce {
     /// The request that ran at each index. With this, checking the other nodes that apply the same entry takes one comparison.
     ran: PerIndex<Option<(SessionId, u64)>>,
-    /// The requests of each session as sequence number and index, ascending in both. Contains at least the latest
+    /// The requests of each session, ascending in both sequence number and index. Contains at least the latest
     /// request, and all that are in `ran`.
-    sessions: SortedMap<SessionId, Vec<(u64, LogIndex)>>,
+    sessions: SortedMap<SessionId, Vec<ExecutedRequest>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct ExecutedRequest {
+    sequence: u64,
+    index: LogIndex,
 }
 
 /// Whether and where a request ran.
@@ -59,8 +65,9 @@ impl ExactlyOnce {
         }
         let Some(ran) = self.ran.get_or_extend(id.index) else { return Ok(()) };
         let requests = self.sessions.get_or_default(session);
-        let position = requests.partition_point(|(other, _)| *other < sequence);
-        let before = position.checked_sub(1).map(|before| requests[before]);
+        let position = requests.partition_point(|other| other.sequence < sequence);
+        let previous = position.checked_sub(1).map(|before| requests[before]);
+        let same_or_next = requests.get(position).copied();
         let failure = |what: Sentence| {
             let detail = format!(
                 "{node} ran request {sequence} of session {session} at {}, but {what}",
@@ -70,23 +77,23 @@ impl ExactlyOnce {
             Err(violation(Property::ExactlyOnce, node, detail))
         };
         let place = |index| if id.term == Term::ZERO { nth_applied(index) } else { format!("index {index}") };
-        match requests.get(position) {
-            Some((other, first)) if *other == sequence && *first != id.index => {
-                return failure(format!("it had already run at {}", place(*first)).about(&[&first]));
+        if let Some(ExecutedRequest { sequence: other, index }) = same_or_next {
+            if other == sequence && index != id.index {
+                return failure(format!("it had already run at {}", place(index)).about(&[&index]));
             }
-            Some((other, first)) if *other != sequence && *first < id.index => {
+            if other != sequence && index < id.index {
                 return failure(
-                    format!("the later request {other} had already run at {}", place(*first))
-                        .about(&[&first]),
+                    format!("the later request {other} had already run at {}", place(index)).about(&[&index]),
                 );
             }
-            _ => {}
         }
-        if let Some((other, later)) = before.filter(|(_, index)| id.index < *index) {
-            return failure(format!("the earlier request {other} ran at {}", place(later)).about(&[&later]));
+        if let Some(ExecutedRequest { sequence: other, index }) = previous
+            && id.index < index
+        {
+            return failure(format!("the earlier request {other} ran at {}", place(index)).about(&[&index]));
         }
-        if requests.get(position).is_none_or(|(other, _)| *other != sequence) {
-            requests.insert(position, (sequence, id.index));
+        if same_or_next.is_none_or(|other| other.sequence != sequence) {
+            requests.insert(position, ExecutedRequest { sequence, index: id.index });
         }
         *ran = Some(request);
         Ok(())
@@ -95,8 +102,9 @@ impl ExactlyOnce {
     /// Whether and where a request ran.
     pub(crate) fn find(&self, session: SessionId, sequence: u64) -> Execution {
         let Some(requests) = self.sessions.get(&session) else { return Execution::Never };
-        match requests.binary_search_by_key(&sequence, |(sequence, _)| *sequence) {
-            Ok(position) => Execution::AtIndex(requests[position].1),
+        match requests.binary_search_by_key(&sequence, |request| request.sequence) {
+            Ok(position) => Execution::AtIndex(requests[position].index),
+            // The request is older than all that are kept, and `forget_before` has run.
             Err(0) if LogIndex(1) < self.ran.base() => Execution::Forgotten,
             Err(_) => Execution::Never,
         }
@@ -105,10 +113,11 @@ impl ExactlyOnce {
     /// Forgets the requests before `floor`, except the latest of each session, which its client may still repeat.
     pub(crate) fn forget_before(&mut self, floor: LogIndex) {
         self.ran.forget_before(floor);
-        let latest = |requests: &Vec<(u64, LogIndex)>| requests.last().expect("a session ran something").1;
+        let latest =
+            |requests: &Vec<ExecutedRequest>| requests.last().expect("a session ran something").index;
         let idle = self.sessions.values().filter(|requests| latest(requests) < floor).count();
         self.sessions.retain(|_, requests| {
-            let gone = requests.partition_point(|(_, index)| *index < floor).min(requests.len() - 1);
+            let gone = requests.partition_point(|request| request.index < floor).min(requests.len() - 1);
             requests.drain(..gone);
             idle <= IDLE_SESSIONS || floor <= latest(requests)
         });

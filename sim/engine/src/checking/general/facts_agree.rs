@@ -89,6 +89,7 @@ impl Disagreement {
         }
         let [one, other] = statements.each_ref().map(|statement| statement.value.bytes());
         let equal = one.zip(other).take_while(|(one, other)| one == other).count();
+        // Drop the common beginning if the line would otherwise be cut before it shows the difference well.
         if LENGTH_MAX < equal + CONTEXT {
             for Statement { value, .. } in &mut statements {
                 value.replace_range(..value.floor_char_boundary(equal - CONTEXT), "…");
@@ -114,7 +115,7 @@ impl Disagreement {
             violation.clone().with_evidence(Evidence { kind_of_fact, ..Evidence::default() })
         };
         let current = with_masks(Masks::Current);
-        // An id from an earlier release must still match.
+        // Also attach the violation as an earlier release masked it, so that ids from that release still match.
         let released = with_masks(Masks::Released);
         if current == released { current } else { current.formerly(released) }
     }
@@ -124,22 +125,24 @@ impl Disagreement {
 /// kind apart.
 pub fn kind_of_fact(key: &str, masks: Masks) -> String {
     let key = printable(key, LENGTH_MAX);
-    let is_fixed =
-        |word: &str| 1 < word.len() && !word.contains(|c: char| c.is_ascii_digit() || "\"'`".contains(c));
-    let masked = |word: &str| {
-        if is_fixed(word) {
-            word.to_owned()
-        } else if masks == Masks::Current && word.contains(is_non_latin) {
-            // In a language without spaces, the whole key is one word.
-            let unquoted = word.split(['"', '\'', '`']).step_by(2).map(with_non_latin_words);
-            Vec::from_iter(unquoted).join("#")
-        } else {
-            "#".to_owned()
-        }
-    };
-    let mut words = Vec::from_iter(key.split(' ').map(masked));
+    let mut words = Vec::from_iter(key.split(' ').map(|word| masked_word(word, masks)));
     words.dedup();
     words.join(" ")
+}
+
+/// Replaces a word with `#` if it may differ between the facts of one kind.
+fn masked_word(word: &str, masks: Masks) -> String {
+    const QUOTES: [char; 3] = ['"', '\'', '`'];
+    let has_digit_or_quote = word.contains(|c: char| c.is_ascii_digit() || QUOTES.contains(&c));
+    if 1 < word.len() && !has_digit_or_quote {
+        word.to_owned()
+    } else if masks == Masks::Current && word.contains(is_non_latin) {
+        // In a language without spaces, the whole key is one word. So keep its parts outside quotes, which are every second one.
+        let unquoted = word.split(QUOTES).step_by(2).map(with_non_latin_words);
+        Vec::from_iter(unquoted).join("#")
+    } else {
+        "#".to_owned()
+    }
 }
 
 #[cfg(test)]

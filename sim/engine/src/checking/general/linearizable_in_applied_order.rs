@@ -55,8 +55,13 @@ struct Part<M: Model> {
 }
 
 impl<M: Model> Part<M> {
+    /// The index of the write that led to the state at `place` in `states`.
     fn index_at(&self, place: usize) -> LogIndex {
-        place.checked_sub(1).map_or(self.first_index, |write| self.writes[write].0)
+        if place == 0 {
+            return self.first_index;
+        }
+        let (index, _) = self.writes[place - 1];
+        index
     }
 
     /// The place of the state that the part had at `index`.
@@ -73,18 +78,22 @@ impl<M: Model> Part<M> {
     }
 }
 
-/// The step of a [`StateSeries`] that follows `writes`.
+/// The function with which a [`StateSeries`] recomputes a state: it runs the write that follows `place` again.
 fn replay<M: Model>(
     model: &M,
     writes: &VecDeque<(LogIndex, M::Command)>,
 ) -> impl Fn(&M::State, usize) -> Option<M::State> {
-    move |state, place| model.step(state, &writes[place].1).1
+    move |state, place| {
+        let (_, write) = &writes[place];
+        let (_, next_state) = model.step(state, write);
+        next_state
+    }
 }
 
 struct OpenOperation<M: Model> {
     command: M::Command,
     /// `None` for a write.
-    mode: Option<ReadMode>,
+    read_mode: Option<ReadMode>,
     /// The newest state that a client had seen when it began.
     seen: Seen,
     /// Where a write was applied, and the answer of the model.
@@ -126,7 +135,7 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
     /// The index of the state that an answer shows, or why the answer is wrong.
     fn index_shown_by(&mut self, open: &OpenOperation<M>, answer: &M::Answer) -> Result<LogIndex, Sentence> {
         let (model, part) = self.part(&open.command);
-        let Some(mode) = open.mode else {
+        let Some(mode) = open.read_mode else {
             return match &open.executed {
                 Some((index, right)) if model.fits(answer, right) => Ok(*index),
                 Some((index, right)) => Err(format!(
@@ -138,10 +147,13 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
                 None => Err("no node has applied it".into()),
             };
         };
-        let fits = |state: &M::State| model.fits(answer, &model.step(state, &open.command).0);
+        let answer_in = |state: &M::State| model.step(state, &open.command).0;
+        let fits = |state: &M::State| model.fits(answer, &answer_in(state));
         let step = replay(model, &part.writes);
         if mode == ReadMode::Stale {
-            let is_possible = LogIndex::ZERO < part.first_index || part.states.any(step, fits);
+            // A stale read constrains no later read, so it counts as showing the initial state.
+            let has_forgotten_states = LogIndex::ZERO < part.first_index;
+            let is_possible = has_forgotten_states || part.states.any(step, fits);
             return if is_possible {
                 Ok(LogIndex::ZERO)
             } else {
@@ -152,7 +164,7 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
         let oldest = part.place_of(index);
         let found = part.states.find(oldest..part.writes.len() + 1, &step, fits);
         found.map(|place| part.index_at(place)).ok_or_else(|| {
-            let right = short_debug(&model.step(&part.states.at(oldest, &step), &open.command).0);
+            let right = short_debug(&answer_in(&part.states.at(oldest, &step)));
             let state = match index {
                 LogIndex::ZERO => "the initial state".into(),
                 _ => format!(
@@ -174,10 +186,12 @@ where
     fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation> {
         let (operation, client, completion) = match event {
             HistoryEvent::Invoked { operation, command, mode, .. } => {
-                let mode = A::is_read(command).then_some(*mode);
+                let read_mode = A::is_read(command).then_some(*mode);
                 let command = command.clone().into();
-                self.open
-                    .insert(*operation, OpenOperation { command, mode, seen: self.seen, executed: None });
+                self.open.insert(
+                    *operation,
+                    OpenOperation { command, read_mode, seen: self.seen, executed: None },
+                );
                 return Ok(());
             }
             HistoryEvent::Completed { operation, client, completion, .. } => {
@@ -185,11 +199,12 @@ where
             }
         };
         let open = self.open.remove(&operation).expect("an operation ends once, after it has begun");
+        let is_stale = open.read_mode == Some(ReadMode::Stale);
+        let is_write = open.read_mode.is_none();
         let finding = match (completion, &open.executed) {
             (Completion::Ok(answer), _) => match self.index_shown_by(&open, &answer.clone().into()) {
                 Ok(index) => {
                     // Even the answer to a plain write checks something here, because a node must have applied the write.
-                    let is_stale = open.mode == Some(ReadMode::Stale);
                     self.answers.stale |= is_stale;
                     self.answers.depends_on_state |= !is_stale;
                     if self.seen.index < index {
@@ -202,14 +217,13 @@ where
             (Completion::Failed, Some((index, _))) => {
                 format!("was refused, but ran as {}", nth_applied(*index)).into()
             }
-            (Completion::Failed, None) if open.mode.is_none() => {
+            (Completion::Failed, None) if is_write => {
                 self.refused.push(operation);
                 return Ok(());
             }
             (Completion::Failed | Completion::Unknown, _) => return Ok(()),
         };
-        let property =
-            if open.mode == Some(ReadMode::Stale) { Property::StaleReads } else { Property::Linearizability };
+        let property = if is_stale { Property::StaleReads } else { Property::Linearizability };
         let number = operation.0;
         let command = short_debug(&open.command);
         Err(Violation::new(
@@ -226,6 +240,7 @@ where
         command: &A::Command,
     ) -> Result<(), Violation> {
         let write = M::Command::from(command.clone());
+        // No open or future linearizable read may show a state before this index.
         let needed = self.open.values().map(|open| open.seen.index).fold(self.seen.index, Ord::min);
         let kept = self.kept;
         let (model, part) = self.part(&write);

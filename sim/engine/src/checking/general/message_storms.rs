@@ -21,6 +21,9 @@ const MESSAGES_PER_CAUSE: u64 = 100;
 /// A snapshot may be sent byte by byte, to several followers and more than once.
 const MESSAGES_PER_BYTE: u64 = 20;
 
+/// The most messages that snapshots can explain in one period.
+const SNAPSHOT_MESSAGES_MAX: u64 = 10 * MESSAGES_MAX;
+
 /// The counts of the current period.
 #[derive(Debug, Default)]
 pub(crate) struct MessageStorms {
@@ -49,10 +52,13 @@ impl MessageStorms {
             }
             Observation::Appended { .. } | Observation::Applied { .. } => self.events += 1,
             Observation::Delivered(delivery) => {
-                self.delivered += u64::from(delivery.arrived.at < delivery.sent.at + PERIOD);
+                // Leave out a message that has waited for a whole period, so that its step counts as a cause.
+                if delivery.arrived.at < delivery.sent.at + PERIOD {
+                    self.delivered += 1;
+                }
             }
             Observation::LongHeldMessages { at, count } => {
-                // The replies to these messages must fall into the same period.
+                // Begin a new period, so that the replies to these messages fall into the same period as their causes.
                 let causes = self.events.saturating_sub(self.delivered);
                 self.begin_period(at);
                 self.events = causes + count;
@@ -78,7 +84,8 @@ impl MessageStorms {
     fn on_heavy_traffic(&mut self, from: NodeId, to: NodeId) -> Result<(), Violation> {
         *self.links.get_or_default((from.min(to), from.max(to))) += 1;
         let causes = self.events.saturating_sub(self.delivered);
-        let for_snapshots = MESSAGES_PER_BYTE.saturating_mul(self.largest_snapshot).min(10 * MESSAGES_MAX);
+        let for_snapshots =
+            MESSAGES_PER_BYTE.saturating_mul(self.largest_snapshot).min(SNAPSHOT_MESSAGES_MAX);
         if self.sent <= MESSAGES_MAX + MESSAGES_PER_CAUSE * causes + for_snapshots {
             return Ok(());
         }

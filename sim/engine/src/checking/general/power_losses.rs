@@ -22,9 +22,9 @@ pub(super) type NewChecker<'a> = &'a dyn Fn() -> Checker;
 pub(super) struct PowerLosses {
     steps: Vec<(Time, Step)>,
     operations: Vec<Operation>,
-    /// The place and the time of each power loss. Of several without an answer between them, the last one stands for all.
-    losses: Vec<(usize, Time)>,
-    has_new_answer: bool,
+    /// Of several power losses without an answer between them, the last one stands for all.
+    losses: Vec<Loss>,
+    has_answer_since_loss: bool,
     /// For each client, the place at which it called its subscription.
     subscriptions: SortedMap<u64, usize>,
     /// For each client, the message that each of its takes returned, and the place of the take's call.
@@ -36,6 +36,13 @@ pub(super) struct PowerLosses {
 }
 
 #[derive(Clone, Copy)]
+struct Loss {
+    place: usize,
+    at: Time,
+}
+
+/// What happens to the operation with this number.
+#[derive(Clone, Copy)]
 enum Step {
     Call(usize),
     End(usize),
@@ -46,10 +53,11 @@ struct Operation {
     client: u64,
     command: Command,
     outcome: Outcome<Answer>,
-    is_read: bool,
+    /// Whether it is a read, or its answer shows that it has changed nothing.
+    changes_nothing: bool,
     /// The place of the call of the subscription or the take that this operation continues, or else of its own call.
     origin: usize,
-    /// The places of its call and of its end.
+    /// The places of its call and of its end. While it is open, `end` is `usize::MAX`.
     call: usize,
     end: usize,
 }
@@ -57,6 +65,7 @@ struct Operation {
 /// A range of places for the cut of one power loss. The cuts of all other power losses may be anywhere.
 #[derive(Clone, Copy)]
 struct Cuts {
+    /// The power loss, as a position in [`PowerLosses::losses`].
     loss: usize,
     first: usize,
     last: usize,
@@ -82,7 +91,7 @@ impl PowerLosses {
             steps: Vec::new(),
             operations: Vec::new(),
             losses: Vec::new(),
-            has_new_answer: false,
+            has_answer_since_loss: false,
             subscriptions: SortedMap::new(),
             takes: SortedMap::new(),
             is_single,
@@ -96,7 +105,9 @@ impl PowerLosses {
         let call = self.steps.len();
         let mut origin = call;
         match &mut command {
-            Command::Subscribe => _ = self.subscriptions.insert(client, call),
+            Command::Subscribe => {
+                self.subscriptions.insert(client, call);
+            }
             Command::Receive => origin = self.subscriptions.get(&client).copied().unwrap_or(call),
             Command::Confirm { value } => {
                 let mut takes = self.takes.get_or_default(client).iter();
@@ -114,7 +125,7 @@ impl PowerLosses {
             client,
             command: command.clone(),
             outcome: Outcome::Unknown,
-            is_read,
+            changes_nothing: is_read,
             origin,
             call,
             end: usize::MAX,
@@ -127,14 +138,14 @@ impl PowerLosses {
         let operation = &mut self.operations[number];
         match (&operation.command, &outcome) {
             (_, Outcome::Ok(Answer::Value(Value::Nil) | Answer::Swapped(false) | Answer::Position(None))) => {
-                operation.is_read = true
+                operation.changes_nothing = true;
             }
             (Command::Take, Outcome::Ok(Answer::Value(message))) => {
                 self.takes.get_or_default(operation.client).push((message.clone(), operation.call));
             }
             _ => {}
         }
-        self.has_new_answer |= matches!(outcome, Outcome::Ok(_));
+        self.has_answer_since_loss |= matches!(outcome, Outcome::Ok(_));
         operation.outcome = outcome;
         operation.end = self.steps.len();
         self.steps.push((at, Step::End(number)));
@@ -148,10 +159,11 @@ impl PowerLosses {
 
     /// Records a power loss, and returns the checker for what follows. That checker allows each update so far to be missing.
     pub(super) fn lose_power(&mut self, at: Time, new: NewChecker<'_>) -> Checker {
-        if !std::mem::take(&mut self.has_new_answer) {
+        if !self.has_answer_since_loss {
             self.losses.pop();
         }
-        self.losses.push((self.steps.len(), at));
+        self.has_answer_since_loss = false;
+        self.losses.push(Loss { place: self.steps.len(), at });
         self.replay(new(), self.steps.len(), self.losses.len(), None)
     }
 
@@ -161,37 +173,38 @@ impl PowerLosses {
 
     /// Looks for the cut of each power loss. The checkers of [`Self::lose_power`] must have found no anomaly.
     pub(super) fn judge(&self, new: NewChecker<'_>) -> Finding {
-        let search = Search { history: self, new, spent: Cell::new(0), is_undecided: Cell::new(false) };
-        let passes_without_losses =
-            || search.check(self.steps.len(), 0, None).is_ok() && !search.is_undecided.take();
-        if self.losses.is_empty() || passes_without_losses() {
+        let search =
+            Search { history: self, new, replayed_steps: Cell::new(0), is_undecided: Cell::new(false) };
+        if self.losses.is_empty() || search.passes_without_losses() {
             return Finding::NothingLost;
         }
         let mut first = 0;
         let mut is_undecided = false;
-        for (loss, &(last, at)) in self.losses.iter().enumerate() {
+        for (loss, &Loss { place: last, at }) in self.losses.iter().enumerate() {
             // The cut lies between the previous power loss and this one.
             let cuts = Cuts { loss, first, last };
             first = last;
             if search.has_cut(cuts) {
                 is_undecided |= search.is_undecided.get();
             } else {
-                search.spent.set(0);
+                // The search for an explanation gets a budget of its own.
+                search.replayed_steps.set(0);
                 return search.gap(cuts, at).unwrap_or(Finding::Undecided);
             }
         }
         if is_undecided { Finding::Undecided } else { Finding::PrefixRemains }
     }
 
-    /// Gives a checker the history up to the place `end`, as the first `losses` power losses have left it.
-    fn replay(&self, mut checker: Checker, end: usize, losses: usize, cuts: Option<Cuts>) -> Checker {
+    /// Gives a checker the history up to the place `end`, as the first `loss_count` power losses have left it. Without `cuts`, each cut
+    /// may be anywhere.
+    fn replay(&self, mut checker: Checker, end: usize, loss_count: usize, cuts: Option<Cuts>) -> Checker {
         for &(at, step) in &self.steps[..end] {
             checker.set_time(Duration::from_nanos(at.0));
             match step {
                 Step::Call(number) => {
                     _ = checker.call(self.operations[number].client, self.command(number).clone())
                 }
-                Step::End(number) => self.pass_end(&mut checker, number, losses, cuts),
+                Step::End(number) => self.pass_end(&mut checker, number, loss_count, cuts),
                 Step::Expiry(take) => checker.expire(take),
             }
         }
@@ -199,51 +212,64 @@ impl PowerLosses {
     }
 
     /// Tells a checker how an operation has ended. A power loss that may have discarded the operation weakens its outcome.
-    fn pass_end(&self, checker: &mut Checker, number: usize, losses: usize, cuts: Option<Cuts>) {
-        let Operation { command, outcome, is_read, origin, call, end, .. } = &self.operations[number];
-        let next_loss = self.losses[..losses].partition_point(|(place, _)| place <= origin);
-        let cuts = cuts.filter(|cuts| cuts.loss == next_loss && *end < self.losses[next_loss].0);
+    fn pass_end(&self, checker: &mut Checker, number: usize, loss_count: usize, cuts: Option<Cuts>) {
+        let Operation { command, outcome, changes_nothing, origin, call, end, .. } = &self.operations[number];
+        let next_loss = self.losses[..loss_count].partition_point(|loss| loss.place <= *origin);
+        // The cuts apply only if they belong to that power loss, and the operation has ended before it.
+        let cuts = cuts.filter(|cuts| cuts.loss == next_loss && *end < self.losses[next_loss].place);
         let workload = command.workload();
-        // A lock that is forgotten gets two holders, whatever the reason.
-        if next_loss == losses
-            || !matches!(outcome, Outcome::Ok(_))
-            || matches!(workload, None | Some(Workload::Lock))
-            || cuts.is_some_and(|cuts| *end < cuts.first)
-        {
+        let began_after_all_losses = next_loss == loss_count;
+        let is_answered = matches!(outcome, Outcome::Ok(_));
+        // A power loss excuses no forgotten lock: it would get two holders, whatever the reason.
+        let must_survive = matches!(workload, None | Some(Workload::Lock));
+        let ended_before_cut = cuts.is_some_and(|cuts| *end < cuts.first);
+        if began_after_all_losses || !is_answered || must_survive || ended_before_cut {
             return checker.end(number, outcome.clone());
         }
-        let is_discarded = cuts.is_some_and(|cuts| cuts.last <= *call)
-            && !workload.is_some_and(|workload| self.lingering.contains(&workload));
-        checker.end(number, if is_discarded || *is_read { Outcome::Failed } else { Outcome::Unknown });
-        // A take has had its answer, so it gets no later message.
+        let began_after_cut = cuts.is_some_and(|cuts| cuts.last <= *call);
+        let may_linger = workload.is_some_and(|workload| self.lingering.contains(&workload));
+        let has_no_effect = (began_after_cut && !may_linger) || *changes_nothing;
+        checker.end(number, if has_no_effect { Outcome::Failed } else { Outcome::Unknown });
+        // Don't leave the operation open: a take has had its answer, so it gets no later message.
         checker.expire(number);
     }
 }
 
+/// The bisection that looks for cuts.
 struct Search<'a> {
     history: &'a PowerLosses,
     new: NewChecker<'a>,
-    spent: Cell<usize>,
+    replayed_steps: Cell<usize>,
     /// Whether the last range of cuts has passed only for lack of budget.
     is_undecided: Cell<bool>,
 }
 
 impl Search<'_> {
+    /// Whether the history is certainly right even if no power loss has discarded anything.
+    fn passes_without_losses(&self) -> bool {
+        let loss_count = 0;
+        self.check(self.history.steps.len(), loss_count, None).is_ok() && !self.is_undecided.take()
+    }
+
+    /// Whether some cut in the range explains the history. Later cuts are tried first.
     fn has_cut(&self, cuts: Cuts) -> bool {
+        if self.try_cuts(cuts).is_err() {
+            return false;
+        }
+        if cuts.first == cuts.last {
+            return true;
+        }
         let middle = cuts.first.midpoint(cuts.last);
-        self.try_cuts(cuts).is_ok()
-            && (cuts.first == cuts.last
-                || self.has_cut(Cuts { first: middle + 1, ..cuts })
-                || self.has_cut(Cuts { last: middle, ..cuts }))
+        self.has_cut(Cuts { first: middle + 1, ..cuts }) || self.has_cut(Cuts { last: middle, ..cuts })
     }
 
     /// Finds the first update that cannot have stayed, and the answer that contradicts a cut before it.
     fn gap(&self, cuts: Cuts, at: Time) -> Option<Finding> {
         let places = Vec::from_iter(cuts.first..=cuts.last);
-        let first =
-            cuts.first + places.partition_point(|&first| self.try_cuts(Cuts { first, ..cuts }).is_ok());
-        let missing = Box::new(self.try_cuts(Cuts { first, ..cuts }).err()?);
-        let cut = first.saturating_sub(1);
+        let keep_all_before = |place| self.try_cuts(Cuts { first: place, ..cuts });
+        let first_too_late = cuts.first + places.partition_point(|&place| keep_all_before(place).is_ok());
+        let missing = Box::new(keep_all_before(first_too_late).err()?);
+        let cut = first_too_late.saturating_sub(1);
         let witness = self.try_cuts(Cuts { first: cut, last: cut, ..cuts }).err()?.operations[0];
         Some(Finding::Gap { at, missing, witness })
     }
@@ -252,21 +278,23 @@ impl Search<'_> {
     fn try_cuts(&self, cuts: Cuts) -> Result<(), Anomaly> {
         let PowerLosses { steps, losses, is_single, .. } = self.history;
         self.is_undecided.set(false);
-        let next = losses.get(cuts.loss + 1).map(|(place, _)| *place);
+        let next = losses.get(cuts.loss + 1).map(|loss| loss.place);
         self.check(next.unwrap_or(steps.len()), cuts.loss + 1, Some(cuts))?;
         if *is_single && next.is_some() { self.check(steps.len(), losses.len(), Some(cuts)) } else { Ok(()) }
     }
 
-    fn check(&self, end: usize, losses: usize, cuts: Option<Cuts>) -> Result<(), Anomaly> {
-        self.spent.update(|spent| spent + end);
-        if BUDGET < self.spent.get() {
+    /// Judges a [replay](PowerLosses::replay). Once the budget is used up, every history passes as undecided.
+    fn check(&self, end: usize, loss_count: usize, cuts: Option<Cuts>) -> Result<(), Anomaly> {
+        self.replayed_steps.update(|replayed_steps| replayed_steps + end);
+        if BUDGET < self.replayed_steps.get() {
             self.is_undecided.set(true);
             return Ok(());
         }
-        let mut checker = self.history.replay((self.new)(), end, losses, cuts);
+        let mut checker = self.history.replay((self.new)(), end, loss_count, cuts);
         checker.finish()?;
-        self.is_undecided
-            .update(|was| was || Workload::ALL.iter().any(|workload| checker.is_undecided(*workload)));
+        if Workload::ALL.iter().any(|workload| checker.is_undecided(*workload)) {
+            self.is_undecided.set(true);
+        }
         Ok(())
     }
 }

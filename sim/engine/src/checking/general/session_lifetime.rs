@@ -81,18 +81,19 @@ impl SessionLifetime {
                 decision
             }
         };
-        if executed == (decision == Decision::Runs) {
+        let must_run = decision == Decision::Runs;
+        if executed == must_run {
             return Ok(());
         }
         let (session, sequence) = request;
-        let did = if executed { "ran" } else { "did not run" };
+        let verb = if executed { "ran" } else { "did not run" };
         let why = match decision {
             Decision::Opens => "but it opens a session",
             Decision::Runs => "although it is new and its session is open",
             Decision::Repeats => "although it or a later request of the session had run",
             Decision::IsRefused => "although the session is not open: it has expired, or never existed",
         };
-        let detail = format!("{node} {did} request {sequence} of session {session} at {id}, {why}")
+        let detail = format!("{node} {verb} request {sequence} of session {session} at {id}, {why}")
             .about(&[&(session, sequence), &id]);
         let rule = if decision == Decision::IsRefused { rule::SESSION_ENDS } else { rule::SESSION_LASTS };
         Err(rule.violation(node, detail))
@@ -111,7 +112,7 @@ impl SessionLifetime {
             format!(
                 "{node} told a client that session {id} has ended, but it is open, and was last used at index {last_use}"
             ).about(&[&last_use])
-        } else if *latest <= Some(sequence) {
+        } else if latest.is_none_or(|latest| latest <= sequence) {
             format!(
                 "{node} told a client that request {sequence} of session {id} is superseded, but no later one has run"
             ).about(&[&(id, sequence)])
@@ -121,7 +122,8 @@ impl SessionLifetime {
         Err(violation(Property::SESSION_REFUSALS, node, detail))
     }
 
-    /// Decides about the request in the entry `now`, which is the next one that holds a request.
+    /// Decides about the request in the entry `now`, and updates the sessions. Time is measured in log indexes. The entry must be
+    /// the next one that holds a request.
     fn decide(&mut self, limits: Limits, now: LogIndex, (id, sequence): (SessionId, u64)) -> Decision {
         let lifetime = limits.session_lifetime.get();
         while let Some((last_use, _)) = self.by_last_use.first()
@@ -134,8 +136,10 @@ impl SessionLifetime {
             if limits.max_sessions.get() as usize <= self.open.len() {
                 self.close_least_recently_used();
             }
-            self.open.insert(SessionId(now.0), Session { last_use: now, latest: None });
-            self.by_last_use.insert((now, SessionId(now.0)));
+            // A session is named after the index of the entry that opens it.
+            let opened = SessionId(now.0);
+            self.open.insert(opened, Session { last_use: now, latest: None });
+            self.by_last_use.insert((now, opened));
             return Decision::Opens;
         }
         let Some(session) = self.open.get_mut(&id) else { return Decision::IsRefused };

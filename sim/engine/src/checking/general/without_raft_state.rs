@@ -26,18 +26,29 @@ type RequestId = (SessionId, u64);
 pub(crate) struct WithoutRaftState {
     shows: Shows,
     roles: NodeRoles,
-    /// The request of each entry, and the first node that applied it.
-    entries: PerIndex<(Option<RequestId>, NodeId)>,
+    entries: PerIndex<AppliedEntry>,
     /// Whether these checks have taken over from the Raft checkers. A Raft's usage has other limits, and a Raft need not bring back a
     /// node that has lost its disk.
     is_raft: bool,
     lost_disks: NodeSet,
     /// The highest index of a request whose client has its answer.
     acknowledged: LogIndex,
-    /// The applied index and the membership of each node that runs.
-    running: SortedMap<NodeId, (LogIndex, Arc<Membership>)>,
+    running: SortedMap<NodeId, RunningNode>,
     replicas_agree: ReplicasAgree,
     exactly_once: ExactlyOnce,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct AppliedEntry {
+    request: Option<RequestId>,
+    /// The first node that applied it.
+    first_node: NodeId,
+}
+
+#[derive(Debug)]
+struct RunningNode {
+    applied: LogIndex,
+    membership: Arc<Membership>,
 }
 
 impl WithoutRaftState {
@@ -72,7 +83,10 @@ impl WithoutRaftState {
         };
         for node in observed.nodes() {
             if node.up {
-                checks.running.insert(node.id, (node.last_view.applied, Arc::clone(&node.membership)));
+                checks.running.insert(
+                    node.id,
+                    RunningNode { applied: node.last_view.applied, membership: Arc::clone(&node.membership) },
+                );
             }
             if node.has_ever_lost_disk {
                 checks.lost_disks |= only(node.id);
@@ -102,8 +116,10 @@ impl WithoutRaftState {
         {
             bounded_resources::check_reported(limits, view, unchecked)?;
         }
+        if self.shows == Shows::Answers {
+            return Ok(());
+        }
         match *fact {
-            _ if self.shows == Shows::Answers => Ok(()),
             Observation::Applied { node, id, request, executed, state_hash } => {
                 self.on_applied(node, id.index, request)?;
                 unchecked.filter(self.replicas_agree.on_applied(node, id, state_hash))?;
@@ -132,7 +148,8 @@ impl WithoutRaftState {
 
     /// Names a running member that is behind another one, or behind what was acknowledged; `None` if there is none.
     pub(crate) fn missing_for_convergence(&self) -> Option<Sentence> {
-        let (ahead, (last, members)) = self.running.iter().max_by_key(|(_, (applied, _))| *applied)?;
+        let (ahead, RunningNode { applied: last, membership }) =
+            self.running.iter().max_by_key(|(_, node)| node.applied)?;
         if *last < self.acknowledged {
             return Some(
                 format!(
@@ -142,11 +159,9 @@ impl WithoutRaftState {
                 .about(&[&self.acknowledged]),
             );
         }
-        let mut running = self
-            .running
-            .iter()
-            .filter(|(node, _)| members.contains(**node) && self.lost_disks & only(**node) == 0);
-        let (behind, (applied, _)) = running.find(|(_, (applied, _))| applied < last)?;
+        let must_catch_up = |id: NodeId| membership.contains(id) && self.lost_disks & only(id) == 0;
+        let (behind, RunningNode { applied, .. }) =
+            self.running.iter().find(|(id, node)| must_catch_up(**id) && node.applied < *last)?;
         Some(
             format!("{behind} has applied {}, but {ahead} has applied {last}", entry_count(applied.0))
                 .about(&[&behind, &applied, &ahead, &last]),
@@ -160,19 +175,22 @@ impl WithoutRaftState {
         request: Option<RequestId>,
     ) -> Result<(), Violation> {
         if index == self.entries.next() {
-            self.entries.push((request, node));
+            self.entries.push(AppliedEntry { request, first_node: node });
         }
-        let Some((first, first_node)) = self.entry(node, index)? else { return Ok(()) };
+        let Some(AppliedEntry { request: first, first_node }) = self.claimed_entry(node, index)? else {
+            return Ok(());
+        };
         if first == request {
             return Ok(());
         }
-        let named = [request, first].into_iter().flatten().find(|(session, _)| *session != SessionId::ZERO);
+        let request_with_session =
+            [request, first].into_iter().flatten().find(|(session, _)| *session != SessionId::ZERO);
         let [request, first] = [request, first].map(describe);
         let detail = format!(
             "{node} applied {request} as its {} entry, but {first_node} had applied {first} there",
             ordinal(index.0)
         )
-        .about(&[&named, &index, &first_node]);
+        .about(&[&request_with_session, &index, &first_node]);
         Err(if index <= self.acknowledged {
             let detail =
                 format!("{detail}, and clients received answers up to {}", nth_applied(self.acknowledged))
@@ -184,7 +202,8 @@ impl WithoutRaftState {
     }
 
     /// The entry at an index that `node` claims to have applied; `None` if it is from before these checks took over.
-    fn entry(&self, node: NodeId, index: LogIndex) -> Result<Option<(Option<RequestId>, NodeId)>, Violation> {
+    /// It is a violation if no node has reported that entry.
+    fn claimed_entry(&self, node: NodeId, index: LogIndex) -> Result<Option<AppliedEntry>, Violation> {
         let next = self.entries.next();
         if LogIndex::ZERO < index && index < next {
             return Ok(self.entries.get(index).copied());
@@ -199,16 +218,20 @@ impl WithoutRaftState {
     }
 
     fn on_step(&mut self, view: &View) -> Result<(), Violation> {
-        self.running.insert(view.node, (view.applied, Arc::clone(&view.membership)));
+        self.running.insert(
+            view.node,
+            RunningNode { applied: view.applied, membership: Arc::clone(&view.membership) },
+        );
         if view.applied == LogIndex::ZERO {
             return Ok(());
         }
-        self.entry(view.node, view.applied)?;
+        self.claimed_entry(view.node, view.applied)?;
         self.replicas_agree.check_state(view)
     }
 
     fn on_acknowledged(&mut self, request: RequestId) -> Result<(), Violation> {
-        let execution = self.exactly_once.find(request.0, request.1);
+        let (session, sequence) = request;
+        let execution = self.exactly_once.find(session, sequence);
         if execution == Execution::Forgotten {
             return Ok(());
         }

@@ -47,7 +47,7 @@ struct Settings {
 
 impl Settings {
     fn new(declaration: &Declaration, off: impl Fn(&PropertyRule) -> bool) -> Self {
-        let off = Vec::from_iter(Rule::ALL.iter().copied().filter(|rule| off(row_of(*rule))));
+        let off = Vec::from_iter(Rule::ALL.iter().copied().filter(|rule| off(property_rule(*rule))));
         Self { promises: promises(declaration.workloads()), off, clocks: None }
     }
 
@@ -57,7 +57,7 @@ impl Settings {
         checker
     }
 
-    /// One node may begin a lease, and another may end it.
+    /// The largest difference between two clocks. It matters because one node may begin a lease, and another may end it.
     fn clock_error(&self) -> Duration {
         Duration::from_nanos(self.clocks.map_or(0, |(least, most)| most.abs_diff(least)))
     }
@@ -68,18 +68,22 @@ pub fn checker_without(declaration: &Declaration, off: impl Fn(&PropertyRule) ->
     Settings::new(declaration, off).checker()
 }
 
-fn row_of(rule: Rule) -> &'static PropertyRule {
+fn property_rule(rule: Rule) -> &'static PropertyRule {
     PropertyRule::named(rule.name()).expect("the table has each rule of a workload")
 }
 
 impl<A: Application> WorkloadChecker<A> {
     pub(crate) fn new(carrier: Carrier<A>, declaration: &Declaration, within: Span, nodes: u64) -> Self {
         let settings = Settings::new(declaration, |rule| declaration.unchecked.excuses(rule));
-        let lingering =
-            declaration.workloads().iter().filter(|workload| 1 < nodes && workload.has_stale_reads());
-        let power_losses = declaration
-            .loses_last_updates()
-            .then(|| PowerLosses::new(nodes == 1, lingering.map(|workload| workload.kind).collect()));
+        let power_losses = if declaration.loses_last_updates() {
+            // In a cluster, a stale read may still show a lost update, because another node has it.
+            let lingering =
+                declaration.workloads().iter().filter(|workload| 1 < nodes && workload.has_stale_reads());
+            let is_single_node = nodes == 1;
+            Some(PowerLosses::new(is_single_node, lingering.map(|workload| workload.kind).collect()))
+        } else {
+            None
+        };
         Self {
             carrier,
             checker: settings.checker(),
@@ -95,10 +99,11 @@ impl<A: Application> WorkloadChecker<A> {
         }
     }
 
-    fn name(&self, operation: usize) -> String {
+    fn describe_operation(&self, operation: usize) -> String {
         format!("operation {operation} of client {}", self.clients[operation].0)
     }
 
+    /// Checks that each power loss has left a prefix of the updates.
     fn judge_prefixes(&mut self) -> Result<(), Violation> {
         let Some(losses) = &self.power_losses else { return Ok(()) };
         match losses.judge(&|| self.settings.checker().with_budget(BUDGET_OF_CUT)) {
@@ -113,10 +118,10 @@ impl<A: Application> WorkloadChecker<A> {
                     ". The power loss at {} may discard the last updates, but no prefix of them fits both that and the answer to `{}` ({})",
                     at.since_start(),
                     losses.command(witness),
-                    self.name(witness)
+                    self.describe_operation(witness)
                 );
                 let mut violation = self.violation(&missing, &gap);
-                // The missing update is only wrong together with the witness.
+                // Add the witness, because the missing update is only wrong together with it.
                 violation.evidence.first_signs.push(OperationId(witness as u64));
                 return Err(violation);
             }
@@ -136,7 +141,7 @@ impl<A: Application> WorkloadChecker<A> {
 
     /// The violation for an anomaly, with `more` appended to its text.
     fn violation(&self, anomaly: &Anomaly, more: &str) -> Violation {
-        let name = |operation| self.name(operation);
+        let name = |operation| self.describe_operation(operation);
         let evidence = Evidence {
             operations: anomaly.operations.iter().map(|number| OperationId(*number as u64)).collect(),
             first_signs: self.first_signs(anomaly),
@@ -157,7 +162,7 @@ impl<A: Application> WorkloadChecker<A> {
                 detail += ". If the queue redelivers later than that, declare `redelivers_within`";
             }
         }
-        row_of(anomaly.rule).violation(None, detail).with_evidence(evidence)
+        property_rule(anomaly.rule).violation(None, detail).with_evidence(evidence)
     }
 }
 
@@ -204,11 +209,11 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
         Kind::of(property).is_some_and(|kind| self.tested.contains(&kind) || self.checker.was_tested(kind))
     }
 
-    /// A wrong answer whose rule was still open came before any other violation, so it replaces that violation.
+    /// Reports a wrong answer whose rule was still open. It came before the violation that ended the run, so it replaces that
+    /// one, unless that is about a workload or the process protocol.
     fn on_end(&mut self, violated: Option<Property>) -> Result<(), Violation> {
-        if violated
-            .is_some_and(|property| Kind::of(property).is_some() || property == Property::ProcessProtocol)
-        {
+        let is_final = |property| Kind::of(property).is_some() || property == Property::ProcessProtocol;
+        if violated.is_some_and(is_final) {
             return Ok(());
         }
         self.checker.finish().map_err(|anomaly| self.violation(&anomaly, ""))?;
@@ -216,7 +221,7 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
     }
 
     fn on_power_loss(&mut self, at: Time) {
-        // A checker with an anomaly stays, and reports it next.
+        // Don't replace a checker that has found an anomaly: it reports that on its next check.
         if self.power_losses.is_none() || self.checker.finish().is_err() {
             return;
         }

@@ -145,7 +145,7 @@ impl State {
             fields.insert_mut(field.clone(), value.clone());
         }
         let answer = Answer::Integer((fields.size() - before.size()) as u64);
-        // A field given twice can leave everything as it was.
+        // Compare again, because a field that is given twice can end up with its old value.
         let has_changed = pairs.iter().any(|(field, _)| fields.get(field) != before.get(field));
         Step { answer, next: has_changed.then_some(Self::Hash(fields)) }
     }
@@ -157,13 +157,15 @@ impl State {
             Self::String(_) | Self::Set(_) => return Step::unchanged(self.wrong_type()),
         };
         let mut fields = before.clone();
-        let removed = gone.iter().filter(|field| fields.remove_mut(*field)).count();
-        let next = match fields.size() {
-            _ if removed == 0 => None,
-            0 => Some(Self::Missing),
-            _ => Some(Self::Hash(fields)),
-        };
-        Step { answer: Answer::Integer(removed as u64), next }
+        for field in gone {
+            fields.remove_mut(field);
+        }
+        let removed = before.size() - fields.size();
+        if removed == 0 {
+            return Step::unchanged(Answer::Integer(0));
+        }
+        let next = if fields.is_empty() { Self::Missing } else { Self::Hash(fields) };
+        Step { answer: Answer::Integer(removed as u64), next: Some(next) }
     }
 
     fn add_members(&self, new: &[Bytes]) -> Step {
@@ -191,13 +193,15 @@ impl State {
             Self::String(_) | Self::Hash(_) => return Step::unchanged(self.wrong_type()),
         };
         let mut members = before.clone();
-        let removed = gone.iter().filter(|member| members.remove_mut(*member)).count();
-        let next = match members.size() {
-            _ if removed == 0 => None,
-            0 => Some(Self::Missing),
-            _ => Some(Self::Set(members)),
-        };
-        Step { answer: Answer::Integer(removed as u64), next }
+        for member in gone {
+            members.remove_mut(member);
+        }
+        let removed = before.size() - members.size();
+        if removed == 0 {
+            return Step::unchanged(Answer::Integer(0));
+        }
+        let next = if members.is_empty() { Self::Missing } else { Self::Set(members) };
+        Step { answer: Answer::Integer(removed as u64), next: Some(next) }
     }
 }
 

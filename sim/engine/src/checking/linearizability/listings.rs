@@ -65,7 +65,7 @@ impl Range {
 /// because the key is behind the end of a full answer.
 fn says_key_exists(keys: &[Bytes], key: &Bytes) -> Option<bool> {
     let is_behind = keys.len() == KEYS_MAX && keys.last().is_some_and(|last| last < key);
-    (!is_behind).then(|| keys.binary_search(key).is_ok())
+    if is_behind { None } else { Some(keys.binary_search(key).is_ok()) }
 }
 
 impl Checker {
@@ -77,7 +77,7 @@ impl Checker {
         self.listings.insert(operation, listing);
     }
 
-    /// A key is used for the first time. Until now it was missing.
+    /// Adds a key that is used for the first time to the open listings. They need no earlier EXISTS, because it was missing.
     pub(super) fn add_to_listings(&mut self, key: &Bytes) {
         for listing in self.listings.values_mut() {
             listing.add(key, &mut self.checker, self.events);
@@ -97,9 +97,13 @@ impl Checker {
         listing: Listing,
         answer: Option<&Answer>,
     ) -> Result<(), NotLinearizable> {
-        let malformed =
-            || NotLinearizable::impossible(operation, "lists keys that are not in its range or not in order");
-        let keys = answer.map(|answer| listing.range.listed(answer).ok_or_else(malformed)).transpose()?;
+        let keys = answer.and_then(|answer| listing.range.listed(answer));
+        if answer.is_some() && keys.is_none() {
+            return Err(NotLinearizable::impossible(
+                operation,
+                "lists keys that are not in its range or not in order",
+            ));
+        }
         if let Some(key) = keys.and_then(|keys| keys.iter().find(|key| !self.may_exist(key))) {
             let explanation = format!(
                 "operation {} of client {}: a KEYS lists {}, but no order of the operations leaves this key there",
@@ -110,13 +114,15 @@ impl Checker {
             return Err(NotLinearizable { operation, explanation });
         }
         for (key, open) in listing.exists {
-            let exists = keys.and_then(|keys| says_key_exists(keys, &key)).map(Answer::Boolean);
-            self.end_on_key(operation, open, exists.map_or(Outcome::Failed, Outcome::Ok)).map_err(
-                |violation| NotLinearizable {
-                    explanation: format!("a KEYS counts as one EXISTS for each key: {violation}"),
-                    ..violation
-                },
-            )?;
+            let outcome = match keys.and_then(|keys| says_key_exists(keys, &key)) {
+                Some(exists) => Outcome::Ok(Answer::Boolean(exists)),
+                // The listing says nothing about this key, and a failed read constrains nothing.
+                None => Outcome::Failed,
+            };
+            self.end_on_key(operation, open, outcome).map_err(|violation| NotLinearizable {
+                explanation: format!("a KEYS counts as one EXISTS for each key: {violation}"),
+                ..violation
+            })?;
         }
         Ok(())
     }

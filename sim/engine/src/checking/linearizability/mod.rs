@@ -137,8 +137,11 @@ impl Checker {
             HistoryEvent::Invoked { operation, client, command, .. } => {
                 self.invoke(*operation, *client, command)
             }
-            HistoryEvent::Completed { operation, .. } if self.open_stale_reads.remove(operation) => Ok(()),
             HistoryEvent::Completed { operation, completion, .. } => {
+                let was_stale_read = self.open_stale_reads.remove(operation);
+                if was_stale_read {
+                    return Ok(());
+                }
                 self.complete(*operation, completion.clone().into())
             }
         }
@@ -229,14 +232,14 @@ impl NotLinearizable {
         let OnlineViolation { history, explanation } = violation;
         let short = |text: String| shortened(&text, TEXT_MAX);
         let ended = history.iter().find(|other| other.end == end).expect("it ended on this key");
-        // The answer to a correct write can be what rules out the last order for an earlier read.
-        let (number, ended) = match (&ended.outcome, &history[explanation.last]) {
-            (Outcome::Ok(_), wrong) if wrong.outcome.answer().is_some() => {
-                (evidence_of(violation).operations[0].0, wrong)
-            }
-            _ => (operation.0, ended),
-        };
-        let finding = match &ended.outcome {
+        // Prefer to blame the answer that the search has found wrong, and not the operation that has just ended. The answer to a
+        // correct write can be what rules out the last order for an earlier read.
+        let wrong = &history[explanation.last];
+        let both_are_answered = matches!(ended.outcome, Outcome::Ok(_)) && wrong.outcome.answer().is_some();
+        let blamed = if both_are_answered { wrong } else { ended };
+        let OperationId(number) =
+            if both_are_answered { evidence_of(violation).operations[0] } else { operation };
+        let finding = match &blamed.outcome {
             Outcome::Ok(answer) => {
                 format!(
                     "answered {}, but no order of the operations gives this answer",
@@ -256,8 +259,8 @@ impl NotLinearizable {
                 client_number(other.process)
             )
         });
-        let client = client_number(ended.process);
-        let command = short(ended.command.to_string());
+        let client = client_number(blamed.process);
+        let command = short(blamed.command.to_string());
         Self {
             operation,
             explanation: format!("operation {number} of client {client}: {command} {finding}\n{reason}"),

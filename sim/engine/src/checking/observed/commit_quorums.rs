@@ -20,7 +20,8 @@ impl ObservedCluster {
     pub(crate) fn commits_by_new_configuration(&self, view: &View) -> bool {
         let node = self.node(view.node);
         let (index, latest) = node.configurations.latest();
-        if node.appended_from.is_none_or(|first| index < first) || *view.membership != *latest {
+        let has_just_appended_it = node.appended_from.is_some_and(|first| first <= index);
+        if !has_just_appended_it || *view.membership != *latest {
             return false;
         }
         let has_quorum = |membership, index| {
@@ -29,12 +30,13 @@ impl ObservedCluster {
         let Some((before, previous)) = node.configurations.previous() else { return false };
         let committed = before.max(node.last_view.commit);
         let is_of_own_term = node.log.get(committed).map(|link| link.term) == self.leading_term(view);
-        let was_free = if committed == node.last_view.commit {
+        let previous_was_committed = committed == node.last_view.commit;
+        let was_free_to_change = if previous_was_committed {
             is_of_own_term || previous.is_joint() || latest.is_joint()
         } else {
             is_of_own_term && before < view.commit && has_quorum(&node.membership, before)
         };
-        was_free && has_quorum(latest, view.commit) && !has_quorum(&node.membership, view.commit)
+        was_free_to_change && has_quorum(latest, view.commit) && !has_quorum(&node.membership, view.commit)
     }
 
     /// Whether the step to `view` commits by the quorum of the previous configuration alone.
@@ -44,9 +46,10 @@ impl ObservedCluster {
     pub(crate) fn commits_by_old_configuration(&self, view: &View) -> bool {
         let node = self.node(view.node);
         let (index, latest) = node.configurations.latest();
-        let Some((before, previous)) = node.configurations.previous().filter(|_| view.commit <= index) else {
+        if index < view.commit {
             return false;
-        };
+        }
+        let Some((before, previous)) = node.configurations.previous() else { return false };
         let quorums = &self.design.quorums;
         let may_decide = (before..index).contains(&view.commit)
             || (index == view.commit && quorums.commits_alone(view.node, &previous.voters));

@@ -26,6 +26,7 @@ impl Link {
     /// The link of `entry` after this one.
     fn after(self, entry: &EntryFact) -> Self {
         let term = entry.id.term;
+        // The constants are the default secret of wyhash.
         let content = fold(self.hash ^ 0xa076_1d64_78bd_642f, entry.payload ^ 0xe703_7ed1_a0b4_28db);
         let hash = fold(content ^ 0x8ebc_6af0_9c88_c6e3, term.0 ^ 0x5899_65cc_7537_4cc3);
         Self { term, hash, bytes: self.bytes + entry.bytes }
@@ -161,16 +162,21 @@ impl HashChain {
             None => EntryId { index: log.first_index(), ..log.base },
         };
         let is_truncation = log.entries.is_empty();
-        match snapshot.filter(|base| next.index <= base.index) {
-            Some(base) => Err(Gap { base, after: self.last(), next, is_truncation }),
-            None if !is_truncation => self.replace(&log.entries),
-            None if next.index <= self.base() => Err(Gap { is_truncation, ..self.gap(next) }),
-            None if self.end() < next.index => Ok(()),
-            None => {
-                self.links.truncate(next.index);
-                Ok(())
-            }
+        if let Some(base) = snapshot
+            && next.index <= base.index
+        {
+            return Err(Gap { base, after: self.last(), next, is_truncation });
         }
+        if !is_truncation {
+            return self.replace(&log.entries);
+        }
+        if next.index <= self.base() {
+            return Err(Gap { is_truncation, ..self.gap(next) });
+        }
+        if next.index <= self.end() {
+            self.links.truncate(next.index);
+        }
+        Ok(())
     }
 
     /// Truncates the log before `entries[0]` and appends `entries`.

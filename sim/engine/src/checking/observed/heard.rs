@@ -68,18 +68,22 @@ impl Heard {
             return NodeSet::MAX;
         }
         let hops = self.hops_since(news.since);
-        // The step in which the news first reached each node.
+        // The step in which the news first reached each node; `u64::MAX` until it does.
         let mut informed_in: PerNode<u64> = [u64::MAX; _];
         let mut answers = only(node);
         let latest = latest_moments(hops, node);
         for hop in hops {
             let from = usize::from(hop.from);
             let to = usize::from(hop.to);
-            let is_source = news.nodes >> from & 1 == 1 && news.since <= hop.sent;
-            if is_source || informed_in[from] <= hop.sent.step {
+            let sender: NodeSet = 1 << from;
+            let is_source = news.nodes & sender != 0 && news.since <= hop.sent;
+            let carries_news = is_source || informed_in[from] <= hop.sent.step;
+            if carries_news {
                 informed_in[to] = informed_in[to].min(hop.arrived.step);
                 let leads_back = hop.arrived.step <= latest[to].step;
-                answers |= NodeSet::from(leads_back) << from;
+                if leads_back {
+                    answers |= sender;
+                }
             }
         }
         answers
@@ -90,7 +94,13 @@ impl Heard {
     #[cold]
     pub(crate) fn senders_since(&self, node: NodeId, since: Moment) -> NodeSet {
         let latest = latest_moments(self.hops_since(since), node);
-        (0..).zip(latest).map(|(other, sent)| NodeSet::from(sent != Moment::START) << other).sum()
+        let mut senders: NodeSet = 0;
+        for (other, sent) in latest.into_iter().enumerate() {
+            if sent != Moment::START {
+                senders |= 1 << other;
+            }
+        }
+        senders
     }
 
     /// Says why the `silent` nodes are not among the [`answers`](Self::answers) to `node`, beginning with the node that came
@@ -129,10 +139,12 @@ impl Heard {
 /// is no such chain.
 fn latest_moments(hops: &[Hop], node: NodeId) -> PerNode<Moment> {
     let mut latest: PerNode<Moment> = [Moment::START; _];
+    // Everything that `node` itself has received counts, however late.
     latest[position(node)].step = u64::MAX;
     for hop in hops.iter().rev() {
         let from = usize::from(hop.from);
-        if hop.arrived.step <= latest[usize::from(hop.to)].step && latest[from].step < hop.sent.step {
+        let leads_to_node = hop.arrived.step <= latest[usize::from(hop.to)].step;
+        if leads_to_node && latest[from].step < hop.sent.step {
             latest[from] = hop.sent;
         }
     }

@@ -67,7 +67,9 @@ impl InflightMessages {
         }
         for follower in &view.followers {
             let sequence = &mut sender.sequences[position(follower.node)];
-            while sequence.lasts.pop_front_if(|last| *last <= follower.matched).is_some() {}
+            while sequence.lasts.front().is_some_and(|last| *last <= follower.matched) {
+                sequence.lasts.pop_front();
+            }
             let restarts = |last: &LogIndex| follower.next <= *last || is_blank(follower.node);
             if sequence.lasts.back().is_some_and(restarts) {
                 sequence.lasts.clear();

@@ -24,6 +24,8 @@ use std::sync::Arc;
 pub(crate) use super::observed_node::ObservedNode;
 pub(crate) use crate::base::cluster::node_sets::position;
 
+const NODE_NUMBER_MAX: usize = 1024;
+
 /// The cluster as the facts describe it.
 #[derive(Clone, Debug)]
 pub(crate) struct ObservedCluster {
@@ -37,7 +39,7 @@ pub(crate) struct ObservedCluster {
     pub(crate) leaders: NodesByTerm,
     /// Whether leaders report their followers' progress. This is `None` until a leader with peers has committed an entry.
     pub(crate) shows_followers: Option<bool>,
-    /// For each number of voters, the fewest votes with which a leader was elected.
+    /// For each number of voters, the fewest votes with which a leader was elected; `u8::MAX` before the first election.
     pub(super) fewest_votes: [u8; MAX_NODES as usize + 1],
     /// The terms of the entries with which the run started, ascending.
     initial_terms: Vec<Term>,
@@ -61,7 +63,7 @@ pub(crate) struct BootState<'a> {
 impl ObservedCluster {
     pub(crate) fn new(nodes: &[NodeId], membership: &Membership) -> Self {
         let count = nodes.iter().map(|node| position(*node) + 1).max().unwrap_or(0);
-        assert!(count <= 1 << 10, "nodes are numbered densely from 1");
+        assert!(count <= NODE_NUMBER_MAX, "nodes are numbered densely from 1");
         let observed_nodes =
             (1..=count as u64).map(|number| ObservedNode::new(NodeId::new(number), count, membership));
         Self {
@@ -176,7 +178,8 @@ impl ObservedCluster {
         observed.state.restart();
         if let Some(snapshot) = snapshot {
             let covered = snapshot.last.index;
-            observed.state.on_snapshot(covered, true);
+            let replaces_log = true;
+            observed.state.on_snapshot(covered, replaces_log);
             observed.configurations = MembershipHistory::after(covered, snapshot.membership.clone());
             let later = log.memberships.partition_point(|(id, _)| id.index <= covered);
             observed.configurations.replace(covered.next(), &log.memberships[later..]);
@@ -258,7 +261,7 @@ impl ObservedCluster {
         compacted: LogIndex,
         link: Link,
     ) -> bool {
-        let is_voter = self.committed_log.configurations.latest().1.voters.contains(node);
+        let is_voter = self.committed_log.configurations.latest_membership().voters.contains(node);
         let observed = self.node_mut(node);
         let replaces_log = observed.disk_log.id(last.index) != Some(last);
         if replaces_log {
@@ -266,7 +269,10 @@ impl ObservedCluster {
         }
         observed.disk_base = if replaces_log { last.index } else { observed.disk_base.max(compacted) };
         observed.disk_snapshot = Some(last);
-        observed.lost_disk_as_voter &= is_voter;
+        if !is_voter {
+            // The node has rejoined without a vote, so a lost disk no longer counts against it.
+            observed.lost_disk_as_voter = false;
+        }
         replaces_log
     }
 
@@ -283,6 +289,7 @@ impl ObservedCluster {
         let observed = self.node_mut(node);
         assert!(!observed.up, "{node} lost its disk while it ran");
         let disk = std::mem::replace(&mut observed.disk_log, HashChain::new());
+        // Of several lost disks, remember the one with the longest log.
         if observed.lost_log.end() <= disk.end() {
             observed.lost_log = disk;
         }
@@ -295,7 +302,7 @@ impl ObservedCluster {
     }
 
     pub(crate) fn append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Gap> {
-        // A truncation behind the end of the log removes nothing.
+        // Ignore a truncation behind the end of the log, because it removes nothing.
         if log.entries.is_empty() && self.node(node).log.end() < log.first_index() {
             return Ok(());
         }
@@ -360,20 +367,7 @@ impl ObservedCluster {
     /// Records the leader of `term`. It is kept while a node could still become leader of that term; a blank node
     /// cannot.
     fn record_leader(&mut self, term: Term, leader: NodeId) {
-        let voters = &self.nodes[position(leader)].membership.voters;
-        for half in [voters.incoming.voters(), voters.outgoing.voters()] {
-            let has_voted = |voter: &&NodeId| {
-                **voter == leader
-                    || self
-                        .nodes
-                        .get(position(**voter))
-                        .is_some_and(|node| node.vote_in(term) == Some(leader))
-            };
-            let votes = half.iter().filter(has_voted).count() as u8;
-            if let Some(fewest) = self.fewest_votes.get_mut(half.len()) {
-                *fewest = votes.min(*fewest);
-            }
-        }
+        self.update_fewest_votes(term, leader);
         self.leaders.insert(term, leader);
         if self.leaders.is_due_for_pruning() {
             let disks = self.nodes.iter().filter(|node| node.disk_snapshot.is_some());
@@ -382,9 +376,24 @@ impl ObservedCluster {
         }
     }
 
+    /// Counts the votes that have elected `leader`, in each half of its configuration.
+    fn update_fewest_votes(&mut self, term: Term, leader: NodeId) {
+        let voters = &self.nodes[position(leader)].membership.voters;
+        let has_voted = |voter: NodeId| {
+            voter == leader
+                || self.nodes.get(position(voter)).is_some_and(|node| node.vote_in(term) == Some(leader))
+        };
+        for half in [voters.incoming.voters(), voters.outgoing.voters()] {
+            let votes = half.iter().filter(|voter| has_voted(**voter)).count() as u8;
+            if let Some(fewest) = self.fewest_votes.get_mut(half.len()) {
+                *fewest = votes.min(*fewest);
+            }
+        }
+    }
+
     /// Whether `node` is missing from the committed configuration, or from the latest leader's, which may not be committed yet.
     fn is_left_out(&self, node: NodeId) -> bool {
-        !self.committed_log.configurations.latest().1.contains(node)
+        !self.committed_log.configurations.latest_membership().contains(node)
             || self.leaders.latest().is_some_and(|(_, leader)| !self.node(leader).membership.contains(node))
     }
 
@@ -404,8 +413,8 @@ impl ObservedCluster {
         if view.role == Role::Leader {
             self.environment.led_at = at;
         }
-        let new_leader = self.becomes_leader(view);
-        if new_leader {
+        let is_new_leader = self.becomes_leader(view);
+        if is_new_leader {
             self.record_leader(view.term, view.node);
             if self.wins_provisionally(view) {
                 self.node_mut(view.node).provisional_terms.push(view.term);
@@ -414,44 +423,7 @@ impl ObservedCluster {
         if view.commit > self.committed_log.end() {
             self.commit(view);
         }
-        let observed = self.node_mut(view.node);
-        if new_leader || observed.leads() {
-            observed.unused_leadership = new_leader.then_some(view.term);
-        }
-        let has_new_membership = observed.membership != view.membership;
-        // A follower that was removed and added again starts at match index 0.
-        if new_leader || has_new_membership || observed.followers != view.followers.len() {
-            observed.matched.fill(LogIndex::ZERO);
-            observed.followers = view.followers.len();
-        }
-        for follower in &view.followers {
-            observed.matched[position(follower.node)] = follower.matched;
-        }
-        // Even an equal configuration is taken over, so that the next comparison only has to compare pointers.
-        if !Arc::ptr_eq(&observed.membership, &view.membership) {
-            observed.membership = Arc::clone(&view.membership);
-        }
-        // The comparison is still due if the node is blank, or if it shows a snapshot's configuration only once it has loaded it.
-        observed.reconfigured =
-            observed.reconfigured && (observed.is_blank() || observed.is_loading_snapshot());
-        let earlier_leader =
-            if observed.last_view.term == view.term { observed.last_view.leader } else { None };
-        observed.last_view = ViewSummary {
-            role: view.role,
-            term: view.term,
-            vote: view.vote,
-            leader: view.leader.or(earlier_leader),
-            commit: view.commit,
-            applied: view.applied,
-            last: view.last,
-            last_hash: observed.log.tip().hash,
-            snapshot: view.snapshot,
-            lease_until: view.lease_until,
-            uncommitted_bytes: view.usage.uncommitted_bytes.unwrap_or(0),
-        };
-        observed.appended_from = None;
-        observed.log_was_replaced = false;
-        observed.state.restored_from = None;
+        self.node_mut(view.node).record_view(view, is_new_leader);
     }
 
     /// Records the entries that the step to `view` has committed. Usually, the configuration from before the step decided on them.
@@ -464,19 +436,26 @@ impl ObservedCluster {
         let node = &self.nodes[position(view.node)];
         let first = self.committed_log.end().next();
         let by_new_configuration = self.decides_alone(view) || self.commits_by_new_configuration(view);
-        let membership = match node.configurations.previous() {
-            _ if by_new_configuration => &*view.membership,
-            Some((_, previous)) if self.commits_by_old_configuration(view) => previous,
-            _ => &*node.membership,
+        let membership = if by_new_configuration {
+            &*view.membership
+        } else if let Some((_, previous)) = node.configurations.previous()
+            && self.commits_by_old_configuration(view)
+        {
+            previous
+        } else {
+            &*node.membership
         };
         self.committed_log.extend(&node.log, view.commit, (view.node, term), membership);
         let appended = node.configurations.since(first);
         let committed = appended.partition_point(|(index, _)| *index <= view.commit);
         if committed > 0 {
             self.committed_log.configurations.extend(&appended[..committed]);
-            let voters = &self.committed_log.configurations.latest().1.voters;
+            let voters = &self.committed_log.configurations.latest_membership().voters;
             for node in &mut self.nodes {
-                node.lost_disk_as_voter &= node.disk_snapshot.is_none() || voters.contains(node.id);
+                let has_rejoined_without_vote = node.disk_snapshot.is_some() && !voters.contains(node.id);
+                if has_rejoined_without_vote {
+                    node.lost_disk_as_voter = false;
+                }
             }
         }
     }

@@ -24,6 +24,20 @@ impl MembershipHistory {
         (*index, membership)
     }
 
+    /// The configuration in force.
+    #[inline]
+    pub(crate) fn latest_membership(&self) -> &Membership {
+        let (_, membership) = self.latest();
+        membership
+    }
+
+    /// The index of the configuration in force.
+    #[inline]
+    pub(crate) fn latest_index(&self) -> LogIndex {
+        let (index, _) = self.latest();
+        index
+    }
+
     /// The configuration before the latest one, and its index.
     pub(crate) fn previous(&self) -> Option<(LogIndex, &Membership)> {
         let (index, membership) = &self.0[self.0.len().checked_sub(2)?];

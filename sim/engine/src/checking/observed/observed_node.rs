@@ -25,7 +25,7 @@ pub(crate) struct ObservedNode {
     /// The match indices of its current term as leader; that of follower n is at position n - 1.
     pub(super) matched: Vec<LogIndex>,
     /// How many followers it had after its latest step.
-    pub(super) followers: usize,
+    follower_count: usize,
     /// The node's in-memory log.
     pub(crate) log: HashChain,
     /// The configurations in that log.
@@ -84,7 +84,7 @@ impl ObservedNode {
             last_view: ViewSummary::booted(HardStateFact::default(), &HashChain::new()),
             membership: Arc::new(membership.clone()),
             matched: vec![LogIndex::ZERO; count],
-            followers: 0,
+            follower_count: 0,
             log: HashChain::new(),
             configurations: MembershipHistory::after(LogIndex::ZERO, membership.clone()),
             reconfigured: false,
@@ -111,12 +111,56 @@ impl ObservedNode {
         }
     }
 
+    /// Makes `view` the node's latest view, and resets what is tracked from one step to the next.
+    #[inline]
+    pub(super) fn record_view(&mut self, view: &View, is_new_leader: bool) {
+        if is_new_leader {
+            self.unused_leadership = Some(view.term);
+        } else if self.leads() {
+            self.unused_leadership = None;
+        }
+        let has_new_membership = self.membership != view.membership;
+        // Reset the match indices if the followers may have changed: one that was removed and added again starts at 0.
+        if is_new_leader || has_new_membership || self.follower_count != view.followers.len() {
+            self.matched.fill(LogIndex::ZERO);
+            self.follower_count = view.followers.len();
+        }
+        for follower in &view.followers {
+            self.matched[position(follower.node)] = follower.matched;
+        }
+        // Even an equal configuration is taken over, so that the next comparison only has to compare pointers.
+        if !Arc::ptr_eq(&self.membership, &view.membership) {
+            self.membership = Arc::clone(&view.membership);
+        }
+        // This step has compared the configuration in the view with the log. But that comparison is still due if the node is
+        // blank, or if it shows a snapshot's configuration only once it has loaded it.
+        self.reconfigured = self.reconfigured && (self.is_blank() || self.is_loading_snapshot());
+        let earlier_leader = if self.last_view.term == view.term { self.last_view.leader } else { None };
+        self.last_view = ViewSummary {
+            role: view.role,
+            term: view.term,
+            vote: view.vote,
+            leader: view.leader.or(earlier_leader),
+            commit: view.commit,
+            applied: view.applied,
+            last: view.last,
+            last_hash: self.log.tip().hash,
+            snapshot: view.snapshot,
+            lease_until: view.lease_until,
+            uncommitted_bytes: view.usage.uncommitted_bytes.unwrap_or(0),
+        };
+        self.appended_from = None;
+        self.log_was_replaced = false;
+        self.state.restored_from = None;
+    }
+
     /// Records a new durable term and vote.
     pub(super) fn store_hard_state(&mut self, new: HardStateFact) {
         let old = std::mem::replace(&mut self.disk_hard_state, new);
         self.disk_vote_is_left_over =
             new.vote == old.vote && (old.term < new.term || self.disk_vote_is_left_over);
         let is_own_vote = new.vote == Some(self.id);
+        // An election stays provisional until the disk has the node's own vote in that term, or a later term.
         self.provisional_terms.retain(|term| new.term < *term || (new.term == *term && !is_own_vote));
     }
 
@@ -140,15 +184,13 @@ impl ObservedNode {
     /// view with the written log. A leader may not do that, because it would append to the wrong log.
     #[inline]
     pub(crate) fn with_written_log(&self, view: &View) -> Option<View> {
-        if !self.replaced_ends.contains(&view.last)
-            || !self.is_loading_snapshot()
-            || view.role == Role::Leader
-        {
+        let shows_replaced_log = self.replaced_ends.contains(&view.last) && self.is_loading_snapshot();
+        if !shows_replaced_log || view.role == Role::Leader {
             return None;
         }
         let mut written = view.clone();
         written.last = self.log.last();
-        // The node has counted the entries of the other log.
+        // Drop the node's count of entries, because it belongs to the replaced log.
         written.usage.log_entries = None;
         Some(written)
     }

@@ -39,7 +39,9 @@ impl OpenRequests {
         let open = &mut self.nodes[position(node)];
         open.new = Some((token, asks));
         match asks {
-            RequestKind::Read(mode) => _ = open.reads.insert(token, mode),
+            RequestKind::Read(mode) => {
+                open.reads.insert(token, mode);
+            }
             RequestKind::Write { session, sequence } => {
                 open.writes.insert(token, (session, sequence));
                 *open.attempts.entry((session, sequence)).or_default() += 1;

@@ -18,12 +18,17 @@ impl ObservedCluster {
         since: Time,
     ) -> bool {
         let blocks = |membership: &Membership| blocks_elections(self, membership, answers);
-        let counts = |user, is_leader| user == node || (is_leader && answers & only(user) != 0);
-        let mut former = self.recent_configurations.since(since);
-        let mut users = self.nodes().filter(|user| counts(user.id, user.leads()));
-        blocks(current)
-            || former.any(|former| counts(former.node, former.as_leader) && blocks(&former.membership))
-            || users.any(|user| blocks(&user.membership) || is_committed_quorum(self, user, answers))
+        if blocks(current) {
+            return true;
+        }
+        let may_rely_on = |other, is_leader| other == node || (is_leader && answers & only(other) != 0);
+        let mut former_uses = self.recent_configurations.since(since);
+        if former_uses.any(|former| may_rely_on(former.node, former.as_leader) && blocks(&former.membership))
+        {
+            return true;
+        }
+        let mut relied_on = self.nodes().filter(|other| may_rely_on(other.id, other.leads()));
+        relied_on.any(|other| blocks(&other.membership) || is_committed_quorum(self, other, answers))
     }
 
     pub(crate) fn voters_of(&self, membership: &Membership) -> NodeSet {
@@ -40,8 +45,9 @@ fn blocks_elections(observed: &ObservedCluster, membership: &Membership, answers
     })
 }
 
-/// While a change of one server is not committed, every quorum of the old configuration overlaps those of the new one.
-fn is_committed_quorum(observed: &ObservedCluster, user: &ObservedNode, answers: NodeSet) -> bool {
-    let committed = user.configurations.at(user.last_view.commit);
-    !user.membership.is_joint() && is_quorum(&observed.design.quorums, Quorum::Commit, committed, answers)
+/// Whether the answers are a quorum of the last configuration that `node` knows as committed. That is enough outside a joint
+/// configuration: while a change of one server is not committed, every quorum of the old configuration overlaps those of the new one.
+fn is_committed_quorum(observed: &ObservedCluster, node: &ObservedNode, answers: NodeSet) -> bool {
+    let committed = node.configurations.at(node.last_view.commit);
+    !node.membership.is_joint() && is_quorum(&observed.design.quorums, Quorum::Commit, committed, answers)
 }

@@ -15,13 +15,19 @@ use crate::checking::ClientRequest;
 use seaworthy_core::types::Token;
 
 /// The election timeouts that a cluster gets to recover, and the length of the second period.
-const TIMEOUTS: u64 = 10;
+const PERIOD_TIMEOUTS: u64 = 10;
 
 /// The fewest writes in a period.
-const WRITES: u64 = 10;
+const PERIOD_WRITES_MIN: u64 = 10;
 
 /// How many times as long a slow write waits as the mean one before.
 const SLOWDOWN: u64 = 4;
+
+/// A write may wait for this many round trips, besides one for each client, without being slow.
+const EXTRA_ROUND_TRIPS: u64 = 2;
+
+/// A wait is never slow if this many of them fit into the shortest election timeout.
+const SHORT_WAITS_PER_TIMEOUT: u64 = 8;
 
 #[derive(Clone, Debug)]
 pub(crate) struct AnswerRate {
@@ -45,11 +51,35 @@ struct Period {
     ended: Time,
     /// The writes after the first, and the sum of their waits.
     writes: u64,
-    waits: u64,
+    total_wait_nanos: u64,
     /// The longest wait that is not slow, and the number of longer ones.
-    limit: Span,
+    slow_after: Span,
     slow_writes: u64,
     round_trip: Span,
+}
+
+impl Period {
+    fn length(&self) -> Span {
+        self.ended - self.began
+    }
+
+    fn mean_wait(&self) -> Span {
+        Span(self.total_wait_nanos / self.writes)
+    }
+
+    fn is_much_slower_than(&self, before: &Self) -> bool {
+        // Compare the writes per second without dividing.
+        let nanos = |period: &Self| u128::from(period.length().0);
+        let rate_has_halved =
+            2 * u128::from(self.writes) * nanos(before) < u128::from(before.writes) * nanos(self);
+        let mean_is_slow = self.slow_after < self.mean_wait();
+        let quarter_is_slow = self.writes / 4 <= self.slow_writes;
+        rate_has_halved && mean_is_slow && quarter_is_slow
+    }
+
+    fn describe(&self) -> String {
+        format!("{} writes in {}, each after {} on average", self.writes, self.length(), self.mean_wait())
+    }
 }
 
 impl AnswerRate {
@@ -70,7 +100,7 @@ impl AnswerRate {
         if self.current.is_some() {
             self.attempts.count(at, Err(excuse));
         }
-        self.before = self.before.or(self.current.filter(|period| WRITES <= period.writes));
+        self.before = self.before.or(self.current.filter(|period| PERIOD_WRITES_MIN <= period.writes));
         self.current = None;
         self.changed_at = self.changed_at.max(at);
     }
@@ -94,31 +124,21 @@ impl AnswerRate {
         };
         period.ended = at;
         period.writes += 1;
-        period.waits += wait.0;
-        period.slow_writes += u64::from(period.limit < wait);
-        let is_complete = WRITES <= period.writes && period.began + self.settings.timeouts(TIMEOUTS) <= at;
+        period.total_wait_nanos += wait.0;
+        period.slow_writes += u64::from(period.slow_after < wait);
+        let is_complete = PERIOD_WRITES_MIN <= period.writes
+            && period.began + self.settings.timeouts(PERIOD_TIMEOUTS) <= at;
         let Some(before) = self.before else { return Ok(()) };
         if !is_complete {
             return Ok(());
         }
         let after = self.current.take().expect("it is complete");
         self.attempts.count(at, Ok(()));
-        let length = |period: Period| u128::from((period.ended - period.began).0);
-        let rate_has_halved =
-            2 * u128::from(after.writes) * length(before) < u128::from(before.writes) * length(after);
-        let mean_is_slow = after.limit.0 < after.waits / after.writes;
-        let many_are_slow = after.writes / 4 <= after.slow_writes;
-        if !(rate_has_halved && mean_is_slow && many_are_slow) {
+        if !after.is_much_slower_than(&before) {
             return Ok(());
         }
-        let [before, after] = [before, after].map(|period| {
-            let length = period.ended - period.began;
-            format!(
-                "{} writes in {length}, each after {} on average",
-                period.writes,
-                Span(period.waits / period.writes)
-            )
-        });
+        let before = before.describe();
+        let after = after.describe();
         let detail = format!(
             "no fault has touched a host or link for {}, but the cluster has answered only {after}; before the faults it \
              answered {before}",
@@ -127,8 +147,10 @@ impl AnswerRate {
         Err(Violation::new(Property::ANSWER_RATE, detail))
     }
 
+    /// Begins a period if all hosts and links are steady, and no slower than in the first period. Otherwise it tries again later.
     fn begin_period(&mut self, at: Time, health: &Health) {
-        let recovery = if self.before.is_some() { self.settings.timeouts(TIMEOUTS) } else { Span::ZERO };
+        let recovery =
+            if self.before.is_some() { self.settings.timeouts(PERIOD_TIMEOUTS) } else { Span::ZERO };
         let round_trip = health.is_steady_for(health.nodes(), recovery, at).and_then(|()| {
             let round_trip = health.round_trip(health.nodes());
             let is_comparable = self.before.is_none_or(|before| round_trip <= before.round_trip);
@@ -140,11 +162,19 @@ impl AnswerRate {
             return;
         };
         // Each write may wait for a round trip of every other client.
-        let explained = round_trip.0.saturating_mul(u64::from(self.settings.clients) + 2);
-        let usual = self.before.map_or(0, |before| SLOWDOWN * (before.waits / before.writes));
-        let limit = Span(explained.max(usual).max(self.settings.shortest_timeout.0 / 8));
-        self.current =
-            Some(Period { began: at, ended: at, writes: 0, waits: 0, limit, slow_writes: 0, round_trip });
+        let explained = round_trip.0.saturating_mul(u64::from(self.settings.clients) + EXTRA_ROUND_TRIPS);
+        let usual = self.before.map_or(0, |before| SLOWDOWN * before.mean_wait().0);
+        let short = self.settings.shortest_timeout.0 / SHORT_WAITS_PER_TIMEOUT;
+        let slow_after = Span(explained.max(usual).max(short));
+        self.current = Some(Period {
+            began: at,
+            ended: at,
+            writes: 0,
+            total_wait_nanos: 0,
+            slow_after,
+            slow_writes: 0,
+            round_trip,
+        });
     }
 }
 

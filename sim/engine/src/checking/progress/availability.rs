@@ -67,7 +67,8 @@ pub struct Patience {
 struct Progress {
     /// When any node last answered such a request.
     answered_at: Time,
-    /// For each node, when it got its first request after the time that an election may take.
+    /// For each node, when it got its first request after the time that an election may take. An earlier time, such as zero, means
+    /// that it has yet to get one.
     asked_at: Vec<Time>,
     /// The number of leaders that were elected since the first request after `counted_from`.
     elections: u32,
@@ -78,6 +79,9 @@ struct Progress {
 
 /// The number of new leaders in a row that each get a request of their own before a violation is reported.
 const NEW_LEADERS: u32 = 2;
+
+/// How often an attempt is counted within [`Patience::answer`].
+const ATTEMPTS_PER_ANSWER_TIME: u64 = 4;
 
 impl Availability {
     pub(crate) fn new(nodes: usize, patience: Patience, pre_vote: bool) -> Self {
@@ -98,8 +102,8 @@ impl Availability {
         }
     }
 
-    fn progress(&mut self, asks: RequestKind) -> Option<&mut Progress> {
-        match asks {
+    fn progress(&mut self, request: RequestKind) -> Option<&mut Progress> {
+        match request {
             // Every node answers stale reads, even without a leader.
             RequestKind::Read(ReadMode::Stale) => None,
             RequestKind::Read(_) => Some(&mut self.reads),
@@ -110,10 +114,9 @@ impl Availability {
     /// A node has become leader.
     pub(crate) fn on_election(&mut self, observed: &ObservedCluster, leader: NodeId) {
         let environment = &observed.environment;
-        let leaderless =
-            environment.now - environment.led_at.max(environment.health.changed_at).min(environment.now);
-        // An election that has itself taken too long is no excuse.
-        if self.patience.election < leaderless {
+        let election_began = environment.led_at.max(environment.health.changed_at).min(environment.now);
+        // Give the new leader time for a request of its own, unless the election has itself taken too long.
+        if self.patience.election < environment.now - election_began {
             return;
         }
         for progress in [&mut self.reads, &mut self.writes] {
@@ -125,8 +128,8 @@ impl Availability {
     }
 
     /// A node has carried out a request.
-    pub(crate) fn on_answer(&mut self, observed: &ObservedCluster, asks: RequestKind) {
-        if let Some(progress) = self.progress(asks) {
+    pub(crate) fn on_answer(&mut self, observed: &ObservedCluster, request: RequestKind) {
+        if let Some(progress) = self.progress(request) {
             progress.answered_at = observed.environment.now;
         }
     }
@@ -141,54 +144,55 @@ impl Availability {
         &mut self,
         observed: &ObservedCluster,
         node: NodeId,
-        asks: RequestKind,
+        request: RequestKind,
     ) -> Result<(), Violation> {
         let now = observed.environment.now;
         let patience = self.patience;
         let pre_vote = self.pre_vote;
-        let working_quorum = || working_quorum(observed, patience, pre_vote);
+        let find_quorum = || working_quorum(observed, patience, pre_vote);
         let unchanged_since =
             observed.environment.health.changed_at.max(observed.environment.reconfigured_at);
-        if self.next_attempt <= now && self.attempts.are_needed() && self.progress(asks).is_some() {
-            self.next_attempt = now + Span(patience.answer.0 / 4);
+        // Note now and then whether a stall could have been found, so that the run can say whether it has judged the property.
+        if self.next_attempt <= now && self.attempts.are_needed() && self.progress(request).is_some() {
+            self.next_attempt = now + Span(patience.answer.0 / ATTEMPTS_PER_ANSWER_TIME);
             let had_time = LastFault::change(unchanged_since)
                 .is_over_for(Span(patience.election.0 + patience.answer.0), now);
-            self.attempts
-                .count(now, had_time.and_then(|()| working_quorum().map(drop).ok_or(Excuse::NoQuorum)));
+            self.attempts.count(now, had_time.and_then(|()| find_quorum().map(drop).ok_or(Excuse::NoQuorum)));
         }
-        let Some(progress) = self.progress(asks) else { return Ok(()) };
+        let Some(progress) = self.progress(request) else { return Ok(()) };
         // By this time, the cluster must have had a leader.
-        let led_from = unchanged_since.max(progress.answered_at) + patience.election;
-        if now < led_from {
+        let leader_due_at = unchanged_since.max(progress.answered_at) + patience.election;
+        if now < leader_due_at {
             return Ok(());
         }
-        if progress.counted_from != led_from {
-            progress.counted_from = led_from;
+        if progress.counted_from != leader_due_at {
+            progress.counted_from = leader_due_at;
             progress.elections = 0;
         }
         let asked_at = &mut progress.asked_at[position(node)];
-        if *asked_at < led_from {
+        if *asked_at < leader_due_at {
             *asked_at = now;
-            if working_quorum().is_none() {
+            if find_quorum().is_none() {
                 progress.asked_without_quorum_at = Some(now);
             }
         }
         let has_had_time = |node: &ObservedNode| {
             let asked_at = progress.asked_at[position(node.id)];
-            led_from <= asked_at && asked_at + patience.answer <= now
+            leader_due_at <= asked_at && asked_at + patience.answer <= now
         };
         if !responding_voters(observed).all(has_had_time) || replaces_stalled_leader(observed, patience) {
             return Ok(());
         }
-        let has_worked_since_asked = progress.asked_without_quorum_at.is_none_or(|at| at < led_from);
-        let Some(working) = working_quorum().filter(|_| has_worked_since_asked) else {
+        let has_worked_since_asked = progress.asked_without_quorum_at.is_none_or(|at| at < leader_due_at);
+        let quorum = if has_worked_since_asked { find_quorum() } else { None };
+        let Some(working) = quorum else {
             // Start over, because looking for a quorum at each request is slow, and the result changes only with the logs.
             progress.answered_at = now;
             return Ok(());
         };
         let working = name_nodes(working.iter().copied());
         let remark = obsolete_leader::remark(observed);
-        let kind = if matches!(asks, RequestKind::Read(_)) { "read" } else { "write" };
+        let kind = if matches!(request, RequestKind::Read(_)) { "read" } else { "write" };
         let detail = format!(
             "the healthy nodes ({working}) can reach each other, and no fault has begun or ended for {}, but no node has answered a {kind} \
              for {}{remark}",
@@ -224,38 +228,45 @@ fn working_quorum(observed: &ObservedCluster, patience: Patience, pre_vote: bool
     let health = &observed.environment.health;
     let committed = observed.committed_log.end();
     let quorums = &observed.design.quorums;
-    let suffices = |membership: &Membership, set| is_quorum(quorums, Quorum::Both, membership, set);
+    let can_elect_and_commit =
+        |membership: &Membership, set| is_quorum(quorums, Quorum::Both, membership, set);
     let connected_to = |one: NodeId, least: LinkGrade| {
         those_of(health.responding, |other| one == other || least <= health.between(one, other))
     };
     let connected: Vec<NodeSet> =
         observed.nodes().map(|node| connected_to(node.id, LinkGrade::Lossy)).collect();
-    let persists = those_of(health.responding, |node| {
+    let with_working_disk = those_of(health.responding, |node| {
         observed.environment.has_working_disk(node) && !observed.node(node).lost_disk_as_voter
     });
     for leader in responding_voters(observed) {
         let reached = connected[position(leader.id)];
         let heard = if leader.leads() { connected_to(leader.id, LinkGrade::Leaky) } else { reached };
-        if is_quorum(quorums, Quorum::Either, &leader.membership, heard)
-            && !suffices(&leader.membership, reached & persists)
-        {
+        let may_stay_leader = is_quorum(quorums, Quorum::Either, &leader.membership, heard);
+        if may_stay_leader && !can_elect_and_commit(&leader.membership, reached & with_working_disk) {
             return None;
         }
     }
-    let catches_up_soon = |one: NodeId, set: NodeSet| {
-        members(set).all(|other| catches_up_soon(observed.node(one), observed.node(other), committed))
-    };
     let in_use = responding_voters(observed).map(|node| &*node.membership);
-    // No voter may respond at all, and a blank node has no configuration.
+    // Add the committed configuration, because it may be that no voter responds, and a blank node has no configuration.
     let configurations: Vec<&Membership> =
-        in_use.chain([observed.committed_log.configurations.latest().1]).collect();
-    let ready = those_of(persists, |node| !takes_backlog(observed, observed.node(node), patience));
+        in_use.chain([observed.committed_log.configurations.latest_membership()]).collect();
+    let ready = those_of(with_working_disk, |node| !takes_backlog(observed, observed.node(node), patience));
+    let keeps_up_with = |member: NodeId, set: NodeSet| {
+        let reaches_all = set & !connected[position(member)] == 0;
+        reaches_all
+            && members(set)
+                .all(|other| catches_up_soon(observed.node(member), observed.node(other), committed))
+    };
+    // The members' own configurations count too: a leader that has appended its own removal is no voter by it, but its log may
+    // be the newest.
+    let is_quorum_everywhere = |set: NodeSet| {
+        configurations.iter().all(|membership| can_elect_and_commit(membership, set))
+            && members(set).all(|member| can_elect_and_commit(&observed.node(member).membership, set))
+    };
     let works = |set: NodeSet| {
-        members(set).all(|member| set & !connected[position(member)] == 0 && catches_up_soon(member, set))
-    && configurations.iter().all(|membership| suffices(membership, set))
-    // A leader that has appended its own removal is no voter by it, but its log may be the newest.
-    && members(set).all(|member| suffices(&observed.node(member).membership, set))
-    && (pre_vote || !has_unknown_candidate(observed, set))
+        members(set).all(|member| keeps_up_with(member, set))
+            && is_quorum_everywhere(set)
+            && (pre_vote || !has_unknown_candidate(observed, set))
     };
     let mut subsets_of_ready = (1..=ready).filter(|set| set & !ready == 0);
     let quorum = subsets_of_ready.find(|set| works(*set))?;

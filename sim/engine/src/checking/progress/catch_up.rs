@@ -27,14 +27,17 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 
 /// For how many election timeouts a member may stall.
-const TIMEOUTS: u64 = 10;
+const STALL_TIMEOUTS: u64 = 10;
 
 /// The number of slow snapshots in a row that is a violation. A leader may compact once before it knows of the member's
 /// need, and once more for a snapshot that it had begun by then.
-const SNAPSHOTS: u32 = 4;
+const SNAPSHOT_LOOP_LENGTH: u32 = 4;
 
 /// After this many steps back through later entries, further ones give the leader no more time.
-const SEARCH_STEPS: u64 = 8;
+const NEEDLESS_STEPS_MAX: u64 = 8;
+
+/// Higher than any index after which a leader can offer entries.
+const NO_OFFER: LogIndex = LogIndex(u64::MAX);
 
 /// The progress of all members.
 #[derive(Clone, Debug)]
@@ -42,8 +45,10 @@ pub(crate) struct CatchUp {
     settings: ProgressSettings,
     /// Node n is at position n - 1.
     nodes: Vec<Member>,
-    /// The latest term with a commit, and when its leader replaced an earlier one.
-    led_since: (Term, Time),
+    /// The latest term with a commit.
+    latest_term: Term,
+    /// When the leader of that term replaced an earlier one.
+    leader_changed_at: Time,
     pub(super) attempts: Attempts,
 }
 
@@ -56,6 +61,7 @@ struct Member {
     search_start: Option<(Term, LogIndex)>,
 }
 
+/// A period in which a member is watched under one leader.
 #[derive(Clone, Copy, Debug)]
 struct Watch {
     since: Time,
@@ -73,7 +79,7 @@ struct Stall {
     lacks: LogIndex,
     /// This is `None` from when the leader goes further back until its next commit.
     deadline: Option<Time>,
-    /// The lowest index after which the leader has offered entries during the stall. It is `u64::MAX` before the first offer.
+    /// The lowest index after which the leader has offered entries during the stall. It is [`NO_OFFER`] before the first.
     offered_after: LogIndex,
     /// How often the leader has gone back through entries that its search didn't need to visit.
     needless_steps: u64,
@@ -88,8 +94,13 @@ struct Snapshots {
 
 impl CatchUp {
     pub(super) fn new(nodes: usize, settings: ProgressSettings) -> Self {
-        let led_since = (Term::ZERO, Time::ZERO);
-        Self { settings, nodes: vec![Member::default(); nodes], led_since, attempts: Attempts::default() }
+        Self {
+            settings,
+            nodes: vec![Member::default(); nodes],
+            latest_term: Term::ZERO,
+            leader_changed_at: Time::ZERO,
+            attempts: Attempts::default(),
+        }
     }
 
     /// A leader sends a message about the entries after `previous`, which is 0 if the message names no place in the log.
@@ -101,6 +112,7 @@ impl CatchUp {
         let Member { watch, search_start, .. } = &mut self.nodes[position(to)];
         let term = leader.last_view.term;
         let last = leader.last_view.last;
+        // Each new leader begins a search of its own.
         search_start.take_if(|(known, _)| *known < term);
         let (_, start) = *search_start.get_or_insert((term, last.index));
         if let Some(Watch { leader: watched, stall: Some(stall), .. }) = watch
@@ -108,15 +120,16 @@ impl CatchUp {
             && LogIndex::ZERO < previous
             && previous < stall.offered_after
         {
-            let is_first = stall.offered_after == LogIndex(u64::MAX);
+            let is_first = stall.offered_after == NO_OFFER;
             stall.offered_after = previous;
+            // The leader has gone further back. Without a deadline, its next commit sets a new one.
             if is_first || previous <= start {
                 stall.deadline = None;
                 stall.needless_steps = 0;
             } else {
                 stall.needless_steps += 1;
                 // A few steps back are normal when a leader gives up the entries that it had sent ahead.
-                if stall.needless_steps < SEARCH_STEPS {
+                if stall.needless_steps < NEEDLESS_STEPS_MAX {
                     stall.deadline = None;
                 }
             }
@@ -138,10 +151,10 @@ impl CatchUp {
         if view.commit <= observed.committed_log.end() {
             return Ok(());
         }
-        let (latest_term, _) = self.led_since;
-        if latest_term < view.term {
-            // The first leader replaces none.
-            self.led_since = (view.term, if latest_term == Term::ZERO { Time::ZERO } else { at });
+        if self.latest_term < view.term {
+            let is_first_leader = self.latest_term == Term::ZERO;
+            self.leader_changed_at = if is_first_leader { Time::ZERO } else { at };
+            self.latest_term = view.term;
         }
         for member in observed.nodes().filter(|member| member.id != view.node) {
             let Member { watch, search_start, .. } = &mut self.nodes[position(member.id)];
@@ -151,6 +164,7 @@ impl CatchUp {
                 continue;
             }
             let fault = observed.environment.health.last_fault_of_pair(view.node, member.id);
+            // A fault or a new term ends the watch. A new one begins once the fault is over.
             watch.take_if(|watch| watch.since < fault.until || watch.term != view.term);
             if fault.until <= at {
                 let leader = view.node;
@@ -158,8 +172,8 @@ impl CatchUp {
                 watch.get_or_insert(Watch { since: at, leader, term, stall: None, snapshots: None });
             }
             if self.attempts.are_needed() {
-                let time_limit = self.settings.timeouts(TIMEOUTS);
-                let led = LastFault::at(self.led_since.1, Excuse::LeaderChanges);
+                let time_limit = self.settings.timeouts(STALL_TIMEOUTS);
+                let led = LastFault::at(self.leader_changed_at, Excuse::LeaderChanges);
                 let watched = LastFault::at(watch.map_or(at, |watch| watch.since), Excuse::ShortRun);
                 let is_over = |last: LastFault| last.is_over_for(time_limit, at);
                 self.attempts.count(at, is_over(fault).and(is_over(led)).and(is_over(watched)));
@@ -181,10 +195,11 @@ impl CatchUp {
         if node.appended_from.is_some() {
             watch.snapshots = None;
         } else if node.log_was_replaced {
+            // The series goes on only if this snapshot has taken longer than an election timeout.
             let earlier = watch.snapshots.filter(|earlier| earlier.latest_at + self.settings.timeout < at);
             let (count, first_at) = earlier.map_or((1, at), |earlier| (earlier.count + 1, earlier.first_at));
             watch.snapshots = Some(Snapshots { count, first_at, latest_at: at });
-            if SNAPSHOTS <= count {
+            if SNAPSHOT_LOOP_LENGTH <= count {
                 let leader = NodeAtTerm(watch.leader, watch.term);
                 let detail = format!(
                     "{} does not catch up: it installed {count} snapshots in {} with no entries in between, the last \
@@ -210,26 +225,29 @@ impl CatchUp {
         let Member { moved_at, watch: Some(watch), .. } = &mut self.nodes[position(node.id)] else {
             return Ok(());
         };
-        if watch.stall.is_none() && node.log.id(view.commit) == leader.log.id(view.commit) {
+        let is_caught_up = watch.stall.is_none() && node.log.id(view.commit) == leader.log.id(view.commit);
+        if is_caught_up {
             return Ok(());
         }
         let new = Stall {
             since: at,
             lacks: view.commit,
             deadline: None,
-            offered_after: LogIndex(u64::MAX),
+            offered_after: NO_OFFER,
             needless_steps: 0,
         };
         let Stall { since, lacks, deadline, offered_after, needless_steps } = watch.stall.get_or_insert(new);
+        // A leader that backs off exponentially may wait for twice as long as the log had already stood still.
         let backoff = *since - *moved_at;
-        let deadline = *deadline.get_or_insert(at + self.settings.timeouts(TIMEOUTS) + backoff + backoff);
+        let deadline =
+            *deadline.get_or_insert(at + self.settings.timeouts(STALL_TIMEOUTS) + backoff + backoff);
         let may_get_slow_snapshot =
             || !self.settings.snapshots_are_quick() && node.may_need_snapshot(leader.snapshot);
         if at <= deadline || may_get_slow_snapshot() {
             return Ok(());
         }
         let me = NodeAtTerm(view.node, view.term);
-        if SEARCH_STEPS <= *needless_steps {
+        if NEEDLESS_STEPS_MAX <= *needless_steps {
             let detail = format!(
                 "{} does not catch up: its log has been stuck at {} for {}; {me} has gone back {needless_steps} times through \
                  entries that it appended after it first addressed the member, and is only at index {offered_after}",

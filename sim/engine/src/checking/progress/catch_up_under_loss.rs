@@ -17,7 +17,7 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 
 /// How many election timeouts one successful round trip may take. With one attempt in each, all fail only once in 10^13 times.
-const TIMEOUTS: u64 = 30;
+const ROUND_TRIP_TIMEOUTS: u64 = 30;
 
 /// The progress of all members.
 #[derive(Clone, Debug)]
@@ -28,14 +28,16 @@ pub(crate) struct CatchUpUnderLoss {
     /// Node n is at position n - 1.
     nodes: Vec<Member>,
     next_check: Time,
-    /// The term of the latest leader, and since when it has been seen to lead.
-    led_since: (Term, Time),
+    /// The term of the latest leader.
+    latest_term: Term,
+    /// Since when that leader has been seen to lead.
+    led_since: Time,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Member {
-    /// The member's last entry and commit index.
-    position: (EntryId, LogIndex),
+    last: EntryId,
+    commit: LogIndex,
     /// When the member was last seen to advance, or to be fully caught up.
     moved_at: Time,
     stall: Option<Stall>,
@@ -57,7 +59,8 @@ impl CatchUpUnderLoss {
             snapshot_bytes: 0,
             nodes: vec![Member::default(); nodes],
             next_check: Time::ZERO,
-            led_since: (Term::ZERO, Time::ZERO),
+            latest_term: Term::ZERO,
+            led_since: Time::ZERO,
         }
     }
 
@@ -77,30 +80,36 @@ impl CatchUpUnderLoss {
             return Ok(());
         }
         self.next_check = at + self.settings.timeout;
-        if self.led_since.0 < view.term {
-            self.led_since = (view.term, at);
+        if self.latest_term < view.term {
+            self.latest_term = view.term;
+            self.led_since = at;
         }
         let leader = observed.node(view.node);
         let health = &observed.environment.health;
         for node in observed.nodes().filter(|node| node.id != view.node) {
             let member = &mut self.nodes[position(node.id)];
-            let position = (node.last_view.last, node.last_view.commit);
-            let lacks =
-                node.last_view.commit < view.commit && node.log.id(view.commit) != leader.log.id(view.commit);
-            if position != member.position || !lacks {
-                *member = Member { position, moved_at: at, stall: None };
+            let last = node.last_view.last;
+            let commit = node.last_view.commit;
+            let has_moved = last != member.last || commit != member.commit;
+            let lacks_committed =
+                commit < view.commit && node.log.id(view.commit) != leader.log.id(view.commit);
+            if has_moved || !lacks_committed {
+                *member = Member { last, commit, moved_at: at, stall: None };
             }
             let is_eligible = health.between(view.node, node.id) == LinkGrade::Lossy
                 && health.host(view.node).min(health.host(node.id)) == HostGrade::Reliable
                 && view.membership.contains(node.id)
                 && node.last_view.term == view.term
                 && !node.has_ever_lost_disk;
-            let is_watched = is_eligible && lacks;
+            let is_watched = is_eligible && lacks_committed;
             let changed_at = health.last_change_of_pair(view.node, node.id);
+            // A stall counts only while the leader, its snapshot and the health of the pair stay the same.
             member.stall.take_if(|stall| {
                 !is_watched || stall.leader != (view.term, leader.snapshot) || stall.since <= changed_at
             });
-            if is_eligible && changed_at.max(self.led_since.1) + self.settings.timeouts(TIMEOUTS) <= at {
+            if is_eligible
+                && changed_at.max(self.led_since) + self.settings.timeouts(ROUND_TRIP_TIMEOUTS) <= at
+            {
                 attempts.count(at, Ok(()));
             }
             if is_watched {
@@ -110,6 +119,7 @@ impl CatchUpUnderLoss {
         Ok(())
     }
 
+    /// Begins or continues the stall of a watched member, and checks its deadline.
     fn check(
         &mut self,
         view: &View,
@@ -125,9 +135,11 @@ impl CatchUpUnderLoss {
         let chunks =
             if may_get_snapshot { self.snapshot_bytes.div_ceil(self.settings.chunk_bytes) } else { 0 };
         let is_size_unknown = may_get_snapshot && chunks == 0 && !self.settings.snapshots_are_quick();
+        // A leader that backs off exponentially may wait for twice as long as the log had already stood still.
         let backoff = since - member.moved_at;
         if is_size_unknown
-            || at <= since + self.settings.timeouts(TIMEOUTS + entries + chunks) + backoff + backoff
+            || at
+                <= since + self.settings.timeouts(ROUND_TRIP_TIMEOUTS + entries + chunks) + backoff + backoff
         {
             return Ok(());
         }

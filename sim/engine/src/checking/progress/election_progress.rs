@@ -27,9 +27,9 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 
 /// For how many election timeouts a group may be without a leader.
-const TIMEOUTS: u64 = 20;
+const LEADERLESS_TIMEOUTS: u64 = 20;
 
-/// Replaces `TIMEOUTS` once one of the group's hosts has been slow, because a node may stretch its timeouts to match
+/// Replaces `LEADERLESS_TIMEOUTS` once one of the group's hosts has been slow, because a node may stretch its timeouts to match
 /// the disk latency that it measured.
 const TIMEOUTS_AFTER_SLOW_HOST: u64 = 30;
 
@@ -73,7 +73,7 @@ impl ElectionProgress {
             return Ok(());
         }
         self.next_check = at + self.settings.timeout;
-        if at < Time::ZERO + self.settings.timeouts(TIMEOUTS) {
+        if at < Time::ZERO + self.settings.timeouts(LEADERLESS_TIMEOUTS) {
             self.attempts.count(at, Err(Excuse::ShortRun));
             return Ok(());
         }
@@ -89,15 +89,15 @@ impl ElectionProgress {
         at: Time,
         activation: Activation,
     ) -> Result<(), Violation> {
-        let least = self.settings.timeouts(TIMEOUTS);
-        if at < self.active_at[position(candidate)] + least && !self.attempts.are_needed() {
+        let shortest_limit = self.settings.timeouts(LEADERLESS_TIMEOUTS);
+        if at < self.active_at[position(candidate)] + shortest_limit && !self.attempts.are_needed() {
             return Ok(());
         }
         let health = &observed.environment.health;
         let node = observed.node(candidate);
         let group = group_of(health, candidate);
         let time_limit = if health.were_slow & group == 0 {
-            least
+            shortest_limit
         } else {
             self.settings.timeouts(TIMEOUTS_AFTER_SLOW_HOST)
         };
@@ -106,18 +106,19 @@ impl ElectionProgress {
             .is_over_for(time_limit, at)
             .and_then(|()| self.allows_election(observed, group, candidate))
             .and_then(|()| voters_for(observed, node, group, activation).ok_or(Excuse::NoQuorum));
-        if observed.committed_log.configurations.latest().1.voters.contains(candidate) {
+        if observed.committed_log.configurations.latest_membership().voters.contains(candidate) {
             self.attempts.count(at, voters.map(drop));
         }
         let since = members(group).map(|node| self.active_at[position(node)]).fold(fault.until, Time::max);
-        let is_led = at < since + time_limit || members(group).any(|node| observed.node(node).leads());
+        let has_led_lately =
+            at < since + time_limit || members(group).any(|node| observed.node(node).leads());
         let Ok(voters) = voters else { return Ok(()) };
-        if is_led {
+        if has_led_lately {
             return Ok(());
         }
         let removal =
             if node.membership.voters.contains(candidate) { "" } else { ", whose removal is not committed," };
-        let committed = &observed.committed_log.configurations.latest().1.voters;
+        let committed = &observed.committed_log.configurations.latest_membership().voters;
         let majority = name_nodes(members(voters).filter(|voter| committed.contains(*voter)));
         let detail = format!(
             "{majority} are a majority of the committed configuration ({}) and reach each other, and {candidate}{removal} could \
@@ -141,8 +142,10 @@ impl ElectionProgress {
         if !self.settings.pre_vote && !members(rivals).all(tells_its_term) {
             return Err(Excuse::MembershipChange);
         }
-        let campaigns = observed.environment.health.round_trip(group).0 * u64::from(rivals.count_ones());
-        let is_fast = Span(campaigns) <= self.settings.shortest_timeout.min(self.settings.timeout_spread);
+        let round_trip_per_rival =
+            Span(observed.environment.health.round_trip(group).0 * u64::from(rivals.count_ones()));
+        let is_fast =
+            round_trip_per_rival <= self.settings.shortest_timeout.min(self.settings.timeout_spread);
         if is_fast { Ok(()) } else { Err(Excuse::Settings) }
     }
 }
@@ -172,7 +175,7 @@ fn voters_for(
     let own = &*candidate.membership;
     // A node whose removal is not committed may have the only log that can win (thesis §4.2.2).
     let is_being_removed =
-        activation == Activation::WhenAppended && committed_at < candidate.configurations.latest().0;
+        activation == Activation::WhenAppended && committed_at < candidate.configurations.latest_index();
     let may_campaign =
         committed.voters.contains(candidate.id) && (own.voters.contains(candidate.id) || is_being_removed);
     let voters = those_of(group, |voter| {

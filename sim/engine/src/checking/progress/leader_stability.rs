@@ -15,6 +15,9 @@ use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::role::Role;
 
+/// How often an attempt is counted within the settling time.
+const ATTEMPTS_PER_SETTLING: u64 = 10;
+
 #[derive(Clone, Debug)]
 pub(crate) struct LeaderStability {
     /// How long a cluster may still change its leader after a disturbance.
@@ -37,10 +40,12 @@ impl LeaderStability {
         at: Time,
     ) -> Result<(), Violation> {
         if self.next_attempt <= at && view.role == Role::Leader && self.attempts.are_needed() {
-            self.next_attempt = at + Span(self.settling.0 / 10);
-            let is_long = LastFault::default().is_over_for(self.settling, at);
-            self.attempts
-                .count(at, is_long.and_then(|()| last_disturbance(observed).is_over_for(self.settling, at)));
+            self.next_attempt = at + Span(self.settling.0 / ATTEMPTS_PER_SETTLING);
+            let run_is_long_enough = LastFault::default().is_over_for(self.settling, at);
+            self.attempts.count(
+                at,
+                run_is_long_enough.and_then(|()| last_disturbance(observed).is_over_for(self.settling, at)),
+            );
         }
         check(observed, view, at, self.settling)
     }
@@ -68,8 +73,10 @@ fn check(observed: &ObservedCluster, view: &View, at: Time, settling: Span) -> R
     }
     let Some((term, leader)) = observed.leaders.latest() else { return Ok(()) };
     let former = observed.node(leader);
-    // A leader that has been replaced before has nothing to lose.
-    if !former.leads() || former.last_view.term != term || (stepped_down && leader != view.node) {
+    // Only the latest leader matters, and only if it has led until this step.
+    let has_led_until_now = former.leads() && former.last_view.term == term;
+    let older_leader_stepped_down = stepped_down && leader != view.node;
+    if !has_led_until_now || older_leader_stepped_down {
         return Ok(());
     }
     let calm_for = at - last_disturbance(observed).until.min(at);

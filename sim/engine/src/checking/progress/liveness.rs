@@ -80,8 +80,12 @@ impl Liveness {
         // A removed leader that stays still counts as a leader, if the user has switched off the rule against that.
         let steps_down = rule::REMOVED_STEPS_DOWN;
         let may_stay = !unchecked.passed.contains(&steps_down.property) && unchecked.excuses(steps_down);
-        let mut leaders = running().chain(observed.nodes().filter(|_| may_stay));
-        let Some(leader) = leaders.find(|node| node.leads() && node.last_view.term == highest) else {
+        let is_leader = |node: &&ObservedNode| node.leads() && node.last_view.term == highest;
+        let mut leader = running().find(is_leader);
+        if leader.is_none() && may_stay {
+            leader = observed.nodes().find(is_leader);
+        }
+        let Some(leader) = leader else {
             return Some(Missing::Leader { highest, observed }).filter(is_checked).or(answers);
         };
         if answers.is_some() {

@@ -39,7 +39,7 @@ pub(crate) struct NodeAvailability {
     interval: Span,
     quorums: Quorums,
     /// Node n is at position n - 1.
-    nodes: Vec<Reader>,
+    nodes: Vec<ServingNode>,
     /// The nodes that have lost their disk at any time.
     lost_disks: NodeSet,
     /// The number of answers so far that needed a quorum.
@@ -48,8 +48,9 @@ pub(crate) struct NodeAvailability {
     next_attempt: Time,
 }
 
+/// A node's state after its latest step, and the reads that it has received.
 #[derive(Clone, Debug, Default)]
-struct Reader {
+struct ServingNode {
     term: Term,
     leader: Option<NodeId>,
     leads: bool,
@@ -82,7 +83,7 @@ impl NodeAvailability {
         Self {
             interval,
             quorums,
-            nodes: vec![Reader::default(); nodes],
+            nodes: vec![ServingNode::default(); nodes],
             lost_disks: 0,
             answers: 0,
             attempts: Attempts::default(),
@@ -136,8 +137,9 @@ impl NodeAvailability {
         if !std::mem::take(&mut node.is_asked) {
             return Ok(());
         }
-        let is_trial = !std::mem::take(&mut node.has_answered)
-            && node.trials.is_none_or(|trials| trials.latest_at + self.interval <= at);
+        let has_answered = std::mem::take(&mut node.has_answered);
+        let is_trial =
+            !has_answered && node.trials.is_none_or(|trials| trials.latest_at + self.interval <= at);
         if self.next_attempt <= at && self.attempts.are_needed() {
             self.next_attempt = at + self.interval;
             let length_of_trials = self.interval * u64::from(TRIALS);
@@ -146,15 +148,18 @@ impl NodeAvailability {
         if is_trial { self.on_trial(view.node, at, health) } else { Ok(()) }
     }
 
+    /// Adds an unanswered read to the node's series of trials. If something excuses the earlier ones, it begins a new series.
     fn on_trial(&mut self, id: NodeId, at: Time, health: &Health) -> Result<(), Violation> {
         let node = &self.nodes[position(id)];
         let leader = self.leader_with_quorum(node, health);
-        let applied = || self.nodes.iter().map(|node| node.applied).max().unwrap_or_default();
-        let last = leader.map_or_else(applied, |leader| self.nodes[position(leader)].last);
+        let last = match leader {
+            Some(leader) => self.nodes[position(leader)].last,
+            None => self.nodes.iter().map(|node| node.applied).max().unwrap_or_default(),
+        };
         let earlier = node.trials.filter(|trials| {
-            trials.last <= node.applied
-                && (leader.is_some() || trials.answers < self.answers)
-                && self.could_serve(id, at - trials.first_at, at, health).is_ok()
+            let node_keeps_up = trials.last <= node.applied;
+            let cluster_works = leader.is_some() || trials.answers < self.answers;
+            node_keeps_up && cluster_works && self.could_serve(id, at - trials.first_at, at, health).is_ok()
         });
         let (count, first_at) = earlier.map_or((0, at), |trials| (trials.count, trials.first_at));
         let trials = Trials { count: count + 1, first_at, latest_at: at, last, answers: self.answers };
@@ -173,14 +178,16 @@ impl NodeAvailability {
     }
 
     /// The leader that `node` follows, if it leads in the node's term and a quorum follows it.
-    fn leader_with_quorum(&self, node: &Reader, health: &Health) -> Option<NodeId> {
+    fn leader_with_quorum(&self, node: &ServingNode, health: &Health) -> Option<NodeId> {
         let id = node.leader.filter(|id| health.responding & only(*id) != 0)?;
         let leader = &self.nodes[position(id)];
         let followers = self.followers_of(id, health);
-        (leader.leads
-            && leader.term == node.term
-            && is_quorum(&self.quorums, Quorum::Both, &leader.membership, followers))
-        .then_some(id)
+        let leads_same_term = leader.leads && leader.term == node.term;
+        if leads_same_term && is_quorum(&self.quorums, Quorum::Both, &leader.membership, followers) {
+            Some(id)
+        } else {
+            None
+        }
     }
 
     /// Whether nothing has kept a node from answering reads during the last `span`.
@@ -188,19 +195,19 @@ impl NodeAvailability {
         if !self.is_member(id, health) {
             return Err(Excuse::NoOccasion);
         }
-        let everywhere = || {
+        let all_nodes_are_steady = || {
             health.is_steady_for(health.responding, span, at)?;
             LastFault::change(health.changed_at).is_over_for(span, at)
         };
         let Some(leader) = self.leader_with_quorum(&self.nodes[position(id)], health) else {
-            return everywhere();
+            return all_nodes_are_steady();
         };
         let is_steady = |other| health.is_steady_for(only(id) | only(leader) | only(other), span, at);
         is_steady(leader)?;
         let steady = those_of(self.followers_of(leader, health), |other| is_steady(other).is_ok());
         let has_quorum =
             is_quorum(&self.quorums, Quorum::Both, &self.nodes[position(leader)].membership, steady);
-        if has_quorum { Ok(()) } else { everywhere() }
+        if has_quorum { Ok(()) } else { all_nodes_are_steady() }
     }
 
     fn followers_of(&self, leader: NodeId, health: &Health) -> NodeSet {
@@ -210,6 +217,7 @@ impl NodeAvailability {
         })
     }
 
+    /// Whether the node has kept its disk, its configuration contains itself and its leader, and its peers agree that it is a member.
     fn is_member(&self, id: NodeId, health: &Health) -> bool {
         let own = &self.nodes[position(id)].membership;
         let mut peers = members(health.responding).filter(|other| own.contains(*other));

@@ -26,7 +26,7 @@ use seaworthy_core::types::{LogIndex, NodeId, SessionId, Term, Token};
 use std::sync::Arc;
 
 /// For how many election timeouts a node may owe a reply. A cluster also counts as settled this long after its environment changed.
-const TIMEOUTS: u64 = 10;
+const REPLY_TIMEOUTS: u64 = 10;
 
 /// The requests without a reply, and what excuses their nodes.
 #[derive(Clone, Debug)]
@@ -38,7 +38,7 @@ pub(crate) struct RequestsAnswered {
     nodes: Vec<ServingNode>,
     open: Vec<OpenRequest>,
     /// For each client, indexed by its number, the highest id of its requests.
-    latest: Vec<(SessionId, u64)>,
+    latest_ids: Vec<(SessionId, u64)>,
     refusals: Refusals,
     /// The nodes that respond, if they and their links are all reliable. Otherwise the set is empty.
     healthy: NodeSet,
@@ -75,16 +75,12 @@ struct OpenRequest {
 /// What an open request may be waiting for.
 #[derive(Clone, Copy, Debug)]
 enum Awaited {
+    /// The cluster must first be known to work.
     Cluster,
     /// The node must first apply everything that the `cluster` had applied, and everything in its `own` log.
-    Entries {
-        cluster: LogIndex,
-        own: LogIndex,
-    },
+    Entries { cluster: LogIndex, own: LogIndex },
     /// The node has had everything that it needs to reply `since` this time.
-    Reply {
-        since: Time,
-    },
+    Reply { since: Time },
 }
 
 impl RequestsAnswered {
@@ -94,7 +90,7 @@ impl RequestsAnswered {
             answers_every_request,
             nodes: vec![ServingNode::default(); nodes],
             open: Vec::new(),
-            latest: Vec::new(),
+            latest_ids: Vec::new(),
             refusals: Refusals::default(),
             healthy: 0,
             changed_at: Time::ZERO,
@@ -110,17 +106,20 @@ impl RequestsAnswered {
     pub(crate) fn on_change(&mut self, at: Time, health: &Health) {
         let fault = health.last_event(health.responding);
         let healthy = if fault.lasts() { 0 } else { health.responding };
-        self.cancel_debts(self.healthy & !healthy != 0);
+        let has_lost_healthy_node = self.healthy & !healthy != 0;
+        self.cancel_debts(has_lost_healthy_node);
         self.healthy = healthy;
         self.fault = fault.max(LastFault::change(at));
-        self.begin_again(if fault.lasts() { at } else { self.fault.until });
+        self.forget_evidence(if fault.lasts() { at } else { self.fault.until });
     }
 
     pub(crate) fn on_transient_fault(&mut self, transient_fault: TransientFault, until: Time) {
-        if transient_fault.hosts().is_some_and(|hosts| hosts & !self.healthy == 0) {
-            self.cancel_debts(true);
+        let hits_healthy_nodes = transient_fault.hosts().is_some_and(|hosts| hosts & !self.healthy == 0);
+        if hits_healthy_nodes {
+            let is_worse = true;
+            self.cancel_debts(is_worse);
             self.fault = self.fault.max(LastFault::at(until, transient_fault.excuse()));
-            self.begin_again(until);
+            self.forget_evidence(until);
         }
     }
 
@@ -138,7 +137,7 @@ impl RequestsAnswered {
     }
 
     /// Forgets all evidence that the cluster works, because it may have lost its quorum.
-    fn begin_again(&mut self, at: Time) {
+    fn forget_evidence(&mut self, at: Time) {
         self.changed_at = self.changed_at.max(at);
         self.slowest = Span::ZERO;
         self.replied_at = None;
@@ -152,8 +151,12 @@ impl RequestsAnswered {
     }
 
     pub(crate) fn on_request(&mut self, request: ClientRequest) {
-        let is_owed =
-            self.answers_every_request || (self.note_attempt(&request) && self.is_steady_leader(&request));
+        let is_owed = if self.answers_every_request {
+            true
+        } else {
+            let is_first_copy = self.note_attempt(&request);
+            is_first_copy && self.is_steady_leader(&request)
+        };
         self.open.push(OpenRequest { request, is_owed, wait: Awaited::Cluster });
     }
 
@@ -161,20 +164,26 @@ impl RequestsAnswered {
     fn note_attempt(&mut self, request: &ClientRequest) -> bool {
         self.open.retain(|open| open.request.client != request.client);
         let client = request.client.0 as usize;
-        self.latest.resize(self.latest.len().max(client + 1), (SessionId::ZERO, 0));
-        let is_first_copy = self.latest[client] < request.id;
-        self.latest[client] = self.latest[client].max(request.id);
+        if self.latest_ids.len() <= client {
+            self.latest_ids.resize(client + 1, (SessionId::ZERO, 0));
+        }
+        let is_first_copy = self.latest_ids[client] < request.id;
+        if is_first_copy {
+            self.latest_ids[client] = request.id;
+        }
         is_first_copy
     }
 
+    /// Whether the node that got the request leads, and nothing has disturbed it since the request arrived.
     fn is_steady_leader(&self, request: &ClientRequest) -> bool {
         let node = &self.nodes[position(request.node)];
-        // In some protocols another node answers the reads, such as the tail of a chain.
-        let serves =
+        // Without a role, a node counts as leader only for writes: in some protocols another node answers the reads, such as the
+        // tail of a chain.
+        let acts_as_leader =
             || request.is_write && 0 < node.writes && self.changed_at + self.time_limit() <= request.at;
         self.healthy & only(request.node) != 0
             && self.changed_at <= request.at
-            && (node.leads.is_some() || serves())
+            && (node.leads.is_some() || acts_as_leader())
     }
 
     pub(crate) fn on_reply(
@@ -188,7 +197,7 @@ impl RequestsAnswered {
         let Some(index) = self.open.iter().position(is_answered) else { return Ok(()) };
         let open = self.open.swap_remove(index);
         let request = open.request;
-        if self.replied_at.is_none() && self.is_judged(&open) {
+        if self.replied_at.is_none() && self.must_be_answered(&open) {
             self.replied_at = Some(at);
         }
         let Some(refusal) = refusal else {
@@ -199,7 +208,7 @@ impl RequestsAnswered {
             }
             return Ok(());
         };
-        if !self.is_steady_leader(&request) || self.has_reason(at, from, refusal) {
+        if !self.is_steady_leader(&request) || self.is_refusal_explained(at, from, refusal) {
             return Ok(());
         }
         let node = &self.nodes[position(from)];
@@ -207,7 +216,7 @@ impl RequestsAnswered {
     }
 
     /// Whether the request itself, a better node for it, or the load may explain a refusal.
-    fn has_reason(&self, at: Time, from: NodeId, refusal: &Refusal) -> bool {
+    fn is_refusal_explained(&self, at: Time, from: NodeId, refusal: &Refusal) -> bool {
         let node = &self.nodes[position(from)];
         match *refusal {
             Refusal::TooLarge => true,
@@ -217,8 +226,9 @@ impl RequestsAnswered {
                 leader.is_some_and(|leader| leader != from)
             }
             _ => {
-                node.applied < node.last
-                    || self.open.iter().any(|open| at < open.request.at + self.time_limit())
+                let has_backlog = node.applied < node.last;
+                let is_recent = |open: &OpenRequest| at < open.request.at + self.time_limit();
+                has_backlog || self.open.iter().any(is_recent)
             }
         }
     }
@@ -226,7 +236,7 @@ impl RequestsAnswered {
     /// Whether a node that has caught up owes a reply, so that the run should go on.
     pub(crate) fn awaits_reply(&self) -> bool {
         let is_awaited = |open: &OpenRequest| {
-            self.is_judged(open)
+            self.must_be_answered(open)
                 && self.applied_by_cluster() <= self.nodes[position(open.request.node)].applied
         };
         self.open.iter().any(is_awaited)
@@ -259,7 +269,7 @@ impl RequestsAnswered {
         if node.membership.as_ref().is_none_or(|known| !Arc::ptr_eq(known, &view.membership)) {
             let previous = node.membership.replace(Arc::clone(&view.membership));
             if previous.is_some_and(|previous| previous != view.membership) {
-                self.begin_again(at);
+                self.forget_evidence(at);
             }
         }
         if at < self.next_check {
@@ -274,15 +284,17 @@ impl RequestsAnswered {
         (0..self.open.len()).try_for_each(|index| self.check(index, at))
     }
 
+    /// Moves an open request on to the next thing that it waits for, and reports it if its reply is overdue.
     fn check(&mut self, index: usize, at: Time) -> Result<(), Violation> {
         let open = self.open[index];
         let OpenRequest { request, wait, .. } = open;
         let node = &self.nodes[position(request.node)];
+        // Don't start on a new request yet, because a read learns its index only a round trip after its arrival.
+        if !self.must_be_answered(&open) || at < self.changed_at.max(request.at + self.timeout) {
+            self.open[index].wait = Awaited::Cluster;
+            return Ok(());
+        }
         self.open[index].wait = match wait {
-            // A read learns its index only a round trip after its arrival.
-            _ if !self.is_judged(&open) || at < self.changed_at.max(request.at + self.timeout) => {
-                Awaited::Cluster
-            }
             Awaited::Cluster => Awaited::Entries { cluster: self.applied_by_cluster(), own: node.last },
             Awaited::Entries { cluster, own } if cluster.max(own.min(node.last)) <= node.applied => {
                 Awaited::Reply { since: at }
@@ -308,7 +320,8 @@ impl RequestsAnswered {
         Ok(())
     }
 
-    fn is_judged(&self, open: &OpenRequest) -> bool {
+    /// Whether a healthy node owes the reply, and the cluster is known to work.
+    fn must_be_answered(&self, open: &OpenRequest) -> bool {
         let node = open.request.node;
         let has_written = |node: &ServingNode| 0 < node.writes;
         let has_seen_write = || {
@@ -334,6 +347,6 @@ impl RequestsAnswered {
     }
 
     fn time_limit(&self) -> Span {
-        Span(self.timeout.max(self.slowest).0.saturating_mul(TIMEOUTS))
+        Span(self.timeout.max(self.slowest).0.saturating_mul(REPLY_TIMEOUTS))
     }
 }

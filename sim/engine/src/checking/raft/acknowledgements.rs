@@ -35,7 +35,7 @@ impl Acknowledgements {
         let receiver = observed.node(to);
         match delivery.promise {
             Promise::Lead | Promise::Campaign { .. } => {
-                raise(&mut self.checked[position(to)], term, matching_prefix(&receiver.log, delivery));
+                raise_to(&mut self.checked[position(to)], term, matching_prefix(&receiver.log, delivery));
             }
             Promise::Acknowledge { .. } if term < receiver.last_view.term => {
                 self.outdated = (Term::ZERO < term).then_some((from, term));
@@ -49,9 +49,9 @@ impl Acknowledgements {
                 *senders |= only(from);
             }
             Promise::Nothing if delivery.is_opaque => {
-                // The message may have shown anything about the two logs.
+                // Count the whole log as checked, because the message may have shown anything about it.
                 let sender_term = observed.node(from).last_view.term;
-                raise(&mut self.checked[position(to)], sender_term, LogIndex(u64::MAX));
+                raise_to(&mut self.checked[position(to)], sender_term, LogIndex(u64::MAX));
             }
             Promise::Nothing | Promise::Vote => {}
         }
@@ -70,12 +70,12 @@ impl Acknowledgements {
         to: NodeId,
         matched: LogIndex,
     ) -> Result<(), Violation> {
-        raise(&mut self.sent[position(from)], term, matched);
+        raise_to(&mut self.sent[position(from)], term, matched);
         let (checked_in, checked) = self.checked[position(from)];
         if checked_in != term || matched <= checked.max(observed.committed_log.end()) {
             return Ok(());
         }
-        // Only this leader can have created an entry of its term.
+        // An entry of this term needs no check, because only this leader can have created it.
         let Some(entry) = observed.node(from).log.id(matched).filter(|entry| entry.term < term) else {
             return Ok(());
         };
@@ -92,12 +92,15 @@ impl Acknowledgements {
     pub(crate) fn on_log(&mut self, observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
         let node = observed.node(view.node);
         let checked = &mut self.checked[position(view.node)];
-        // `log_matching` checks that new entries follow the right ones.
-        if checked.0 == view.term {
-            raise(checked, view.term, node.log.end());
+        // Count the new entries as checked: `log_matching` makes sure that they follow the right ones.
+        let (checked_in, _) = *checked;
+        if checked_in == view.term {
+            raise_to(checked, view.term, node.log.end());
         }
         let (term, matched) = self.sent[position(view.node)];
-        if term != view.term || matched <= node.log.end() || !node.has_replaced_entries() {
+        let has_cut_acknowledged =
+            term == view.term && node.log.end() < matched && node.has_replaced_entries();
+        if !has_cut_acknowledged {
             return Ok(());
         }
         let me = NodeAtTerm(view.node, term);
@@ -137,7 +140,7 @@ impl Acknowledgements {
 
 /// Keeps the highest index of the latest term.
 #[inline]
-fn raise(known: &mut (Term, LogIndex), term: Term, index: LogIndex) {
+fn raise_to(known: &mut (Term, LogIndex), term: Term, index: LogIndex) {
     *known = (*known).max((term, index));
 }
 

@@ -94,7 +94,7 @@ impl AppendsInTerm {
         let end = left.leadership.end;
         let reliable_since = left.at.max(observed.environment.health.last_fault_of_host(from).until);
         let is_late = self.queue_time.is_some_and(|time| reliable_since + time < now);
-        let failure = |rule, what: Sentence| {
+        let report = |rule, what: Sentence| {
             let me = NodeAtTerm(from, observed.node(from).last_view.term);
             let detail =
                 format!("{me} sent {to} {what}; it had left that term at least {} before", now - left.at)
@@ -104,13 +104,13 @@ impl AppendsInTerm {
         if 0 < count && term == left.leadership.term && end < last {
             let leader =
                 format!("the leader of term {term}, in which its log ended at index {end}").about(&[&end]);
-            failure(
+            report(
                 rule::NO_LATER_ENTRIES,
                 format!("entries up to index {last} as {leader}").about(&[&last, &leader]),
             )?;
         }
         if is_late {
-            failure(rule::NO_LATE_MESSAGES, format!("a message as the leader of term {term}").into())?;
+            report(rule::NO_LATE_MESSAGES, format!("a message as the leader of term {term}").into())?;
         }
         Ok(())
     }

@@ -18,9 +18,9 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
     let node = observed.node(view.node);
     let link = node.log.get(view.commit).expect("a commit index lies within the log");
     let entry = node.log.id(view.commit).expect("a commit index lies within the log");
-    let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
+    let report = |rule, detail| observed.unchecked.report(rule, view.node, detail);
     if link.term != term {
-        failure(
+        report(
             rule::COMMIT_OWN_TERM,
             format!("{me} committed {entry}, an entry of an earlier term, by counting its replicas")
                 .about(&[&me, &entry]),
@@ -31,7 +31,7 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
     {
         let later = NodeAtTerm(range.leader, range.term);
         let last = observed.committed_log.last();
-        failure(
+        report(
             rule::COMMIT_LATEST_TERM,
             format!("{me} committed {entry}, but {later} of a later term had already committed {last}")
                 .about(&[&me, &entry, &later, &last]),

@@ -108,8 +108,9 @@ impl ConfirmedReads {
         let start = Start { news, seen: self.seen };
         let mut read = Read { id: request.id, token: request.token, attempts: 1, start };
         match self.reads.get(&request.client) {
-            // The client has moved on, and ignores the answer.
+            // Skip a late copy of an older read: the client has moved on, and ignores the answer.
             Some(latest) if latest.id != request.id && request.token < latest.token => return,
+            // A retry keeps the start of the first attempt.
             Some(earlier) if earlier.id == request.id && 0 < earlier.attempts => {
                 read = *earlier;
                 read.attempts += 1;
@@ -136,14 +137,16 @@ impl ConfirmedReads {
             if !is_stale {
                 self.answered.push(attempt);
             }
-        } else if self.arriving.take_if(|arriving| *arriving == token).is_some()
-            && let Some(read) = self.reads.get_mut(&attempt.request.client)
-        {
-            read.attempts -= 1;
+        } else if self.arriving == Some(token) {
+            // The attempt was refused on arrival, so the read doesn't begin with it.
+            self.arriving = None;
+            if let Some(read) = self.reads.get_mut(&attempt.request.client) {
+                read.attempts -= 1;
+            }
         }
     }
 
-    /// The last reply only says that a request is outdated or its session has ended, so it shows no state.
+    /// Takes back the last reply as an answer to check: it only says that the request is outdated or its session has ended.
     pub(crate) fn on_session_refusal(&mut self, id: (SessionId, u64)) {
         self.answered.pop_if(|attempt| attempt.request.id == id);
     }
@@ -160,7 +163,8 @@ impl ConfirmedReads {
         view: &View,
         at: Time,
     ) -> Result<(), Violation> {
-        if Some(at) < view.lease_until.max(observed.node(view.node).last_view.lease_until) {
+        let lease_until = view.lease_until.max(observed.node(view.node).last_view.lease_until);
+        if lease_until.is_some_and(|until| at < until) {
             self.leased_at[position(view.node)] = Some(at);
         }
         self.arriving = None;
@@ -178,6 +182,7 @@ impl ConfirmedReads {
         Ok(())
     }
 
+    /// Checks that a quorum has answered since the read began, or that a lease replaces it.
     fn check_quorum(
         &self,
         observed: &ObservedCluster,
@@ -187,7 +192,8 @@ impl ConfirmedReads {
     ) -> Result<(), Violation> {
         let mut news = attempt.start.news;
         let began = news.since.at;
-        let has_held_lease = |node| Some(began) <= self.leased_at[position(node)];
+        let has_held_lease =
+            |node| self.leased_at[position(node)].is_some_and(|leased_at| began <= leased_at);
         if has_held_lease(view.node) {
             return Ok(());
         }
@@ -230,6 +236,7 @@ fn mistake_in(observed: &ObservedCluster, view: &View, began: Moment) -> Unconfi
     }
 }
 
+/// Checks that the node has applied everything that a client could have seen before the read began.
 fn check_state(view: &View, attempt: &Attempt) -> Result<(), Violation> {
     let Some(SeenState { index, node, at }) = attempt.start.seen.filter(|seen| view.applied < seen.index)
     else {

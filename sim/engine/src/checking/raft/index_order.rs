@@ -29,21 +29,21 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     let commit = view.commit;
     let applied = view.applied;
     let last = view.last;
-    let failure = |rule, detail: Sentence| {
+    let report = |rule, detail: Sentence| {
         let me = NodeAtTerm(view.node, view.term);
         let detail = format!("{me} {detail}").about(&[&me, &detail]);
         observed.unchecked.report(rule, view.node, detail)
     };
     if last != node.log.last() {
         let is_prefix = node.log.id(last.index) == Some(last);
-        failure(
+        report(
             if is_prefix { rule::TRUNCATION_IS_WRITTEN } else { rule::LOG_IS_WRITTEN },
             format!("reports a log that ends at {last}, but its writes end at {}", node.log.last())
                 .about(&[&last, &node.log.last()]),
         )?;
     }
     if applied != node.state.applied {
-        failure(
+        report(
             rule::APPLIED_IN_ORDER,
             format!(
                 "reports applied index {applied}, but the last entry that it applied was at index {}",
@@ -55,21 +55,21 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     if let Some(snapshot) =
         view.snapshot.filter(|last| last.index > applied && !node.has_copy_up_to(last.index))
     {
-        failure(
+        report(
             rule::INDICES_ASCEND,
             format!("has applied up to {applied}, but reports a snapshot up to {snapshot}")
                 .about(&[&snapshot]),
         )?;
     }
     if applied > commit && applied > node.state.skipped_to {
-        failure(
+        report(
             rule::INDICES_ASCEND,
             format!("has applied up to {applied}, but committed only up to {commit}").into(),
         )?;
     }
     let commit = commit.max(applied);
     if commit > last.index {
-        failure(
+        report(
             rule::INDICES_ASCEND,
             format!("has committed up to {commit}, but its log ends at {last}").about(&[&last]),
         )?;
@@ -79,14 +79,14 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         let matched = follower.matched;
         let next = follower.next;
         if matched >= next {
-            failure(
+            report(
                 rule::MATCH_BELOW_NEXT,
                 format!("has match index {matched} for {peer}, but next index {next}")
                     .about(&[&matched, &peer, &next]),
             )?;
         }
         if matched > last.index {
-            failure(
+            report(
                 rule::MATCH_WITHIN_LOG,
                 format!("has match index {matched} for {peer}, but its own log ends at {last}")
                     .about(&[&matched, &peer, &last]),

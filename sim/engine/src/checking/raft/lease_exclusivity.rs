@@ -16,11 +16,11 @@ use seaworthy_core::raft::ReadMode;
 /// A node has become a leader.
 pub(crate) fn on_election(observed: &ObservedCluster, view: &View, at: Time) -> Result<(), Violation> {
     for node in observed.nodes() {
-        let holds = node.last_view.lease_until.is_some_and(|until| at < until);
-        if holds && node.leads() && node.id != view.node && node.last_view.term < view.term {
+        let Some(until) = node.last_view.lease_until else { continue };
+        if at < until && node.leads() && node.id != view.node && node.last_view.term < view.term {
             let me = NodeAtTerm(view.node, view.term);
             let leader = NodeAtTerm(node.id, node.last_view.term);
-            let left = Span(node.last_view.lease_until.map_or(0, |until| until.0 - at.0));
+            let left = Span(until.0 - at.0);
             let detail = format!("{me} became leader, but {leader} still had a lease for another {left}")
                 .about(&[&me, &leader]);
             return Err(rule::LEASE_BARS_ELECTION.violation(node.id, detail));
@@ -31,11 +31,11 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View, at: Time) -> 
 
 /// A leader has taken a step, and may have extended its lease.
 pub(crate) fn on_step(observed: &ObservedCluster, view: &View, at: Time) -> Result<(), Violation> {
-    let extended = view
+    let is_extended = view
         .lease_until
-        .filter(|until| at < *until && Some(*until) > observed.node(view.node).last_view.lease_until);
+        .is_some_and(|until| at < until && observed.node(view.node).last_view.lease_until < Some(until));
     match observed.leaders.latest() {
-        Some((term, leader)) if extended.is_some() && view.term < term => {
+        Some((term, leader)) if is_extended && view.term < term => {
             let me = NodeAtTerm(view.node, view.term);
             let later = NodeAtTerm(leader, term);
             let detail =

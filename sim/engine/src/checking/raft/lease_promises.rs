@@ -26,6 +26,9 @@ use std::sync::Arc;
 /// Covers the rounding between a drifting clock and virtual time.
 const ROUNDING: Span = Span::micros(1);
 
+/// The rate of a clock that keeps virtual time exactly. See [`LeaseTiming::rates`].
+const EXACT_RATE: u64 = 1_000_000;
+
 /// The timing of a scenario whose clocks keep to the bound that leases rely on.
 #[derive(Clone, Debug)]
 pub(crate) struct LeaseTiming {
@@ -42,14 +45,21 @@ pub(crate) struct LeasePromises {
     /// An upper bound on the length of this system's leases, by the leader's clock. It is `None` before the first lease.
     length_max: Option<Span>,
     entered_term_at: PerNode<Time>,
-    /// When each node last started, and in which term.
-    starts: PerNode<(Time, Term)>,
+    /// The latest start of each node.
+    starts: PerNode<Start>,
     /// The lease of the latest term that had one.
     lease: Option<Lease>,
     /// The last `TimeoutNow` to each target that has not answered since.
     handovers: Vec<Handover>,
     /// The latest term in which a leader has sent `TimeoutNow`.
     handed_over_in: Option<Term>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Start {
+    at: Time,
+    /// The term on the node's disk.
+    term: Term,
 }
 
 #[derive(Debug)]
@@ -73,14 +83,15 @@ impl LeaseTiming {
     /// How long a span on the clock of `node` takes.
     fn in_virtual_time(&self, node: NodeId, span: Span) -> Span {
         match self.rates[position(node)] {
-            1_000_000 => span,
-            rate => scaled(span, 1_000_000, rate) + ROUNDING,
+            EXACT_RATE => span,
+            rate => scaled(span, EXACT_RATE, rate) + ROUNDING,
         }
     }
 
     /// The longest time for which `voter` may have promised, if the leases of `leader` last up to `length`.
     fn promise(&self, voter: NodeId, leader: NodeId, length: Span) -> Span {
         let longest = self.in_virtual_time(voter, self.election_max);
+        // A lease that may be this long suggests a system that promises the longest election timeout.
         if self.election_min + self.heartbeat < length {
             return longest;
         }
@@ -101,7 +112,7 @@ impl LeasePromises {
             timing,
             length_max: None,
             entered_term_at: [Time::ZERO; _],
-            starts: [(Time::ZERO, Term::ZERO); _],
+            starts: [Start { at: Time::ZERO, term: Term::ZERO }; _],
             lease: None,
             handovers: Vec::new(),
             handed_over_in: None,
@@ -110,7 +121,7 @@ impl LeasePromises {
 
     /// A node takes its first step, with this term on its disk.
     pub(crate) fn on_start(&mut self, node: NodeId, term: Term, at: Time) {
-        self.starts[position(node)] = (at, term);
+        self.starts[position(node)] = Start { at, term };
     }
 
     pub(crate) fn on_handover(
@@ -144,6 +155,7 @@ impl LeasePromises {
             self.entered_term_at[position(view.node)] = at;
         }
         let until = view.lease_until.filter(|until| view.role == Role::Leader && at < *until);
+        // A leader that shows no lease, or a shorter one than before, has given it up.
         if let Some(lease) = &mut self.lease
             && lease.leader == view.node
             && until < Some(lease.until)
@@ -154,14 +166,12 @@ impl LeasePromises {
             self.check_handovers(observed, view, at)?;
             self.on_extension(observed, view, at, until)?;
         }
-        match view.vote {
-            Some(candidate)
-                if (before.term, before.vote) != (view.term, view.vote) && candidate != view.node =>
-            {
-                self.on_vote(observed, view, candidate, at)
-            }
-            _ => Ok(()),
+        let Some(candidate) = view.vote else { return Ok(()) };
+        let is_new_vote = before.term != view.term || before.vote != view.vote;
+        if is_new_vote && candidate != view.node {
+            self.on_vote(observed, view, candidate, at)?;
         }
+        Ok(())
     }
 
     /// Checks that a leader which takes a lease has had an answer from every voter that it has told to campaign.
@@ -188,6 +198,7 @@ impl LeasePromises {
         Ok(())
     }
 
+    /// Records a new or longer lease, and checks that the promises of a quorum last `until` its end.
     fn on_extension(
         &mut self,
         observed: &ObservedCluster,
@@ -195,17 +206,18 @@ impl LeasePromises {
         at: Time,
         until: Time,
     ) -> Result<(), Violation> {
-        // `lease_exclusivity.extension` reports a lease that is older than another.
+        // Skip the lease of an older term than the recorded one: `lease_exclusivity.extension` reports it.
         if self.lease.as_ref().is_some_and(|lease| view.term < lease.term) {
             return Ok(());
         }
         let leader = view.node;
+        // A lease cannot count from before the campaign, which limits how long this system's leases can be.
         let since_campaign = until - self.entered_term_at[position(leader)];
-        let bound = scaled(since_campaign, self.timing.rates[position(leader)], 1_000_000);
+        let bound = scaled(since_campaign, self.timing.rates[position(leader)], EXACT_RATE);
         let length_max = self.length_max.map_or(bound, |known| known.min(bound));
         self.length_max = Some(length_max);
         let start_for = |voter| until.before(self.timing.promise(voter, leader, length_max));
-        let (supporters, since) = supporters(observed, leader, start_for);
+        let (supporters, since) = find_supporters(observed, leader, start_for);
         let earlier = self.lease.take().filter(|lease| lease.term == view.term);
         self.lease = Some(Lease {
             leader,
@@ -246,12 +258,9 @@ impl LeasePromises {
     ) -> Result<(), Violation> {
         let voter = view.node;
         let Some(lease) = &mut self.lease else { return Ok(()) };
-        let is_handed_over = Some(lease.term) <= self.handed_over_in;
-        if view.term <= lease.term
-            || candidate == lease.leader
-            || is_handed_over
-            || !lease.binds(observed, voter)
-        {
+        let helps_rival = lease.term < view.term && candidate != lease.leader;
+        let is_handed_over = self.handed_over_in.is_some_and(|term| lease.term <= term);
+        if !helps_rival || is_handed_over || !lease.binds(observed, voter) {
             return Ok(());
         }
         let me = NodeAtTerm(voter, view.term);
@@ -265,7 +274,7 @@ impl LeasePromises {
             );
             report(observed, rule::PROMISE_IS_KEPT, voter, detail.about(&[&me, &candidate, &leader]))?;
         }
-        let (started_at, started_in) = self.starts[position(voter)];
+        let Start { at: started_at, term: started_in } = self.starts[position(voter)];
         if started_in == lease.term && at < started_at + lease.length {
             let detail = format!(
                 "{me} voted for {candidate} {} after it restarted, but it had supported the leases of {leader}, which last {}",
@@ -298,7 +307,7 @@ impl Lease {
 
 /// Returns the nodes that have answered a recent enough message of `leader`. `start_for` gives the earliest time of sending
 /// that counts for each node, and the second result is the earliest of those times.
-fn supporters(
+fn find_supporters(
     observed: &ObservedCluster,
     leader: NodeId,
     start_for: impl Fn(NodeId) -> Time,

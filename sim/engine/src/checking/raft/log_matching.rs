@@ -14,11 +14,14 @@ use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::per_index::PerIndex;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
+/// The link to no entry.
+const END_OF_LIST: u32 = 0;
+
 /// Every entry that was ever in a log, except those that no log contains any more. The entries of one index form a
 /// linked list.
 #[derive(Clone, Debug)]
 pub(crate) struct LogMatching {
-    /// For each index, the position in `known` of the head of its list, plus one. An empty list is 0.
+    /// For each index, the position in `known` of the head of its list, plus one. An empty list is [`END_OF_LIST`].
     heads: PerIndex<u32>,
     known: Vec<KnownEntry>,
 }
@@ -60,26 +63,27 @@ impl LogMatching {
         self.check_entries(observed, view.node, first, |term| leading_term == Some(term))
     }
 
-    /// Checks a log from `first` on. `creates` returns whether the node may create entries of a term.
+    /// Checks a log from `first` on. `may_create` returns whether the node may create entries of a term.
     fn check_entries(
         &mut self,
         observed: &ObservedCluster,
         node: NodeId,
         first: LogIndex,
-        creates: impl Fn(Term) -> bool,
+        may_create: impl Fn(Term) -> bool,
     ) -> Result<(), Violation> {
         let log = &observed.node(node).log;
-        let mut previous = log.get(first.previous()).expect("logs have no gaps").term;
+        let mut previous_term = log.get(first.previous()).expect("logs have no gaps").term;
         for index in (first.max(self.heads.base()).0..=log.end().0).map(LogIndex) {
             let link = log.get(index).expect("within the log");
             let id = EntryId { term: link.term, index };
-            if link.term < previous {
-                let detail =
-                    format!("{node} has {id} in its log, but the entry before it is from term {previous}")
-                        .about(&[&id]);
+            if link.term < previous_term {
+                let detail = format!(
+                    "{node} has {id} in its log, but the entry before it is from term {previous_term}"
+                )
+                .about(&[&id]);
                 observed.unchecked.report(rule::TERMS_ASCEND, node, detail)?;
             }
-            previous = link.term;
+            previous_term = link.term;
             match self.find(id) {
                 Some(known) if known.hash == link.hash => {}
                 Some(known) => {
@@ -91,7 +95,7 @@ impl LogMatching {
                     .about(&[&id, &holder]);
                     observed.unchecked.report(rule::SAME_PREFIX, node, detail)?;
                 }
-                None if creates(link.term) => self.insert(id, link.hash, node),
+                None if may_create(link.term) => self.insert(id, link.hash, node),
                 None => {
                     let detail = format!(
                         "{node} created {id}, which was in no other log, but is not leader of term {}",
@@ -108,7 +112,7 @@ impl LogMatching {
 
     fn find(&self, id: EntryId) -> Option<KnownEntry> {
         let mut next = *self.heads.get(id.index)?;
-        while next != 0 {
+        while next != END_OF_LIST {
             let known = self.known[next as usize - 1];
             if known.term == id.term {
                 return Some(known);
@@ -127,6 +131,7 @@ impl LogMatching {
     /// Forgets the entries before `floor`.
     pub(crate) fn forget_before(&mut self, floor: LogIndex) {
         self.heads.forget_before(floor);
+        // Rebuild the remaining lists, which frees the entries of the forgotten ones.
         self.retain(&|_| true);
     }
 
@@ -141,8 +146,8 @@ impl LogMatching {
         let all = std::mem::take(&mut self.known);
         let indexes = (self.heads.base().0..).map(LogIndex);
         for (head, index) in self.heads.iter_mut().zip(indexes) {
-            let mut next = std::mem::take(head);
-            while next != 0 {
+            let mut next = std::mem::replace(head, END_OF_LIST);
+            while next != END_OF_LIST {
                 let known = all[next as usize - 1];
                 next = known.next;
                 if kept(EntryId { term: known.term, index }) {

@@ -23,10 +23,10 @@ pub(crate) struct LogCompaction {
 impl LogCompaction {
     pub(crate) fn on_background_work(&mut self, node: NodeId, count: usize) {
         if count == 0 {
-            self.nodes_at_work.remove(&node)
+            self.nodes_at_work.remove(&node);
         } else {
-            self.nodes_at_work.insert(node)
-        };
+            self.nodes_at_work.insert(node);
+        }
     }
 
     /// A node started. Its log may still be as long as a snapshot has left it.
@@ -40,10 +40,10 @@ impl LogCompaction {
         self.nodes_at_work.remove(&node);
         self.owing_trim.remove(&node);
         self.long_logs.retain(|(owner, _), _| *owner != node);
-        if let Some(last) = snapshot.map(|snapshot| snapshot.last.index)
-            && let covered = log.entries.iter().take_while(|entry| entry.id.index <= last)
-            && is_long(limits, last.0 - log.base.index.0, covered.map(|entry| entry.bytes).sum())
-        {
+        let Some(snapshot) = snapshot else { return };
+        let last = snapshot.last.index;
+        let covered = log.entries.iter().take_while(|entry| entry.id.index <= last);
+        if is_long(limits, last.0 - log.base.index.0, covered.map(|entry| entry.bytes).sum()) {
             self.long_logs.insert((node, last), log.base.index);
         }
     }
@@ -74,7 +74,7 @@ impl LogCompaction {
             return Ok(());
         }
         if kept <= limits.trailing_entries {
-            // The bytes are judged by what the node reports to hold.
+            // Only the bytes are too many. Leave them to `bounded_resources`, which judges what the node reports to hold.
             return Ok(());
         }
         if !owed_trim && compacted <= leader.log.base() {

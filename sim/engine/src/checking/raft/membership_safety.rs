@@ -38,12 +38,12 @@ pub(crate) fn on_step(
     }
     let me = NodeAtTerm(view.node, view.term);
     let (index, latest) = node.configurations.latest();
-    let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
+    let report = |rule, detail| observed.unchecked.report(rule, view.node, detail);
     // If nothing has changed, the configuration was already compared in the previous step.
     let is_unchanged = !node.reconfigured && Arc::ptr_eq(&view.membership, &node.membership);
     if !is_unchanged
         && *view.membership != *node.configurations.at(view.last.index)
-        && !may_lag(observed, view)
+        && !keeps_older_configuration(observed, view)
     {
         let detail = format!(
             "{me} uses {}, but the last configuration in its log, at index {index}, is {}",
@@ -59,7 +59,7 @@ pub(crate) fn on_step(
     let leads_without_vote =
         view.role == Role::Leader && !latest.voters.contains(view.node) && !latest.is_joint();
     if leads_without_vote && index <= view.applied && commits_in_own_term(observed, view) {
-        failure(
+        report(
             rule::REMOVED_STEPS_DOWN,
             format!(
                 "{me} is still leader, but has committed a configuration at index {index} in which it has no vote: {}",
@@ -74,7 +74,7 @@ pub(crate) fn on_step(
 #[inline(never)]
 fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let node = observed.node(view.node);
-    if node.appended_from.is_some_and(|first| first <= node.configurations.latest().0) {
+    if node.appended_from.is_some_and(|first| first <= node.configurations.latest_index()) {
         on_change(observed, view, Activation::WhenApplied)?;
     }
     let applied = node.configurations.at(view.applied);
@@ -84,7 +84,7 @@ fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Resul
         format!("{me} {mistake}: the last configuration that it has applied is {applied}")
             .about(&[&me, &mistake, &applied.0])
     };
-    if *view.membership != *applied && !may_lag(observed, view) {
+    if *view.membership != *applied && !keeps_older_configuration(observed, view) {
         let detail = detail(format!("uses {}", MembershipText(&view.membership)).about(&[&*view.membership]));
         wrong_configuration(observed, view, view.last.index, detail)?;
     }
@@ -113,7 +113,7 @@ fn wrong_configuration(
 
 /// Whether a node uses an older configuration, because it has not loaded the snapshot that replaced its log. It keeps the one that
 /// it had, unless it has just loaded an earlier snapshot.
-fn may_lag(observed: &ObservedCluster, view: &View) -> bool {
+fn keeps_older_configuration(observed: &ObservedCluster, view: &View) -> bool {
     let node = observed.node(view.node);
     let loaded = node.state.restored_from.and_then(|index| observed.snapshots.at(index));
     let is_explained = view.membership == node.membership
@@ -137,11 +137,11 @@ fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) ->
         return Ok(());
     }
     let me = NodeAtTerm(view.node, leading_term);
-    let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
+    let report = |rule, detail| observed.unchecked.report(rule, view.node, detail);
     let Some((before, previous)) = node.configurations.previous() else { return Ok(()) };
     if view.commit < before {
         let kind = if previous.is_joint() { "joint configuration" } else { "configuration" };
-        failure(
+        report(
             rule::ONE_CHANGE,
             format!(
                 "{me} appended a configuration at index {index}, but the {kind} before it, at index {before}, \
@@ -152,7 +152,7 @@ fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) ->
     }
     let is_joint = previous.is_joint() || latest.is_joint();
     if activation == Activation::WhenAppended && !is_joint && !commits_in_own_term(observed, view) {
-        failure(
+        report(
             rule::OWN_COMMIT_FIRST,
             format!(
                 "{me} appended a configuration at index {index}, but has not committed an entry of its own term"
@@ -160,7 +160,7 @@ fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) ->
         )?;
     }
     if !previous.voters.overlaps(&latest.voters) {
-        failure(
+        report(
             rule::MAJORITIES_OVERLAP,
             format!(
                 "{me} changed from {} to {} at index {index}, but a quorum of one need not overlap a quorum of the other",
@@ -170,7 +170,7 @@ fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) ->
         )?;
     }
     if let Err(error) = latest.validate() {
-        failure(
+        report(
             rule::VALID_CONFIGURATION,
             format!("{me} appended an invalid configuration at index {index}: {error}").about(&[&me, &index]),
         )?;

@@ -20,9 +20,9 @@ use std::fmt::Display;
 pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let before = &node.last_view;
-    let failure = |rule, detail: Sentence| observed.unchecked.report(rule, view.node, detail);
+    let report = |rule, detail: Sentence| observed.unchecked.report(rule, view.node, detail);
     if view.term < before.term {
-        failure(
+        report(
             rule::TERM_GROWS,
             went_back(&format!("term of {}", view.node), before.term, view.term).into(),
         )?;
@@ -30,7 +30,8 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     if view.term == before.term {
         if before.vote.is_some() && view.vote != before.vote {
             let yields = observed.yields_to_leader(view.term, view.vote) || view.role == Role::Leader;
-            if !(yields && observed.design.leader_replaces_vote) {
+            let is_allowed = yields && observed.design.leader_replaces_vote;
+            if !is_allowed {
                 let violation =
                     rule::VOTE_STAYS.violation(view.node, changed(view, "vote", before.vote, view.vote));
                 observed.unchecked.filter(Err(violation.allowed_if_declared(yields)))?;
@@ -38,29 +39,31 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         }
         let was_hint =
             || !observed.design.names_current_leader && before.leader != observed.leaders.of(view.term);
-        if view.leader.is_some() && before.leader.is_some() && view.leader != before.leader && !was_hint() {
-            failure(rule::LEADER_STAYS, changed(view, "leader", before.leader, view.leader))?;
+        let names_other_leader =
+            view.leader.is_some() && before.leader.is_some() && view.leader != before.leader;
+        if names_other_leader && !was_hint() {
+            report(rule::LEADER_STAYS, changed(view, "leader", before.leader, view.leader))?;
         }
     }
     let me = NodeAtTerm(view.node, view.term);
     if view.commit < before.commit {
-        failure(
+        report(
             rule::COMMIT_GROWS,
             went_back(&format!("commit index of {me}"), before.commit, view.commit).about(&[&me]),
         )?;
     }
     if view.applied < before.applied {
-        failure(
+        report(
             rule::APPLIED_GROWS,
             went_back(&format!("applied index of {me}"), before.applied, view.applied).about(&[&me]),
         )?;
     }
     if let Some((newer, older)) = before.snapshot.zip(view.snapshot)
         && older.index < newer.index
-        // If the node has written the older one, its disk shows that.
+        // If the node has written the older one, `on_durable_snapshot` reports it.
         && node.snapshot != Some(older)
     {
-        failure(
+        report(
             rule::SNAPSHOT_IN_USE_GROWS,
             went_back(&format!("snapshot of {me}"), newer, older).about(&[&me, &newer, &older]),
         )?;
@@ -72,7 +75,7 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
                 || follower.matched == LogIndex::ZERO && !observed.node(follower.node).has_ever_lost_disk;
             if follower.matched < matched && !may_start_over() {
                 let name = format!("match index of {me} for {}", follower.node);
-                failure(
+                report(
                     rule::MATCH_GROWS,
                     went_back(&name, matched, follower.matched).about(&[&me, &follower.node]),
                 )?;

@@ -32,9 +32,9 @@ impl OnlyVotersCampaign {
         if view.role == Role::Follower && node.appended_from.is_some() {
             self.blocking &= !only(node.id);
         }
-        let campaigns = matches!(view.role, Role::Candidate | Role::Leader)
-            && (node.last_view.term < view.term
-                || (node.last_view.role == Role::Follower && !node.is_starting));
+        let has_new_term = node.last_view.term < view.term;
+        let was_follower = node.last_view.role == Role::Follower && !node.is_starting;
+        let campaigns = matches!(view.role, Role::Candidate | Role::Leader) && (has_new_term || was_follower);
         if campaigns && !node.is_blank() { self.on_campaign(observed, view) } else { Ok(()) }
     }
 
@@ -52,9 +52,8 @@ impl OnlyVotersCampaign {
         let is_blocking = self.blocking & only(node.id) != 0;
         let mut possible = later.chain([node.configurations.at(applied)]);
         let is_needed = is_blocking && possible.clone().any(|members| members.contains(node.id));
-        if possible.any(|members| members.voters.contains(node.id))
-            || (is_needed && observed.design.learners_campaign)
-        {
+        let may_be_voter = possible.any(|members| members.voters.contains(node.id));
+        if may_be_voter || (is_needed && observed.design.learners_campaign) {
             return Ok(());
         }
         let detail =

@@ -79,10 +79,10 @@ pub(crate) fn on_acknowledge(
     }
     let node = observed.node(from);
     let me = NodeAtTerm(from, term);
-    let failure = |rule, detail| observed.unchecked.report(rule, from, detail);
+    let report = |rule, detail| observed.unchecked.report(rule, from, detail);
     if node.disk_hard_state.term < term {
         let durable = node.disk_hard_state.term;
-        failure(
+        report(
             rule::DURABLE_TERM,
             format!(
                 "{me} acknowledged the log up to index {matched} to {to}, but its disk held term {durable}"
@@ -97,7 +97,7 @@ pub(crate) fn on_acknowledge(
         if matched < node.disk_log.base() {
             return Ok(());
         }
-        return failure(
+        return report(
             rule::DURABLE_ENTRIES,
             format!("{me} acknowledged the log up to index {matched} to {to}, but {}", end_of_disk_log(node))
                 .about(&[&me, &matched, &to, &node.disk_log.last()]),
@@ -106,7 +106,7 @@ pub(crate) fn on_acknowledge(
     let leader = observed.node(to);
     if leader.leads() && leader.last_view.term == term && !leader.log.holds(matched, held.hash) {
         let held = EntryId { term: held.term, index: matched };
-        failure(
+        report(
             rule::DURABLE_ENTRIES,
             format!(
                 "{me} acknowledged the log up to index {matched} to {to}, but its disk held {held}, \

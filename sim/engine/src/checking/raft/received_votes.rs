@@ -80,11 +80,9 @@ impl ReceivedVotes {
         };
         let before = &observed.node(view.node).last_view;
         let vote = (term, Some(candidate));
-        // Once the term has a leader, a vote for it elects nobody.
-        if (view.term, view.vote) != vote
-            || (before.term, before.vote) == vote
-            || observed.leaders.of(term).is_some()
-        {
+        let has_just_granted = (view.term, view.vote) == vote && (before.term, before.vote) != vote;
+        // Ignore the vote once the term has a leader, because it then elects nobody.
+        if !has_just_granted || observed.leaders.of(term).is_some() {
             return Ok(());
         }
         let me = NodeAtTerm(view.node, term);

@@ -115,9 +115,9 @@ fn compare(
     membership: Option<&Membership>,
 ) -> Result<(), Violation> {
     let last = snapshot.last;
-    let failure = |rule, detail| observed.unchecked.report(rule, node, detail);
+    let report = |rule, detail| observed.unchecked.report(rule, node, detail);
     if let Some(membership) = membership.filter(|membership| *membership != snapshot.membership) {
-        failure(
+        report(
             rule::SNAPSHOT_MEMBERS,
             format!(
                 "the snapshot of {node} up to {last} has {}, but the configuration in force there was {}",
@@ -132,10 +132,10 @@ fn compare(
     let known_last = known.last(last.index);
     if known_last != last {
         let detail = format!("{node} has a snapshot up to {last}, but {holder} had one up to {known_last}");
-        failure(rule::SNAPSHOTS_ARE_EQUAL, detail.about(&[&last, &holder, &known_last]))?;
+        report(rule::SNAPSHOTS_ARE_EQUAL, detail.about(&[&last, &holder, &known_last]))?;
     }
     if known.membership != *snapshot.membership {
-        failure(
+        report(
             rule::SNAPSHOT_MEMBERS,
             format!(
                 "the snapshot of {node} up to {last} has {}, but the snapshot of {holder} has {}",
@@ -146,7 +146,7 @@ fn compare(
         )?;
     }
     if known.data != snapshot.data {
-        failure(
+        report(
             rule::SNAPSHOTS_ARE_EQUAL,
             format!(
                 "the snapshot of {node} up to {last} contains a different state than the snapshot of {holder}"
