@@ -168,28 +168,46 @@ impl<A: Application> CustomProperty<A> {
 }
 
 /// The properties that one run still has to check.
-pub(crate) struct CustomCheckers<A: Application>(Vec<(Property, When, Check<A>)>);
+pub(crate) struct CustomCheckers<A: Application>(Vec<CustomChecker<A>>);
+
+/// A property, with this run's own copy of its closure.
+struct CustomChecker<A: Application> {
+    property: Property,
+    when: When,
+    check: Check<A>,
+}
 
 impl<A: Application> CustomCheckers<A> {
     pub(crate) fn new<'a>(properties: impl Iterator<Item = &'a CustomProperty<A>>) -> Self {
-        Self(properties.map(|custom| (custom.property, custom.when, (custom.copy)())).collect())
+        Self(
+            properties
+                .map(|custom| CustomChecker {
+                    property: custom.property,
+                    when: custom.when,
+                    check: (custom.copy)(),
+                })
+                .collect(),
+        )
     }
 
     pub(crate) fn has(&self, when: When) -> bool {
-        self.0.iter().any(|(_, other, _)| *other == when)
+        self.0.iter().any(|checker| checker.when == when)
     }
 
     /// Checks the properties of one kind, and returns the first violation. An `eventually` property is removed as soon
     /// as it holds.
     pub(crate) fn check(&mut self, when: When, cluster: &Cluster<'_, A>) -> Result<(), Violation> {
         let mut first = None;
-        self.0.retain_mut(|(property, other, check)| {
-            if *other != when {
+        self.0.retain_mut(|checker| {
+            if checker.when != when {
                 return true;
             }
-            let Some(detail) = check(cluster) else { return when != When::Eventually };
-            first.get_or_insert(Violation::new(*property, Sentence::quoted(detail)));
-            true
+            let failure = (checker.check)(cluster);
+            let is_fulfilled = failure.is_none() && when == When::Eventually;
+            if let Some(detail) = failure {
+                first.get_or_insert(Violation::new(checker.property, Sentence::quoted(detail)));
+            }
+            !is_fulfilled
         });
         first.map_or(Ok(()), Err)
     }

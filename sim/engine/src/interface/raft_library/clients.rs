@@ -30,7 +30,7 @@ enum Passed {
 }
 
 /// A request that the library must decide on.
-pub(super) struct Question {
+pub(super) struct LibraryRequest {
     pub(super) id: u64,
     pub(super) data: Bytes,
     pub(super) is_read: bool,
@@ -62,26 +62,28 @@ impl Clients {
         &mut self,
         mut library: StandIn<'_>,
         now: Instant,
-        (token, request, mode): (Token, &Request, ReadMode),
+        token: Token,
+        request: &Request,
+        mode: ReadMode,
         replies: &mut Vec<Reply>,
-    ) -> Option<Question> {
-        let answer = self.service.on_request(&mut library, now, token, request, mode);
-        replies.extend(answer.map(|answer| (token, answer)));
+    ) -> Option<LibraryRequest> {
+        if let Some(answer) = self.service.on_request(&mut library, now, token, request, mode) {
+            replies.push((token, answer));
+        }
         let id = self.first_id + self.passed.len() as u64;
         if let Some(data) = library.proposal {
             self.passed.push(Passed::Write(token));
-            return Some(Question { id, data, is_read: false });
+            return Some(LibraryRequest { id, data, is_read: false });
         }
-        self.passed.push(Passed::Read(library.read?));
-        Some(Question { id, data: [READ_ENTRY, &id.to_le_bytes()].concat().into(), is_read: true })
+        let context = library.read?;
+        self.passed.push(Passed::Read(context));
+        Some(LibraryRequest { id, data: [READ_ENTRY, &id.to_le_bytes()].concat().into(), is_read: true })
     }
 
     pub(super) fn apply(&mut self, entry: &Entry, replies: &mut Vec<Reply>) -> AppliedEntry {
-        let read = entry.data.strip_prefix(READ_ENTRY).and_then(|id| id.try_into().ok());
-        let Some(read) = read.filter(|_| entry.membership.is_none()) else {
-            return self.service.apply(entry, replies);
-        };
-        self.confirm_read(u64::from_le_bytes(read), entry.id.index);
+        let Some(id) = read_id(entry) else { return self.service.apply(entry, replies) };
+        self.confirm_read(id, entry.id.index);
+        // For the store, the entry of a read is a no-op.
         self.service.apply(&Entry::new(entry.id, &[]), replies)
     }
 
@@ -111,6 +113,15 @@ impl Clients {
     fn position(&self, id: u64) -> usize {
         usize::try_from(id.wrapping_sub(self.first_id)).unwrap_or(usize::MAX)
     }
+}
+
+/// The id of the read that an entry stands for; `None` for any other entry.
+fn read_id(entry: &Entry) -> Option<u64> {
+    if entry.membership.is_some() {
+        return None;
+    }
+    let id = entry.data.strip_prefix(READ_ENTRY)?;
+    Some(u64::from_le_bytes(id.try_into().ok()?))
 }
 
 impl<'a> StandIn<'a> {

@@ -105,6 +105,7 @@ impl<L: RaftLibrary> Io<'_, L> {
     ) {
         let mut changed = Vec::new();
         let mut kept = self.surroundings.snapshot().last.index;
+        // Go back from the end, up to the last entry that is already written or compacted.
         for own in log.into_iter().rev() {
             let entry = describe(own);
             let index = entry.id.index;
@@ -212,8 +213,10 @@ impl<L: RaftLibrary> Io<'_, L> {
     /// Passes [`Event::Compact`] to `library` if a snapshot is due, and returns whether one was. Seaworthy calls this
     /// after every step, so you only need it to take a snapshot between two entries.
     pub fn compact_if_due(&mut self, library: &mut L) -> bool {
-        let due = self.surroundings.due_snapshot().filter(|_| L::CAPABILITIES.has(Feature::Snapshots));
-        let Some((snapshot, compacted)) = due else { return false };
+        let Some((snapshot, compacted)) = self.surroundings.due_snapshot() else { return false };
+        if !L::CAPABILITIES.has(Feature::Snapshots) {
+            return false;
+        }
         library.handle(Event::Compact { snapshot, compacted }, self);
         true
     }
@@ -247,7 +250,8 @@ impl<L: RaftLibrary> Io<'_, L> {
     /// Draws an election timeout from the scenario's range.
     pub fn election_timeout(&mut self) -> Duration {
         let Config { election_timeout_min: min, election_timeout_max: max, .. } = self.surroundings.config;
-        min + (max - min) * self.random(0..1_000) as u32 / 1_000
+        let thousandths = self.random(0..1_000) as u32;
+        min + (max - min) * thousandths / 1_000
     }
 
     /// Draws a number from a range that isn't empty. Use this wherever the library would ask the operating system,
@@ -306,10 +310,11 @@ impl Surroundings {
     /// The snapshot to take now, if any, and the last entry to remove from the log.
     fn due_snapshot(&mut self) -> Option<(Snapshot, LogIndex)> {
         let index = self.clients.service.applied();
-        let since = index.0.saturating_sub(self.snapshot().last.index.0);
-        let is_due = std::mem::take(&mut self.wants_snapshot)
-            || self.config.snapshot_interval.is_some_and(|interval| interval.get() <= since);
-        if !is_due || since == 0 {
+        let new_entries = index.0.saturating_sub(self.snapshot().last.index.0);
+        let is_requested = std::mem::take(&mut self.wants_snapshot);
+        let is_due = is_requested
+            || self.config.snapshot_interval.is_some_and(|interval| interval.get() <= new_entries);
+        if !is_due || new_entries == 0 {
             return None;
         }
         let disk = &self.written.disk;

@@ -1,6 +1,6 @@
 //! Turns each input of a replica into the library's events.
 
-use super::clients::{Clients, Question, StandIn};
+use super::clients::{Clients, LibraryRequest, StandIn};
 use super::event::Event;
 use super::io::{Io, Surroundings};
 use super::storage::{Record, Storage};
@@ -42,7 +42,8 @@ impl<L: RaftLibrary> Replica for RaftNode<L> {
 
     fn boot(boot: &Boot<'_>, now: Instant, durable: &Storage, effects: &mut Effects<Self>) -> Self {
         let mut written = durable.clone();
-        let founders = effects.write_atomically(written.disk.name_founders_if_blank(boot).map(Record::from));
+        let founders_write =
+            effects.write_atomically(written.disk.name_founders_if_blank(boot).map(Record::from));
         let mut surroundings = Surroundings {
             config: boot.config.clone(),
             now,
@@ -52,7 +53,7 @@ impl<L: RaftLibrary> Replica for RaftNode<L> {
             clients: Clients::new(boot, L::design()),
             written,
             // The library didn't ask for this write, and a restart would repeat it, so the library need not wait for it.
-            durable: founders,
+            durable: founders_write,
             leader: None,
             wants_snapshot: false,
         };
@@ -60,7 +61,7 @@ impl<L: RaftLibrary> Replica for RaftNode<L> {
         let mut io = Io { surroundings: &mut surroundings, effects };
         io.restore(&snapshot);
         let mut library = L::start(boot, &mut io);
-        // The library may have applied its log again.
+        // A snapshot may be due already, because the library may have applied its log again.
         io.compact_if_due(&mut library);
         let state = library.state();
         assert!(
@@ -148,6 +149,7 @@ impl<L: RaftLibrary> RaftNode<L> {
         self.read_state(effects);
     }
 
+    /// Fetches the library's state, and tells the waiting clients if the leader has changed.
     fn read_state(&mut self, effects: &mut Effects<Self>) {
         let before = std::mem::replace(&mut self.state, self.library.state());
         let Self { state, surroundings, .. } = self;
@@ -168,6 +170,7 @@ impl<L: RaftLibrary> RaftNode<L> {
             self.surroundings.due_ticks -= 1;
             self.library.handle(Event::Tick, &mut Io { surroundings: &mut self.surroundings, effects });
             idle_ticks = idle_ticks.saturating_sub(1);
+            // The state can't change during idle ticks, so read it only after them, and after the last tick.
             if idle_ticks == 0 || self.surroundings.due_ticks == 0 {
                 self.read_state(effects);
                 if before != (self.state.role, self.state.term) {
@@ -179,13 +182,17 @@ impl<L: RaftLibrary> RaftNode<L> {
         false
     }
 
+    /// Asks the library to campaign. If it neither writes nor sends anything, extra ticks make its election timeout pass.
     fn campaign(&mut self, effects: &mut Effects<Self>) {
         let outputs = |effects: &Effects<Self>| (effects.writes.len(), effects.sends.len());
         let before = outputs(effects);
         self.handle(Event::Campaign, effects);
-        // Extra ticks are like a jump of the clock, which would break the promises that a lease relies on.
-        let may_hurry = self.state.role != Role::Leader && self.surroundings.config.lease_drift_ppm.is_none();
-        let Some(ticks) = self.surroundings.ticks.filter(|_| may_hurry) else { return };
+        // Add no ticks if there are leases: extra ticks are like a jump of the clock, which would break the promises that a lease relies on.
+        let has_leases = self.surroundings.config.lease_drift_ppm.is_some();
+        if self.state.role == Role::Leader || has_leases {
+            return;
+        }
+        let Some(ticks) = self.surroundings.ticks else { return };
         for _ in 0..ticks.election_max {
             if outputs(effects) != before {
                 break;
@@ -214,11 +221,11 @@ impl<L: RaftLibrary> RaftNode<L> {
         }
         let Surroundings { clients, written, now, .. } = &mut self.surroundings;
         let library = StandIn::new(&self.state, &written.disk);
-        let event = match clients.on_request(library, *now, (token, request, mode), &mut effects.replies) {
-            Some(Question { id, data, is_read: true }) => {
+        let event = match clients.on_request(library, *now, token, request, mode, &mut effects.replies) {
+            Some(LibraryRequest { id, data, is_read: true }) => {
                 Event::Read { id, on_lease: mode == ReadMode::Lease, data }
             }
-            Some(Question { id, data, is_read: false }) => Event::Propose { id, data },
+            Some(LibraryRequest { id, data, is_read: false }) => Event::Propose { id, data },
             None => return,
         };
         self.handle(event, effects);
@@ -235,13 +242,13 @@ impl<L: RaftLibrary> RaftNode<L> {
             _ if self.state.role != Role::Leader => {
                 return Err(Refusal::NotLeader { leader: self.state.leader });
             }
-            // The fault `rival_campaign` asks every system for a transfer.
+            // Ignore a transfer that the library can't do: the fault `rival_campaign` asks every system for one.
             Instruction::TransferLeadership(_) if !L::CAPABILITIES.has(Feature::LeadershipTransfer) => {}
             Instruction::TransferLeadership(to) => self.handle(Event::Transfer(to), effects),
             Instruction::StepDown => self.handle(Event::StepDown, effects),
             Instruction::ChangeMembership(changes) => {
                 let current = self.state.membership.as_ref().ok_or(Refusal::Busy)?;
-                let target = target(current, &changes).map_err(Refusal::Change)?;
+                let target = final_configuration(current, &changes).map_err(Refusal::Change)?;
                 self.handle(Event::ChangeMembers { target, changes }, effects);
             }
         }
@@ -251,7 +258,7 @@ impl<L: RaftLibrary> RaftNode<L> {
 
 /// The configuration in which `changes` end. A joint configuration is no obstacle here, because refusing a second change
 /// is the library's job.
-fn target(current: &Membership, changes: &[Change]) -> Result<Membership, ChangeError> {
+fn final_configuration(current: &Membership, changes: &[Change]) -> Result<Membership, ChangeError> {
     let settled = if current.is_joint() { current.leave_joint()? } else { current.clone() };
     settled.enter_joint(changes, true)?.leave_joint()
 }

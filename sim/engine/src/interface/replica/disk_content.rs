@@ -255,7 +255,9 @@ fn describe_entries(entries: &[Entry], log: &mut LogFacts) {
     for entry in entries {
         let payload = if entry.data.is_empty() { 0 } else { xxh3_64(&entry.data) };
         log.entries.push(EntryFact { id: entry.id, payload, bytes: 0 });
-        log.memberships.extend(entry.membership.as_deref().map(|membership| (entry.id, membership.clone())));
+        if let Some(membership) = entry.membership.as_deref() {
+            log.memberships.push((entry.id, membership.clone()));
+        }
     }
 }
 

@@ -15,12 +15,17 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// Probabilities are given in parts per million.
 const MILLION: u64 = 1_000_000;
 
+/// A question is hashed as one number, whose lowest bits are the node's number.
+const NODE_BITS: u32 = 8;
+
 /// A rule of the scenario that says when a fault point fires.
 #[derive(Debug)]
 pub struct Trigger {
     pub(crate) name: String,
+    /// The only node at which it fires, or `None` for all nodes.
     pub(crate) node: Option<u64>,
     pub(crate) times: Range<Time>,
+    /// If set, only this matching question can fire it, counted from 1.
     pub(crate) nth: Option<u64>,
     /// The probability, in parts per million.
     pub(crate) ppm: u32,
@@ -120,10 +125,7 @@ impl FaultPoints {
 
     /// Counts a question of the current node, and answers it.
     pub(crate) fn ask(&mut self, name: &str) -> Option<Firing> {
-        let position = self.points.iter().position(|point| point.name == name).unwrap_or_else(|| {
-            self.points.push(Point { name: name.to_owned(), asked: Vec::new(), fired: 0 });
-            self.points.len() - 1
-        });
+        let position = self.find_or_add(name);
         let Self { node, now, .. } = *self;
         let number = node.get() as usize;
         let asked = &mut self.points[position].asked;
@@ -138,15 +140,27 @@ impl FaultPoints {
             trigger.fired |= fires;
             fired |= fires;
         }
-        self.points[position].fired += u64::from(fired);
-        fired.then(|| Firing { name: name.to_owned(), node, nth, at: now })
+        if !fired {
+            return None;
+        }
+        self.points[position].fired += 1;
+        Some(Firing { name: name.to_owned(), node, nth, at: now })
+    }
+
+    /// The position of a point in `points`.
+    fn find_or_add(&mut self, name: &str) -> usize {
+        if let Some(position) = self.points.iter().position(|point| point.name == name) {
+            return position;
+        }
+        self.points.push(Point { name: name.to_owned(), asked: Vec::new(), fired: 0 });
+        self.points.len() - 1
     }
 
     /// Whether `trigger` fires on the current node's `nth` question. `trigger.matched` must not include that question yet.
     fn fires(&self, trigger: &Trigger, name: &str, nth: u64) -> bool {
         let draw = || {
             let point_seed = xxh3_64_with_seed(name.as_bytes(), self.seed);
-            let question = nth << 8 | self.node.get();
+            let question = nth << NODE_BITS | self.node.get();
             xxh3_64_with_seed(&question.to_le_bytes(), point_seed) % MILLION
         };
         !self.ended

@@ -44,11 +44,10 @@ pub struct KvService {
     settings: Settings,
     machine: StateMachine,
     applied: LogIndex,
-    /// The waiting write for each log index, with the term of its entry.
-    writers: SortedMap<LogIndex, (Term, Token)>,
-    /// Replaces `writers` if the library may append a proposal in a later step. Each waiting write is then stored with
-    /// its data, and with the earliest entry that it could become.
-    late_writers: Option<Vec<(EntryId, Bytes, Token)>>,
+    /// The waiting write for each log index.
+    writers: SortedMap<LogIndex, Writer>,
+    /// Replaces `writers` if the library may append a proposal in a later step.
+    late_writers: Option<Vec<LateWriter>>,
     /// Reads that are not confirmed yet, by their number.
     unconfirmed: SortedMap<u64, Read>,
     /// Confirmed reads that wait until this index is applied.
@@ -62,10 +61,29 @@ pub struct KvService {
 /// bug in the library, so passing more of them finds more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PassedReads {
+    /// A leader gets reads only once it has committed an entry of its own term.
     AfterFirstCommit,
+    /// A leader gets reads before that too.
     EarlyToo,
     /// The library also decides when a read has failed.
     All,
+}
+
+/// A client that waits for the entry at a known index.
+#[derive(Debug)]
+struct Writer {
+    /// The term of its entry.
+    term: Term,
+    token: Token,
+}
+
+/// A client that waits for an entry with its data, at an index that isn't known yet.
+#[derive(Debug)]
+struct LateWriter {
+    /// The earliest entry that the write could become.
+    earliest: EntryId,
+    data: Bytes,
+    token: Token,
 }
 
 #[derive(Debug)]
@@ -186,7 +204,7 @@ impl KvService {
         let is_request = entry.membership.is_none() && !entry.data.is_empty();
         let applied = is_request.then(|| self.machine.apply(index, &entry.data));
         self.applied = index;
-        if let Some((term, token)) = self.writers.remove(&index) {
+        if let Some(Writer { term, token }) = self.writers.remove(&index) {
             let result = match &applied {
                 Some(applied) if term == entry.id.term => Ok(applied.outcome.clone()),
                 // Another entry has replaced the proposal, which can never be committed now.
@@ -196,8 +214,8 @@ impl KvService {
         }
         if let (Some(writers), Some(applied)) = (&mut self.late_writers, &applied) {
             let proposers =
-                writers.extract_if(.., |(first, data, _)| *first <= entry.id && *data == entry.data);
-            replies.extend(proposers.map(|(.., token)| (token, Ok(applied.outcome.clone()))));
+                writers.extract_if(.., |writer| writer.earliest <= entry.id && writer.data == entry.data);
+            replies.extend(proposers.map(|writer| (writer.token, Ok(applied.outcome.clone()))));
         }
         AppliedEntry {
             id: entry.id,
@@ -231,16 +249,13 @@ impl KvService {
         if !raft.leads() {
             return Some(Err(Refusal::NotLeader { leader: raft.leader() }));
         }
-        match raft.propose(data.clone()) {
-            Some(id) => {
-                match &mut self.late_writers {
-                    Some(writers) => writers.push((id, data, token)),
-                    None => _ = self.writers.insert(id.index, (id.term, token)),
-                }
-                None
-            }
-            None => Some(Err(Refusal::Overloaded)),
+        let Some(id) = raft.propose(data.clone()) else { return Some(Err(Refusal::Overloaded)) };
+        if let Some(writers) = &mut self.late_writers {
+            writers.push(LateWriter { earliest: id, data, token });
+        } else {
+            self.writers.insert(id.index, Writer { term: id.term, token });
         }
+        None
     }
 
     fn on_read(
@@ -295,7 +310,9 @@ impl KvService {
 
     /// Refuses the read with this context, unless it is already confirmed or refused.
     pub fn refuse_read(&mut self, context: &[u8], refusal: Refusal, replies: &mut Vec<Reply>) {
-        replies.extend(self.take_unconfirmed(context).map(|(_, read)| (read.token, Err(refusal))));
+        if let Some((_, read)) = self.take_unconfirmed(context) {
+            replies.push((read.token, Err(refusal)));
+        }
     }
 
     fn take_unconfirmed(&mut self, context: &[u8]) -> Option<(u64, Read)> {
@@ -319,10 +336,10 @@ impl KvService {
         while let Some((_, read)) = self.ready.pop_first_if(|(index, _), _| *index <= self.applied) {
             replies.push((read.token, Ok(self.query(&read.command))));
         }
-        let times_out = self.passed_reads != PassedReads::All;
-        while let Some((_, read)) =
-            self.unconfirmed.pop_first_if(|_, read| times_out && read.at + timeout <= now)
-        {
+        if self.passed_reads == PassedReads::All {
+            return;
+        }
+        while let Some((_, read)) = self.unconfirmed.pop_first_if(|_, read| read.at + timeout <= now) {
             replies.push((read.token, Err(Refusal::NotLeader { leader: None })));
         }
     }
@@ -332,7 +349,7 @@ impl KvService {
     pub fn fail_waiting_writes(&mut self, leader: Option<NodeId>, replies: &mut Vec<Reply>) {
         let writers = std::mem::take(&mut self.writers).into_values();
         let late = self.late_writers.iter_mut().flat_map(|writers| writers.drain(..));
-        let tokens = writers.map(|(_, token)| token).chain(late.map(|(.., token)| token));
+        let tokens = writers.map(|writer| writer.token).chain(late.map(|writer| writer.token));
         replies.extend(tokens.map(|token| (token, Err(Refusal::Unknown { leader }))));
     }
 

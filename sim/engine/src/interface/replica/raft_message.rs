@@ -76,49 +76,61 @@ impl RaftMessage {
     /// carries `term`.
     #[inline]
     pub fn facts(self, from: NodeId, to: NodeId, term: Term) -> MessageFacts {
-        let facts = |kind, promise, about, granted| MessageFacts {
+        let plain = |kind| MessageFacts {
             from,
             to,
             term,
             kind,
-            promise,
-            about,
+            promise: Promise::Nothing,
+            about: EntryId::ZERO,
             entries: 0,
-            granted,
+            granted: false,
         };
-        let nothing = Promise::Nothing;
-        let none = EntryId::ZERO;
-        let at = |index| EntryId { index, ..none };
+        let of_leader = |kind| MessageFacts { promise: Promise::Lead, ..plain(kind) };
+        let granting = |kind| MessageFacts { granted: true, ..plain(kind) };
+        let without_term = |index| EntryId { index, ..EntryId::ZERO };
         let acknowledgement = |kind, matched| match matched {
-            Some(matched) => facts(kind, Promise::Acknowledge { matched }, at(matched), true),
-            None => facts(kind, nothing, none, false),
+            Some(matched) => MessageFacts {
+                promise: Promise::Acknowledge { matched },
+                about: without_term(matched),
+                ..granting(kind)
+            },
+            None => plain(kind),
         };
         // Read rounds have no variant in `MessageKind`, because adding one would break users' exhaustive matches.
         let own_kind = |name| MessageKind::Other(MessageName::new(name));
         match self {
-            Self::PreVote { last } => facts(MessageKind::PreVote, nothing, last, false),
-            Self::PreVoteReply { granted } => facts(MessageKind::PreVoteReply, nothing, none, granted),
-            Self::RequestVote { last } => {
-                facts(MessageKind::RequestVote, Promise::Campaign { last }, last, false)
+            Self::PreVote { last } => MessageFacts { about: last, ..plain(MessageKind::PreVote) },
+            Self::PreVoteReply { granted } => MessageFacts { granted, ..plain(MessageKind::PreVoteReply) },
+            Self::RequestVote { last } => MessageFacts {
+                promise: Promise::Campaign { last },
+                about: last,
+                ..plain(MessageKind::RequestVote)
+            },
+            Self::VoteReply { granted: true } => {
+                MessageFacts { promise: Promise::Vote, ..granting(MessageKind::VoteReply) }
             }
-            Self::VoteReply { granted: true } => facts(MessageKind::VoteReply, Promise::Vote, none, true),
-            Self::VoteReply { granted: false } => facts(MessageKind::VoteReply, nothing, none, false),
+            Self::VoteReply { granted: false } => plain(MessageKind::VoteReply),
             Self::AppendEntries { previous, entries } => MessageFacts {
                 entries: u32::try_from(entries).unwrap_or(u32::MAX),
-                ..facts(MessageKind::AppendEntries, Promise::Lead, previous, false)
+                about: previous,
+                ..of_leader(MessageKind::AppendEntries)
             },
             Self::AppendReply { matched } => acknowledgement(MessageKind::AppendReply, matched),
-            Self::HeartbeatReply => facts(MessageKind::AppendReply, nothing, none, true),
-            Self::InstallSnapshot { last } => facts(MessageKind::InstallSnapshot, Promise::Lead, last, false),
-            Self::SnapshotReply { matched } => acknowledgement(MessageKind::SnapshotReply, matched),
-            Self::TimeoutNow => facts(MessageKind::TimeoutNow, Promise::Lead, none, false),
-            Self::ReadRound => facts(own_kind("ReadRound"), Promise::Lead, none, false),
-            Self::ReadRoundReply => facts(own_kind("ReadRoundReply"), nothing, none, true),
-            Self::ReadIndex => facts(MessageKind::ReadIndex, nothing, none, false),
-            Self::ReadIndexReply { index } => {
-                facts(MessageKind::ReadIndexReply, nothing, index.map_or(none, at), index.is_some())
+            Self::HeartbeatReply => granting(MessageKind::AppendReply),
+            Self::InstallSnapshot { last } => {
+                MessageFacts { about: last, ..of_leader(MessageKind::InstallSnapshot) }
             }
-            Self::Other(name) => facts(own_kind(name), nothing, none, false),
+            Self::SnapshotReply { matched } => acknowledgement(MessageKind::SnapshotReply, matched),
+            Self::TimeoutNow => of_leader(MessageKind::TimeoutNow),
+            Self::ReadRound => of_leader(own_kind("ReadRound")),
+            Self::ReadRoundReply => granting(own_kind("ReadRoundReply")),
+            Self::ReadIndex => plain(MessageKind::ReadIndex),
+            Self::ReadIndexReply { index: Some(index) } => {
+                MessageFacts { about: without_term(index), ..granting(MessageKind::ReadIndexReply) }
+            }
+            Self::ReadIndexReply { index: None } => plain(MessageKind::ReadIndexReply),
+            Self::Other(name) => plain(own_kind(name)),
         }
     }
 }
