@@ -19,7 +19,8 @@ pub(crate) fn has_order_from<M: Model>(
     let mut remaining: Vec<&Operation<_, _>> =
         history.iter().filter(|operation| operation.outcome != Outcome::Failed).collect();
     let found = has_order(model, start, &mut remaining, &mut Vec::new(), &mut steps);
-    (found || 0 < steps).then_some(found)
+    let has_given_up = !found && steps == 0;
+    if has_given_up { None } else { Some(found) }
 }
 
 /// Whether the `remaining` operations can be ordered, starting from `states`. A part that is not in `states`
@@ -31,6 +32,7 @@ fn has_order<'a, M: Model>(
     states: &mut Vec<(Key<'a>, M::State)>,
     steps: &mut u64,
 ) -> bool {
+    // The loop below compares each pair of operations.
     *steps = steps.saturating_sub((remaining.len() as u64).pow(2));
     if remaining.iter().all(|operation| operation.outcome == Outcome::Unknown) {
         return true;
@@ -51,6 +53,7 @@ fn has_order<'a, M: Model>(
         {
             continue;
         }
+        // Let the operation take effect, try to order the others, and then undo it.
         let before = next.map(|next| std::mem::replace(&mut states[part].1, next));
         remaining.remove(chosen);
         let found = has_order(model, start, remaining, states, steps);

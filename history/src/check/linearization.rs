@@ -63,19 +63,22 @@ impl Linearization {
             let mut last_position = 0;
             for index in order.iter().map(|index| *index as usize) {
                 let operation = &history[index];
-                if operation.outcome == Outcome::Failed || std::mem::replace(&mut is_done[index], true) {
+                if operation.outcome == Outcome::Failed || is_done[index] {
                     return Err(InvalidOrder::Repeated(index));
                 }
+                is_done[index] = true;
                 if model.key(&operation.command) != key {
                     return Err(InvalidOrder::OtherPart(index));
                 }
                 last_call = last_call.max(operation.call);
                 let is_certain = operation.outcome != Outcome::Unknown;
-                let position = operation.position.filter(|_| is_certain).unwrap_or(last_position);
-                if (is_certain && operation.end < last_call) || position < last_position {
-                    return Err(InvalidOrder::Late(index));
+                if is_certain {
+                    let position = operation.position.unwrap_or(last_position);
+                    if operation.end < last_call || position < last_position {
+                        return Err(InvalidOrder::Late(index));
+                    }
+                    last_position = position;
                 }
-                last_position = position;
                 let given = model.apply(&mut state, &operation.command);
                 if let Outcome::Ok(seen) = &operation.outcome
                     && !model.fits(seen, &given)

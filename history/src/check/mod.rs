@@ -89,18 +89,19 @@ pub fn check<M: Model>(
     let mut parts = Parts::new(model, history)?;
     let mut checker = PartChecker::new();
     let start = &model.initial();
-    let mut attempts: VecDeque<(usize, u32)> = (0..parts.len()).map(|part| (part, 0)).collect();
+    let mut attempts: VecDeque<Attempt> = (0..parts.len()).map(|part| Attempt { part, number: 0 }).collect();
     let mut undecided = Vec::new();
-    while let Some((part, attempt)) = attempts.pop_front() {
+    while let Some(Attempt { part, number }) = attempts.pop_front() {
         let indices = parts.get(part);
-        let steps = budget.attempt(attempt, indices.len());
+        let steps = budget.attempt(number, indices.len());
         let selection = Selection { model, history, indices, start };
         let found = checker.decide(&selection, &|_| Role::Recorded, steps);
         // The sequential orders are tried only after a short search, so they cost nothing when that search
         // succeeds.
-        if found == Found::Undecided
-            && attempt == 0
-            && indices.len() as u64 <= steps
+        let has_first_attempt_given_up = found == Found::Undecided && number == 0;
+        let has_step_for_each_operation = indices.len() as u64 <= steps;
+        if has_first_attempt_given_up
+            && has_step_for_each_operation
             && let Some(order) = sequential_order(&selection)
         {
             parts.set_order(part, order.into_iter());
@@ -109,13 +110,21 @@ pub fn check<M: Model>(
         match found {
             Found::Order => parts.set_order(part, checker.order()),
             Found::NoOrder => return Ok(Verdict::NotLinearizable(Violation { part, budget })),
-            Found::Undecided if steps < budget.steps => attempts.push_back((part, attempt + 1)),
+            Found::Undecided if steps < budget.steps => {
+                attempts.push_back(Attempt { part, number: number + 1 })
+            }
             Found::Undecided => undecided.push(part),
         }
     }
     if undecided.is_empty() {
         return Ok(Verdict::Linearizable(Linearization::new(parts)));
     }
-    let parts = undecided.into_iter().map(|number| parts.get(number)[0] as usize).collect();
-    Ok(Verdict::Undecided(Undecided { parts }))
+    let first_operations = undecided.into_iter().map(|part| parts.get(part)[0] as usize).collect();
+    Ok(Verdict::Undecided(Undecided { parts: first_operations }))
+}
+
+/// A search that is still to be run. See [`Budget::attempt`].
+struct Attempt {
+    part: usize,
+    number: u32,
 }

@@ -47,6 +47,9 @@ const CHECKPOINT_DISTANCES: [usize; 4] = [0, 3, 15, 63];
 /// The first searches allow only this many optional items in a row.
 const OPTIONAL_IN_A_ROW_LIMITS: [usize; 3] = [1, 2, 4];
 
+/// Such a search is skipped unless the part's optional updates exceed its limit by more than this.
+const OPTIONAL_UPDATES_MARGIN: usize = 2;
+
 /// A search from a checkpoint, or with few optional items, gets the steps of the full search divided by this.
 const SHORT_SEARCH_DIVISOR: u64 = 8;
 
@@ -77,9 +80,10 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
         }
         // To prove a violation, the search must try every order of all earlier operations. There are far
         // fewer orders if it starts from a checkpoint shortly before the violation.
+        let stuck_at = self.search.furthest_call;
         let checkpoints = selection.indices.iter().copied().rev().filter(|index| {
             let operation = &selection.history[*index as usize];
-            operation.end < self.search.furthest_call
+            operation.end < stuck_at
                 && role(*index) == Role::Recorded
                 && operation.is_checkpoint(selection.model)
         });
@@ -136,6 +140,8 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
         }
     }
 
+    /// Tries the zones, then the model's own algorithm, and then each field as a register. The last of these also
+    /// prepares the fields for the search.
     fn decide_without_search<M: Model<State = S>>(
         &mut self,
         selection: &Selection<M>,
@@ -159,6 +165,7 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
             Start::State => return None,
         });
         self.steps += FIELD_STEPS * part.items.len() as u64;
+        // From here on the fields describe the state, so the items only say whether they change it.
         for item in &mut part.items {
             item.effect = if item.effect.is_read() { NumberedEffect::ReadAny } else { NumberedEffect::Any };
         }
@@ -172,7 +179,7 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
         let optional_updates = self.part.items.iter().filter(is_optional_update).count();
         let short_searches = OPTIONAL_IN_A_ROW_LIMITS
             .into_iter()
-            .filter(|limit| limit + 2 < optional_updates)
+            .filter(|limit| limit + OPTIONAL_UPDATES_MARGIN < optional_updates)
             .map(|limit| Limits { steps: steps / SHORT_SEARCH_DIVISOR, optional_in_a_row: Some(limit) });
         let full_search = Limits { steps, optional_in_a_row: None };
         let loaded_states = self.part.states.len();

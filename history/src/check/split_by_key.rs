@@ -59,15 +59,15 @@ impl Parts {
             }
             is_sorted &= last_call <= operation.call;
             last_call = operation.call;
-            let next = ranges.len() as u32;
+            let new_part = ranges.len() as u32;
             let part = match model.key(&operation.command) {
-                Key::Part(Name::Number(number)) => get_or_insert(&mut by_number, number, next),
+                Key::Part(Name::Number(number)) => get_or_insert(&mut by_number, number, new_part),
                 Key::Part(Name::Bytes(bytes)) if bytes.len() <= PACKED_MAX => {
-                    get_or_insert(&mut by_bytes, packed(bytes), next)
+                    get_or_insert(&mut by_bytes, packed(bytes), new_part)
                 }
-                key => get_or_insert(&mut by_key, key, next),
+                key => get_or_insert(&mut by_key, key, new_part),
             };
-            if part == next {
+            if part == new_part {
                 ranges.push(0..0);
             }
             part_of.push(part);

@@ -39,6 +39,19 @@ pub(super) struct Shortage {
     ignores_unknown: bool,
 }
 
+/// A blocking operation or a refusal, with all later blocking operations.
+struct Stretch<'a> {
+    first: usize,
+    rest: &'a [usize],
+    /// Enabling operations that ended before this time cannot help.
+    since: u64,
+}
+
+/// The latest time at which an operation can take effect.
+fn latest_effect<C, A>(operation: &Operation<C, A>) -> u64 {
+    if operation.outcome.is_certain() { operation.end } else { u64::MAX }
+}
+
 impl Tally {
     /// Returns `None` unless every operation either replaces one specific state or is refused.
     pub(super) fn new<M: Model>(selection: &Selection<M>, roles: &[Role], last: usize) -> Option<Self> {
@@ -46,12 +59,13 @@ impl Tally {
         let effect = |index: usize| model.effect(&history[index].command, history[index].outcome.answer());
         let is_answered =
             |index: usize| roles[index] == Role::Recorded && history[index].outcome.answer().is_some();
+        // The last operation needs this state. If it was refused, it needs any state except this one.
         let (state, is_refused) = match effect(last) {
             Effect::Replace(from, to) if from != to => (from, false),
             Effect::ReadOther(state) => (state, true),
             _ => return None,
         };
-        let allows_last = |other: &M::State| (*other == state) != is_refused;
+        let allows_last = |other: &M::State| if is_refused { *other != state } else { *other == state };
         let mut allowing_states: FxHashSet<M::State> =
             [start.clone()].into_iter().filter(allows_last).collect();
         let mut tally = Self { last, ..Self::default() };
@@ -75,6 +89,7 @@ impl Tally {
             }
         }
         tally.blocking.retain(|index| is_answered(*index));
+        // A refusal only counts if it rules out every state that allows the last operation.
         tally.refusals.retain(|index| {
             is_answered(*index)
                 && allowing_states.iter().all(|state| effect(*index) == Effect::ReadOther(state.clone()))
@@ -85,32 +100,50 @@ impl Tally {
     /// Finds the shortage with the fewest blocking operations. Any shortage proves that there is no valid
     /// order.
     pub(super) fn shortage<C, A>(&self, history: &[Operation<C, A>]) -> Option<Shortage> {
-        let end =
-            |index: &usize| if history[*index].outcome.is_certain() { history[*index].end } else { u64::MAX };
-        let mut ends: Vec<u64> = self.enabling.iter().map(end).collect();
-        ends.sort_unstable();
-        let since = |first: usize| history[first].call.min(history[self.last].call);
-        // A shortage begins at a blocking operation or a refusal, and includes all later blocking operations.
-        let from_blocking = (1..).zip(&self.blocking).map(|(next, first)| (*first, &self.blocking[next..]));
-        let from_refusal = self.refusals.iter().map(|first| {
-            let next = self.blocking.partition_point(|index| history[*index].call <= history[*first].end);
-            (*first, &self.blocking[next..])
-        });
-        let enabling_since = |time: u64| ends.len() - ends.partition_point(|end| *end < time);
-        let (first, rest) = from_blocking
-            .chain(from_refusal)
-            .filter(|(first, rest)| enabling_since(since(*first)) <= rest.len())
-            .min_by_key(|(_, rest)| rest.len())?;
-        let enabling = self.enabling.iter().copied().filter(|index| since(first) <= end(index)).collect();
+        let mut enabling_ends: Vec<u64> =
+            self.enabling.iter().map(|index| latest_effect(&history[*index])).collect();
+        enabling_ends.sort_unstable();
+        // A stretch needs one enabling operation for its first operation, and one for each of the rest.
+        let is_short = |stretch: &Stretch<'_>| {
+            let available = enabling_ends.len() - enabling_ends.partition_point(|end| *end < stretch.since);
+            available <= stretch.rest.len()
+        };
+        let stretches = self.stretches(history).into_iter();
+        let Stretch { first, rest, since } =
+            stretches.filter(is_short).min_by_key(|stretch| stretch.rest.len())?;
+        let enabling =
+            self.enabling.iter().copied().filter(|index| since <= latest_effect(&history[*index])).collect();
         Some(Shortage { blocking: [&[first], rest].concat(), enabling, ignores_unknown: false })
+    }
+
+    /// Lists the stretch that begins at each blocking operation, and then at each refusal.
+    fn stretches<C, A>(&self, history: &[Operation<C, A>]) -> Vec<Stretch<'_>> {
+        let stretch = |first: usize, rest_start: usize| Stretch {
+            first,
+            rest: &self.blocking[rest_start..],
+            since: history[first].call.min(history[self.last].call),
+        };
+        let mut stretches = Vec::new();
+        for (place, &first) in self.blocking.iter().enumerate() {
+            stretches.push(stretch(first, place + 1));
+        }
+        for &refusal in &self.refusals {
+            let first_later =
+                self.blocking.partition_point(|index| history[*index].call <= history[refusal].end);
+            stretches.push(stretch(refusal, first_later));
+        }
+        stretches
     }
 
     /// Like `shortage`, but ignores operations with an unknown outcome. A search has to show separately that those
     /// don't help.
     pub(super) fn shortage_of_certain<C, A>(mut self, history: &[Operation<C, A>]) -> Option<Shortage> {
-        let all = self.enabling.len();
+        let count_with_unknown = self.enabling.len();
         self.enabling.retain(|index| history[*index].outcome.is_certain());
-        Some(Shortage { ignores_unknown: self.enabling.len() < all, ..self.shortage(history)? })
+        Some(Shortage {
+            ignores_unknown: self.enabling.len() < count_with_unknown,
+            ..self.shortage(history)?
+        })
     }
 }
 

@@ -53,12 +53,12 @@ pub(super) fn failed_orders<M: Model>(
     let is_earlier =
         |index: &usize| roles[*index] == Role::Recorded && history[*index].end < history[last].call;
     // The operations just before `last` decide its answer, so they are rearranged too.
-    let fixed = order.iter().rposition(is_earlier).unwrap_or(0).saturating_sub(PLACED_MAX - 1);
+    let kept_length = order.iter().rposition(is_earlier).unwrap_or(0).saturating_sub(PLACED_MAX - 1);
     let mut state = start.clone();
-    for index in &order[..fixed] {
+    for index in &order[..kept_length] {
         model.apply(&mut state, &history[*index].command);
     }
-    let mut rest = order[fixed..].to_vec();
+    let mut rest = order[kept_length..].to_vec();
     let in_flight = indices.iter().map(|index| *index as usize).filter(|index| {
         history[*index].outcome.is_certain()
             && history[last].end <= history[*index].end
@@ -66,12 +66,14 @@ pub(super) fn failed_orders<M: Model>(
     });
     rest.extend(in_flight);
     let mut search =
-        Search { selection, roles, placed: order[..fixed].to_vec(), steps: 0, found: Vec::new() };
+        Search { selection, roles, placed: order[..kept_length].to_vec(), steps: 0, failures: Vec::new() };
     search.extend(&state, &rest);
-    sort_best_first(&mut search.found, last);
+    search.failures.sort_by_key(|failure| (failure.order.failing != last, Reverse(failure.length)));
     let mut orders: Vec<FailedOrder> = Vec::new();
-    for (_, order) in search.found {
-        if !orders.iter().any(|other| other.failing == order.failing && other.instead == order.instead) {
+    for Failure { order, .. } in search.failures {
+        let fails_alike =
+            |other: &FailedOrder| other.failing == order.failing && other.instead == order.instead;
+        if !orders.iter().any(fails_alike) {
             orders.push(order);
         }
     }
@@ -79,8 +81,10 @@ pub(super) fn failed_orders<M: Model>(
     orders
 }
 
-fn sort_best_first(found: &mut [(usize, FailedOrder)], last: usize) {
-    found.sort_by_key(|(length, order)| (order.failing != last, Reverse(*length)));
+struct Failure {
+    order: FailedOrder,
+    /// The number of operations before the failing one, including those that `order` doesn't show.
+    length: usize,
 }
 
 /// A depth-first search that records every order that fails.
@@ -89,8 +93,7 @@ struct Search<'a, M: Model> {
     roles: &'a [Role],
     placed: Vec<usize>,
     steps: usize,
-    /// The orders that failed, each with the number of operations that it placed first.
-    found: Vec<(usize, FailedOrder)>,
+    failures: Vec<Failure>,
 }
 
 impl<M: Model> Search<'_, M> {
@@ -120,7 +123,7 @@ impl<M: Model> Search<'_, M> {
                     failing: next,
                     instead: model.describe(&operation.command, Some(&given)),
                 };
-                self.found.push((self.placed.len(), order));
+                self.failures.push(Failure { order, length: self.placed.len() });
             }
         }
     }

@@ -65,7 +65,8 @@ impl Violation {
             selection: Selection { model, history, indices: parts.get(part), start },
             checkpoint: None,
         });
-        explain_earliest(suspects, self.budget).1
+        let (_, explanation) = explain_earliest(suspects, self.budget);
+        explanation
     }
 }
 
@@ -84,6 +85,7 @@ pub(crate) fn explain_earliest<'a, M: Model>(
             earliest = suspect;
         }
     }
+    // The wrong answer may have come earlier, and only become impossible when an operation in flight ended.
     let last = earliest.shortest_prefix(end, InFlight::AsRecorded, checker, budget);
     let explanation = reduction::reduce(&earliest, end.time, last, checker, budget);
     (earliest, explanation)
@@ -112,11 +114,11 @@ impl Explanation {
         let end = End { time: history[last].end, operation: last as u32 };
         let prefix = suspect.called_until(end.time);
         let role = |index| suspect.role(index, end, InFlight::AsRecorded);
-        let without_last = |index| if index == end.operation { Role::Open } else { role(index) };
+        let role_with_last_open = |index| if index == end.operation { Role::Open } else { role(index) };
         let mut checker = PartChecker::new();
         let mut orders = Vec::new();
         if prefix.indices.len() <= ORDERED_MAX
-            && checker.decide(&prefix, &without_last, ORDER_STEPS) == Found::Order
+            && checker.decide(&prefix, &role_with_last_open, ORDER_STEPS) == Found::Order
         {
             let roles: Vec<Role> = (0..history.len() as u32).map(role).collect();
             let order: Vec<usize> = checker.order().map(|index| index as usize).collect();
@@ -150,9 +152,11 @@ impl Explanation {
 
     /// Like [`reason`](Self::reason), but with placeholders for the operations.
     pub(crate) fn sentence<C, A>(&self, history: &[Operation<C, A>]) -> Sentence {
-        let ends_before = |indices: &[usize], later: usize| {
-            let mut operations = indices.iter().map(|index| &history[*index]);
-            operations.all(|one| !matches!(one.outcome, Outcome::Unknown) && one.end < history[later].call)
+        let all_end_before = |indices: &[usize], later: usize| {
+            indices.iter().map(|index| &history[*index]).all(|operation| {
+                let has_ended = !matches!(operation.outcome, Outcome::Unknown);
+                has_ended && operation.end < history[later].call
+            })
         };
         let answer = sentence!("{} is impossible", Sentence::operation(self.last));
         if let Some(shortage) = &self.shortage {
@@ -163,8 +167,11 @@ impl Explanation {
         };
         let others = name_list(&self.contradicting);
         if self.depends_on_positions(history) {
-            let is_higher = history[self.last].position < history[*first].position;
-            if self.contradicting.len() == 1 && is_higher && ends_before(&self.contradicting, self.last) {
+            let has_higher_revision = history[self.last].position < history[*first].position;
+            if self.contradicting.len() == 1
+                && has_higher_revision
+                && all_end_before(&self.contradicting, self.last)
+            {
                 return sentence!("{}: {} ended before it began, but has a higher revision", answer, others);
             }
             return sentence!(
@@ -173,14 +180,14 @@ impl Explanation {
                 others
             );
         }
-        if !ends_before(&self.contradicting, self.last) {
+        if !all_end_before(&self.contradicting, self.last) {
             return sentence!(
                 "{}: no order of the operations gives this answer and the answers of {}",
                 answer,
                 others
             );
         }
-        let events = if !self.origin.is_empty() && ends_before(&self.origin, *first) {
+        let events = if !self.origin.is_empty() && all_end_before(&self.origin, *first) {
             sentence!("{} came first, then {}", name_list(&self.origin), others)
         } else {
             sentence!("{} ended before it began", others)

@@ -11,6 +11,7 @@ use crate::brute_force;
 use crate::check::Budget;
 use crate::check::part_checker::PartChecker;
 use crate::model::Model;
+use crate::operation::Operation;
 use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
 
@@ -40,28 +41,30 @@ pub(super) fn reduce<M: Model>(
         roles[*index as usize] = suspect.role(*index, end, InFlight::AsRecorded);
     }
     let is_certain = |index: &usize| roles[*index] == Role::Recorded && history[*index].outcome.is_certain();
-    let others = indices
+    let other_certain = indices
         .iter()
         .map(|index| *index as usize)
         .filter(|index| *index != last && is_certain(index))
         .collect();
+    // All searches together get half the budget.
     let steps_end = checker.steps.saturating_add(budget.steps / 2);
     let mut reduction = Reduction {
-        steps: SEARCH_STEPS.min(budget.steps),
+        steps_per_search: SEARCH_STEPS.min(budget.steps),
         steps_end,
         selection,
         checker,
         roles: roles.clone(),
     };
-    let mut contradicting = reduction.contradicting(others, history[last].call);
+    let mut contradicting = reduction.find_contradicting(other_certain, history[last].call);
     let tally = Tally::new(&reduction.selection, &roles, last);
-    // The search may have run out of budget, or kept more operations than necessary.
+    // If many operations are left, prefer a shortage. The search may have run out of budget, or kept more
+    // operations than necessary.
     if SUPPORTED_MAX <= contradicting.len()
         && let Some(shortage) = tally.as_ref().and_then(|tally| tally.shortage(history))
     {
-        reduction.set(&contradicting, Role::Optional);
+        reduction.set_roles(&contradicting, Role::Optional);
         contradicting = shortage.blocking;
-        reduction.set(&contradicting, Role::Recorded);
+        reduction.set_roles(&contradicting, Role::Recorded);
     }
     let mut origin = reduction.support(&[last], &contradicting, Role::Optional);
     if let Some(checkpoint) = suspect.checkpoint.map(|index| index as usize)
@@ -71,34 +74,39 @@ pub(super) fn reduce<M: Model>(
         // The answer may come from an operation that the online checker has forgotten.
         contradicting.insert(0, checkpoint);
     }
-    let union = |first: &[usize], second: &[usize]| {
-        let mut all = [first, second].concat();
-        all.sort_unstable();
-        all.sort_by_cached_key(|index| history[*index].call);
-        all.dedup();
-        all
-    };
-    let mut operations = union(&contradicting, &[last]);
+    let mut operations = union_by_call(history, &contradicting, &[last]);
     let mut origin_of_others = reduction.support(&contradicting, &[last], Role::Absent);
+    // Also show where the answers come from, as far as there is room.
     for support in [&mut origin, &mut origin_of_others] {
-        let with_support = union(&operations, support);
+        let with_support = union_by_call(history, &operations, support);
         if with_support.len() <= SUPPORTED_MAX {
             operations = with_support;
         } else {
             support.clear();
         }
     }
-    let shortage = tally
-        .filter(|_| SUPPORTED_MAX < operations.len())
-        .and_then(|tally| tally.shortage_of_certain(history));
+    // If there are still too many to show, explain the violation by counting.
+    let shortage = match tally {
+        Some(tally) if SUPPORTED_MAX < operations.len() => tally.shortage_of_certain(history),
+        _ => None,
+    };
     let mut counted = Vec::new();
     if let Some(shortage) = &shortage {
-        operations = union(&shortage.latest(), &[last]);
+        operations = union_by_call(history, &shortage.latest(), &[last]);
         counted = contradicting.clone();
     }
     assert_no_order(&reduction.selection, &operations);
     let orders = reduction.failed_orders(&roles, last);
     Explanation { prefix_end, last, operations, counted, orders, contradicting, origin, shortage }
+}
+
+/// Joins two lists of operations without duplicates, sorted by call and then by index.
+fn union_by_call<C, A>(history: &[Operation<C, A>], first: &[usize], second: &[usize]) -> Vec<usize> {
+    let mut all = [first, second].concat();
+    all.sort_unstable();
+    all.sort_by_cached_key(|index| history[*index].call);
+    all.dedup();
+    all
 }
 
 /// Verifies by brute force that these operations cannot be ordered on their own.
@@ -126,17 +134,23 @@ struct Reduction<'a, M: Model> {
     checker: &'a mut PartChecker<M::State>,
     /// The current role of each operation in the history.
     roles: Vec<Role>,
-    /// The budget for each search.
-    steps: u64,
+    steps_per_search: u64,
     /// No further search starts once [`PartChecker::steps`] reaches this value.
     steps_end: u64,
 }
 
 impl<M: Model> Reduction<'_, M> {
+    fn is_out_of_budget(&self) -> bool {
+        self.steps_end <= self.checker.steps
+    }
+
+    /// Whether a search finds an order with the current roles.
     fn has_order(&mut self) -> bool {
-        self.checker.steps < self.steps_end
-            && self.checker.decide(&self.selection, &|index| self.roles[index as usize], self.steps)
-                == Found::Order
+        if self.is_out_of_budget() {
+            return false;
+        }
+        let role = |index: u32| self.roles[index as usize];
+        self.checker.decide(&self.selection, &role, self.steps_per_search) == Found::Order
     }
 
     /// Finds orders that almost work when the operations have these roles.
@@ -150,8 +164,9 @@ impl<M: Model> Reduction<'_, M> {
         failed_orders(&self.selection, roles, &order, last)
     }
 
+    /// Whether this kind of proof shows that there is no order with the current roles.
     fn has_no_order(&mut self, proof: Proof) -> bool {
-        if self.steps_end <= self.checker.steps {
+        if self.is_out_of_budget() {
             return false;
         }
         let selection = &self.selection;
@@ -164,48 +179,67 @@ impl<M: Model> Reduction<'_, M> {
             Proof::WithoutSearch => self.checker.decide(selection, &role, 0) == Found::NoOrder,
             Proof::SinceFirstCheckpoint => {
                 let Some(checkpoint) = selection.indices.iter().find(is_checkpoint) else { return false };
-                self.checker.has_no_order_since(selection, &role, *checkpoint, self.steps)
+                self.checker.has_no_order_since(selection, &role, *checkpoint, self.steps_per_search)
             }
-            Proof::Search => self.checker.decide(selection, &role, self.steps) == Found::NoOrder,
+            Proof::Search => self.checker.decide(selection, &role, self.steps_per_search) == Found::NoOrder,
         }
     }
 
     /// Makes as many operations optional as it can without losing the violation. Returns the others, sorted
     /// by call.
-    fn contradicting(&mut self, mut operations: Vec<usize>, last_call: u64) -> Vec<usize> {
+    fn find_contradicting(&mut self, mut operations: Vec<usize>, last_call: u64) -> Vec<usize> {
         for proof in [Proof::WithoutSearch, Proof::SinceFirstCheckpoint, Proof::Search] {
-            // A contradiction with operations that had ended before is the easiest to understand.
+            // First try to do without the operations that are concurrent with the last one, because a
+            // contradiction with those that had ended is the easiest to understand.
             let (ended, concurrent): (Vec<usize>, Vec<usize>) =
                 operations.iter().partition(|index| self.selection.history[**index].end < last_call);
-            if !concurrent.is_empty() && self.make_optional(&concurrent, proof) {
+            if !concurrent.is_empty() && self.try_make_optional(&concurrent, proof) {
                 operations = ended;
             }
-            // The reason is usually among the last operations, and fewer of them make the proof easier.
-            let lengths = std::iter::successors(Some(1), |length| Some(2 * length));
-            let starts = lengths.map_while(|length| operations.len().checked_sub(length));
-            let Some(start) =
-                starts.chain([0]).find(|start| self.make_optional(&operations[..*start], proof))
-            else {
-                continue;
-            };
-            operations.drain(..start);
-            // As in delta debugging, try to drop ever smaller chunks.
-            let mut size = operations.len();
-            while 0 < size {
-                let needed = operations.chunks(size).filter(|chunk| !self.make_optional(chunk, proof));
-                operations = needed.flatten().copied().collect();
-                size /= 2;
+            if let Some(dropped) = self.drop_earliest(&operations, proof) {
+                operations.drain(..dropped);
+                operations = self.drop_chunks(operations, proof);
             }
         }
         operations
     }
 
+    /// Tries to keep only the last 1, 2, 4 and so on of the operations, since the reason is usually among the last
+    /// ones, and fewer of them make the proof easier. Returns how many it made optional, or `None` if the proof
+    /// fails even with all of them.
+    fn drop_earliest(&mut self, operations: &[usize], proof: Proof) -> Option<usize> {
+        let mut kept = 1;
+        while let Some(dropped) = operations.len().checked_sub(kept) {
+            if self.try_make_optional(&operations[..dropped], proof) {
+                return Some(dropped);
+            }
+            kept *= 2;
+        }
+        self.has_no_order(proof).then_some(0)
+    }
+
+    /// As in delta debugging, tries to make ever smaller chunks optional. Returns the remaining operations.
+    fn drop_chunks(&mut self, mut operations: Vec<usize>, proof: Proof) -> Vec<usize> {
+        let mut size = operations.len();
+        while 0 < size {
+            let mut needed = Vec::new();
+            for chunk in operations.chunks(size) {
+                if !self.try_make_optional(chunk, proof) {
+                    needed.extend_from_slice(chunk);
+                }
+            }
+            operations = needed;
+            size /= 2;
+        }
+        operations
+    }
+
     /// Makes operations optional if the violation remains without them. Returns whether it did.
-    fn make_optional(&mut self, operations: &[usize], proof: Proof) -> bool {
-        self.set(operations, Role::Optional);
+    fn try_make_optional(&mut self, operations: &[usize], proof: Proof) -> bool {
+        self.set_roles(operations, Role::Optional);
         let has_no_order = self.has_no_order(proof);
         if !has_no_order {
-            self.set(operations, Role::Recorded);
+            self.set_roles(operations, Role::Recorded);
         }
         has_no_order
     }
@@ -214,18 +248,18 @@ impl<M: Model> Reduction<'_, M> {
     /// was read. During the search, `others` have `role_of_others`. The result is empty if there is no valid
     /// order, or if it would be too long.
     fn support(&mut self, certain: &[usize], others: &[usize], role_of_others: Role) -> Vec<usize> {
-        let before = self.roles.clone();
-        self.set(others, role_of_others);
+        let original_roles = self.roles.clone();
+        self.set_roles(others, role_of_others);
         let mut support = Vec::new();
         if certain.len() < SUPPORTED_MAX && self.has_order() {
             support.extend(
                 self.checker.order().map(|index| index as usize).filter(|index| !certain.contains(index)),
             );
             self.roles.fill(Role::Absent);
-            self.set(certain, Role::Recorded);
+            self.set_roles(certain, Role::Recorded);
             support = self.necessary_support(support);
         }
-        self.roles = before;
+        self.roles = original_roles;
         support
     }
 
@@ -234,6 +268,7 @@ impl<M: Model> Reduction<'_, M> {
     fn necessary_support(&mut self, mut rest: Vec<usize>) -> Vec<usize> {
         let mut necessary = Vec::new();
         while necessary.len() < SUPPORTED_MAX {
+            // Find the longest prefix of `rest` that can be left out. The operation after it is necessary.
             let lengths: Vec<usize> = (1..=rest.len()).collect();
             let unneeded = lengths.partition_point(|length| {
                 self.leave_out_first(&rest, *length);
@@ -248,11 +283,11 @@ impl<M: Model> Reduction<'_, M> {
     }
 
     fn leave_out_first(&mut self, optional: &[usize], count: usize) {
-        self.set(&optional[..count], Role::Absent);
-        self.set(&optional[count..], Role::Optional);
+        self.set_roles(&optional[..count], Role::Absent);
+        self.set_roles(&optional[count..], Role::Optional);
     }
 
-    fn set(&mut self, indices: &[usize], role: Role) {
+    fn set_roles(&mut self, indices: &[usize], role: Role) {
         for index in indices {
             self.roles[*index] = role;
         }

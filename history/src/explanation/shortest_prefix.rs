@@ -79,8 +79,10 @@ impl<M: Model> Suspect<'_, M> {
     ) -> bool {
         /// The bisection needs many searches, so each gets at most the budget divided by this.
         const BUDGET_DIVISOR: u64 = 16;
+        const SECOND_ATTEMPT: u32 = 1;
         let selection = self.called_until(end.time);
-        let steps = budget.attempt(1, selection.indices.len()).min(budget.steps / BUDGET_DIVISOR);
+        let steps =
+            budget.attempt(SECOND_ATTEMPT, selection.indices.len()).min(budget.steps / BUDGET_DIVISOR);
         checker.decide(&selection, &|index| self.role(index, end, in_flight), steps) == Found::NoOrder
     }
 

@@ -9,8 +9,8 @@ pub fn nanoseconds_since_1970(text: &str) -> Option<u64> {
     let date = humantime::parse_rfc3339_weak(&whole_seconds.to_ascii_uppercase()).ok()?;
     let (fraction, zone) = rest.split_at(rest.find(['Z', 'z', '+', '-', ' ']).unwrap_or(rest.len()));
     let fraction = if fraction.is_empty() { "" } else { fraction.strip_prefix(['.', ','])? };
-    let seconds =
-        date.duration_since(UNIX_EPOCH).ok()?.as_secs().checked_add_signed(-offset(zone.trim())?)?;
+    let local_seconds = date.duration_since(UNIX_EPOCH).ok()?.as_secs();
+    let seconds = local_seconds.checked_add_signed(-offset(zone.trim())?)?;
     seconds.checked_mul(1_000_000_000)?.checked_add(billionths(fraction)?)
 }
 
@@ -21,8 +21,8 @@ fn offset(zone: &str) -> Option<i64> {
     }
     let (hours, minutes) = zone.strip_prefix(['+', '-'])?.split_at_checked(2)?;
     let minutes = if minutes.is_empty() { "00" } else { minutes.trim_start_matches(':') };
-    let number = |digits: &str| digits.parse::<u8>().ok().filter(|_| digits.len() == 2).map(i64::from);
-    let seconds = 3_600 * number(hours)? + 60 * number(minutes)?;
+    let two_digits = |text: &str| if text.len() == 2 { text.parse::<u8>().ok().map(i64::from) } else { None };
+    let seconds = 3_600 * two_digits(hours)? + 60 * two_digits(minutes)?;
     Some(if zone.starts_with('-') { -seconds } else { seconds })
 }
 

@@ -27,7 +27,9 @@ pub enum EncodingError {
 /// Fails if the file isn't valid in its encoding.
 pub fn decode_text(bytes: &[u8]) -> Result<String, EncodingError> {
     let mut text = String::new();
-    Decoder::new().decode(bytes, true, &mut text, 0)?;
+    let is_last = true;
+    let earlier_lines = 0;
+    Decoder::new().decode(bytes, is_last, &mut text, earlier_lines)?;
     Ok(text)
 }
 
@@ -55,7 +57,9 @@ impl Decoder {
         let room = self.decoder.max_utf8_buffer_length_without_replacement(bytes.len());
         text.reserve(room.expect("the piece fits into memory"));
         let (result, _) = self.decoder.decode_to_string_without_replacement(bytes, text, is_last);
-        if std::mem::take(&mut self.is_at_start) && text.chars().take(2).any(|character| character == '\0') {
+        let is_first_piece = std::mem::take(&mut self.is_at_start);
+        // In UTF-16, one of the two bytes of an ASCII character is null.
+        if is_first_piece && text.chars().take(2).any(|character| character == '\0') {
             return Err(EncodingError::NullByte);
         }
         if result == DecoderResult::InputEmpty {

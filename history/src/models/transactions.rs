@@ -111,8 +111,12 @@ impl Model for Transactions {
                 Access::Read(register) => {
                     answer.push(Some(state.get(register).unwrap_or(&self.initial).clone()))
                 }
-                Access::Write(register, value) if *value == self.initial => drop(state.remove(register)),
-                Access::Write(register, value) => drop(state.insert(register.clone(), value.clone())),
+                Access::Write(register, value) if *value == self.initial => {
+                    state.remove(register);
+                }
+                Access::Write(register, value) => {
+                    state.insert(register.clone(), value.clone());
+                }
             }
         }
         answer
@@ -129,13 +133,12 @@ impl Model for Transactions {
     }
 
     fn effect(&self, command: &Transaction, answer: Option<&TransactionAnswer>) -> Effect<Self::State> {
-        let writes = command.iter().any(|access| matches!(access, Access::Write(..)));
-        match (writes, answer) {
-            (false, _) => Effect::ReadAny,
-            (true, None) => Effect::Update,
-            (true, Some(answer)) if answer.iter().all(Option::is_none) => Effect::Update,
-            (true, Some(_)) => Effect::Any,
+        let has_write = command.iter().any(|access| matches!(access, Access::Write(..)));
+        if !has_write {
+            return Effect::ReadAny;
         }
+        let has_recorded_read = answer.is_some_and(|reads| reads.iter().any(Option::is_some));
+        if has_recorded_read { Effect::Any } else { Effect::Update }
     }
 
     fn commute(&self, left: &Transaction, right: &Transaction) -> bool {
@@ -161,6 +164,7 @@ impl Model for Transactions {
                 (Access::Write(register, value), None) => effect.writes.push(field(register, value)),
                 (Access::Read(register), written) => {
                     let Some(answers) = &mut answers else { continue };
+                    // Give up if the answer has too few reads, and skip a read that wasn't recorded.
                     let Some(value) = answers.next()? else { continue };
                     match (field(register, value), written) {
                         (read, None) => effect.reads.push(read),
@@ -172,7 +176,8 @@ impl Model for Transactions {
                 }
             }
         }
-        answers.is_none_or(|rest| rest.len() == 0).then_some(effect)
+        let has_too_many_reads = answers.is_some_and(|rest| 0 < rest.len());
+        if has_too_many_reads { None } else { Some(effect) }
     }
 
     fn describe(&self, command: &Transaction, answer: Option<&TransactionAnswer>) -> String {

@@ -54,7 +54,9 @@ pub struct OnlineChecker<M: Model> {
     vacant: Vec<usize>,
     /// The slots whose windows are [`Status::Unchecked`].
     unchecked: Vec<usize>,
+    /// See [`OnlineChecker::undecided`].
     undecided: usize,
+    /// The number of calls so far, which identifies the next operation.
     calls: u64,
     /// The time and kind of the last event.
     now: (u64, EventKind),
@@ -132,7 +134,9 @@ impl<M: Model> OnlineChecker<M> {
         let open = OpenOperation { slot: self.slot(self.model.key(&command)), number: self.calls };
         self.calls += 1;
         let window = &mut self.windows[open.slot];
-        self.operations += usize::from(window.status != Status::Abandoned);
+        if window.status != Status::Abandoned {
+            self.operations += 1;
+        }
         let operation = Operation {
             process,
             command,
@@ -163,9 +167,10 @@ impl<M: Model> OnlineChecker<M> {
     ) {
         self.advance(time, EventKind::End);
         let window = &mut self.windows[operation.slot];
-        let status = window.status;
+        let status_before = window.status;
         window.end(&self.model, operation.number, outcome, time, position);
-        if window.status != status {
+        let has_become_unchecked = window.status != status_before;
+        if has_become_unchecked {
             self.unchecked.push(operation.slot);
         }
     }
@@ -218,7 +223,10 @@ impl<M: Model> OnlineChecker<M> {
                 &mut self.checker,
                 self.budget,
             ),
-            None => self.model.fits(answer, &self.model.step(&self.model.initial(), read).0),
+            None => {
+                let (initial_answer, _) = self.model.step(&self.model.initial(), read);
+                self.model.fits(answer, &initial_answer)
+            }
         }
     }
 
@@ -274,12 +282,14 @@ impl<M: Model> OnlineChecker<M> {
     }
 
     fn forget_old_operations(&mut self) {
-        if self.operations / 2 <= self.keep.max(self.operations_left) {
+        let has_doubled = self.keep.max(self.operations_left) < self.operations / 2;
+        if !has_doubled {
             return;
         }
-        let keep = (self.keep / self.slots.len()).max(KEPT_PER_PART_MIN.min(self.keep));
+        let equal_share = self.keep / self.slots.len();
+        let kept_per_part = equal_share.max(KEPT_PER_PART_MIN.min(self.keep));
         for window in &mut self.windows {
-            window.forget(&self.model, keep);
+            window.forget(&self.model, kept_per_part);
         }
         self.operations = self.windows.iter().map(Window::len).sum();
         self.operations_left = self.operations;

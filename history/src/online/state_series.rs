@@ -44,7 +44,8 @@ impl<S: Clone> StateSeries<S> {
     pub fn push(&mut self, state: S) {
         let place = self.states.len();
         self.states.push_back(Some(state));
-        // A state whose number is divisible by 2^k stays until it is `NEWEST` × 2^k places old.
+        // Drop the state that expires now. One whose number has k trailing zeros stays until it is `NEWEST` × 2^k
+        // places old.
         let age = NEWEST << (self.forgotten + place).trailing_zeros();
         if age < place {
             self.states[place - age] = None;
@@ -53,7 +54,7 @@ impl<S: Clone> StateSeries<S> {
 
     /// The state at `place`.
     pub fn at(&self, place: usize, step: impl Fn(&S, usize) -> Option<S>) -> Cow<'_, S> {
-        let start = self.present_up_to(place);
+        let start = self.last_stored_up_to(place);
         let mut state = Cow::Borrowed(self.states[start].as_ref().expect("it is present"));
         for earlier in start..place {
             if let Some(next) = step(&state, earlier) {
@@ -103,7 +104,7 @@ impl<S: Clone> StateSeries<S> {
     pub fn any(&self, step: impl Fn(&S, usize) -> Option<S>, fits: impl Fn(&S) -> bool) -> bool {
         let mut end = self.states.len();
         while 0 < end {
-            let start = self.present_up_to(end - 1);
+            let start = self.last_stored_up_to(end - 1);
             if self.find(start..end, &step, &fits).is_some() {
                 return true;
             }
@@ -113,7 +114,7 @@ impl<S: Clone> StateSeries<S> {
     }
 
     /// Finds the last stored state at or before `place`.
-    fn present_up_to(&self, place: usize) -> usize {
+    fn last_stored_up_to(&self, place: usize) -> usize {
         self.states.range(..=place).rposition(Option::is_some).expect("the first state is present")
     }
 

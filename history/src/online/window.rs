@@ -28,14 +28,14 @@ pub(super) struct Window<M: Model> {
     pub(super) status: Status,
     /// The operations in memory, sorted by call.
     operations: Vec<Operation<M::Command, M::Answer>>,
-    /// The operations that have not ended, as pairs of a call number and an index, in ascending order.
-    open: Vec<(u64, u32)>,
+    /// The operations that have not ended, sorted by call.
+    open: Vec<OpenCall>,
     /// The moment after the forgotten operations.
     start: Moment,
     /// The operation that came directly after the forgotten ones, or `None` if nothing was forgotten.
     checkpoint: Option<u32>,
-    /// Operations that have taken effect, each with the moment after it.
-    order: Vec<(u32, Moment)>,
+    /// Operations that have taken effect.
+    order: Vec<Placed>,
     /// The state at the start, and after each operation of the order.
     states: StateSeries<M::State>,
     /// The operations that may or must take effect after those in `order`.
@@ -50,6 +50,21 @@ pub(super) enum Status {
     Unchecked,
     /// The part is no longer checked, and keeps no operations.
     Abandoned,
+}
+
+/// An operation that has not ended.
+#[derive(Debug)]
+struct OpenCall {
+    /// The number among all calls of the checker, which stays the same when operations are forgotten.
+    number: u64,
+    index: u32,
+}
+
+/// An operation in the order.
+#[derive(Debug)]
+struct Placed {
+    index: u32,
+    after: Moment,
 }
 
 /// A place in the order.
@@ -90,7 +105,7 @@ impl<M: Model> Window<M> {
 
     pub(super) fn call(&mut self, number: u64, operation: Operation<M::Command, M::Answer>) {
         let index = self.operations.len() as u32;
-        self.open.push((number, index));
+        self.open.push(OpenCall { number, index });
         if self.status != Status::Abandoned {
             self.operations.push(operation);
             self.pending.push(index);
@@ -106,9 +121,9 @@ impl<M: Model> Window<M> {
         time: u64,
         position: Option<u64>,
     ) {
-        let open = self.open.binary_search_by_key(&number, |(number, _)| *number);
-        let (_, index) =
-            self.open.remove(open.expect("an operation ends in the checker in which it was called"));
+        let place_in_open = self.open.binary_search_by_key(&number, |open| open.number);
+        let place_in_open = place_in_open.expect("an operation ends in the checker in which it was called");
+        let index = self.open.remove(place_in_open).index;
         if self.status == Status::Abandoned {
             return;
         }
@@ -116,23 +131,27 @@ impl<M: Model> Window<M> {
         let operation = &mut self.operations[index as usize];
         operation.outcome = outcome;
         operation.end = time;
-        operation.position = position.filter(|_| is_certain);
-        if let position @ Some(_) = operation.position {
-            self.take_back(model, self.order.partition_point(|(_, after)| after.position <= position));
+        operation.position = if is_certain { position } else { None };
+        if operation.position.is_some() {
+            // Operations with a higher position must come after this one.
+            let first_higher = self.order.partition_point(|placed| placed.after.position <= position);
+            self.take_back(model, first_higher);
         }
-        let Some(pending) = self.pending.iter().rposition(|other| *other == index) else {
-            // The operation is in the order already, because another answer needed it while it was open.
-            let place = self.order.iter().rposition(|(other, _)| *other == index).expect("it is not pending");
-            if position.is_some() || self.after(model, place, &self.state(model, place), index).is_none() {
+        let Some(place_in_pending) = self.pending.iter().rposition(|other| *other == index) else {
+            // The operation is in the order already, because another answer needed it while it was open. It stays
+            // there only if it has no position and its outcome fits.
+            let place =
+                self.order.iter().rposition(|placed| placed.index == index).expect("it is not pending");
+            if position.is_some() || self.try_step(model, place, &self.state(model, place), index).is_none() {
                 self.take_back(model, place);
             }
             return;
         };
         if !self.matters(model, index) {
-            self.pending.remove(pending);
+            self.pending.remove(place_in_pending);
         } else if is_certain {
-            if self.status == Status::Ordered && self.append(model, index) {
-                self.pending.remove(pending);
+            if self.status == Status::Ordered && self.try_append(model, index) {
+                self.pending.remove(place_in_pending);
             } else {
                 self.status = Status::Unchecked;
             }
@@ -142,10 +161,7 @@ impl<M: Model> Window<M> {
     /// Searches for a valid order. It keeps a prefix of the current order, and reorders more and more
     /// operations after it.
     pub(super) fn decide(&mut self, model: &M, checker: &mut PartChecker<M::State>, budget: Budget) -> Found {
-        // The lengths of the prefixes that are still worth keeping, longest first.
-        let changed = std::iter::successors(Some(REORDER_FACTOR), |changed| Some(REORDER_FACTOR * changed));
-        let changed = changed.take_while(|changed| *changed < self.order.len());
-        let mut prefixes: Vec<usize> = changed.map(|changed| self.order.len() - changed).chain([0]).collect();
+        let mut prefixes = self.prefix_lengths();
         for attempt in 0.. {
             let mut refuted = 0;
             for (number, prefix) in prefixes.iter().enumerate() {
@@ -156,13 +172,16 @@ impl<M: Model> Window<M> {
                     Found::Undecided => {}
                 }
             }
+            // If no order continues a prefix, none continues a longer one either.
             prefixes.drain(..refuted);
-            if prefixes.is_empty() || budget.attempt(attempt, self.len()) == budget.steps {
+            let had_full_budget = budget.attempt(attempt, self.len()) == budget.steps;
+            if prefixes.is_empty() || had_full_budget {
                 break;
             }
         }
         let is_violated = match self.checkpoint {
             None => prefixes.is_empty(),
+            // The forgotten operations might have had another order, so search again without relying on theirs.
             Some(_) => {
                 let indices = self.indices();
                 let Suspect { selection, checkpoint } = self.suspect(model, &indices);
@@ -173,6 +192,18 @@ impl<M: Model> Window<M> {
         if is_violated { Found::NoOrder } else { Found::Undecided }
     }
 
+    /// The lengths of the prefixes of the order that `decide` tries to keep, from the longest down to 0.
+    fn prefix_lengths(&self) -> Vec<usize> {
+        let mut lengths = Vec::new();
+        let mut reordered = REORDER_FACTOR;
+        while reordered < self.order.len() {
+            lengths.push(self.order.len() - reordered);
+            reordered *= REORDER_FACTOR;
+        }
+        lengths.push(0);
+        lengths
+    }
+
     /// Searches for an order that starts with the first `prefix` operations of the present one, and adopts it.
     fn reorder(
         &mut self,
@@ -181,7 +212,7 @@ impl<M: Model> Window<M> {
         checker: &mut PartChecker<M::State>,
         steps: impl Fn(usize) -> u64,
     ) -> Found {
-        let mut indices: Vec<u32> = self.order[prefix..].iter().map(|(index, _)| *index).collect();
+        let mut indices: Vec<u32> = self.order[prefix..].iter().map(|placed| placed.index).collect();
         indices.extend(&self.pending);
         indices.sort_unstable();
         let start = self.moment(prefix);
@@ -196,11 +227,12 @@ impl<M: Model> Window<M> {
             self.order.truncate(prefix);
             let mut used_optional = Vec::new();
             for index in checker.order() {
-                assert!(self.append(model, index), "the order that the search found gives all answers");
+                assert!(self.try_append(model, index), "the order that the search found gives all answers");
                 if self.is_optional(index) {
                     used_optional.push(index);
                 }
             }
+            // Only the optional operations that the new order doesn't use remain pending.
             used_optional.sort_unstable();
             indices.retain(|index| self.is_optional(*index) && used_optional.binary_search(index).is_err());
             self.pending = indices;
@@ -211,32 +243,36 @@ impl<M: Model> Window<M> {
 
     /// Forgets the operations before the latest checkpoint that leaves at least `keep` in the order.
     pub(super) fn forget(&mut self, model: &M, keep: usize) {
-        let first_open = self.open.first().and_then(|(_, index)| self.operations.get(*index as usize));
-        let is_checkpoint = |(index, _): &(u32, _)| {
-            let operation = &self.operations[*index as usize];
+        let first_open = self.open.first().and_then(|open| self.operations.get(open.index as usize));
+        let is_usable_checkpoint = |placed: &Placed| {
+            let operation = &self.operations[placed.index as usize];
             operation.is_checkpoint(model) && first_open.is_none_or(|open| operation.end < open.call)
         };
         let old = &self.order[..self.order.len().saturating_sub(keep)];
-        let Some(place @ 1..) = old.iter().rposition(is_checkpoint) else { return };
+        let Some(place) = old.iter().rposition(is_usable_checkpoint) else { return };
+        if place == 0 {
+            return;
+        }
         self.start = self.moment(place);
         self.states.forget_before(place, replay(model, &self.operations, &self.order));
         self.order.drain(..place);
-        let since = self.operations[self.order[0].0 as usize].call;
-        // In another order, these could take effect after the checkpoint.
+        let checkpoint_call = self.operations[self.order[0].index as usize].call;
+        // Keep the operations that could take effect after the checkpoint in some order.
         let is_kept = |index: u32| {
-            since <= self.operations[index as usize].end
+            checkpoint_call <= self.operations[index as usize].end
                 || (self.is_optional(index) && self.matters(model, index))
         };
         let kept: Vec<u32> = (0..self.len() as u32).filter(|index| is_kept(*index)).collect();
+        // This updates an index, and returns whether its operation is kept.
         let renumber = |index: &mut u32| {
             let Ok(new) = kept.binary_search(index) else { return false };
             *index = new as u32;
             true
         };
-        self.order.retain_mut(|(index, _)| renumber(index));
-        self.open.retain_mut(|(_, index)| renumber(index));
+        self.order.retain_mut(|placed| renumber(&mut placed.index));
+        self.open.retain_mut(|open| renumber(&mut open.index));
         self.pending.retain_mut(renumber);
-        self.checkpoint = Some(self.order[0].0);
+        self.checkpoint = Some(self.order[0].index);
         self.operations = kept.iter().map(|index| self.operations[*index as usize].clone()).collect();
         self.order.shrink_to_fit();
         self.pending.shrink_to_fit();
@@ -251,14 +287,16 @@ impl<M: Model> Window<M> {
         checker: &mut PartChecker<M::State>,
         budget: Budget,
     ) -> bool {
-        let fits = |state: &M::State| model.fits(answer, &model.step(state, read).0);
-        if self.status == Status::Abandoned
-            || self.checkpoint.is_some()
-            || self.states.any(replay(model, &self.operations, &self.order), fits)
-        {
+        let fits = |state: &M::State| {
+            let (given, _) = model.step(state, read);
+            model.fits(answer, &given)
+        };
+        let has_forgotten_operations = self.status == Status::Abandoned || self.checkpoint.is_some();
+        if has_forgotten_operations || self.states.any(replay(model, &self.operations, &self.order), fits) {
             return true;
         }
-        // A read that was in flight the whole time can take effect at any moment.
+        // Another order may pass through other states. Search for one with a read that was in flight the whole
+        // time, and so can take effect at any moment.
         let mut history = vec![Operation {
             process: 0,
             command: read.clone(),
@@ -270,7 +308,9 @@ impl<M: Model> Window<M> {
         history.extend_from_slice(&self.operations);
         let indices: Vec<u32> = (0..history.len() as u32).collect();
         let selection = Selection { model, history: &history, indices: &indices, start: self.states.first() };
-        checker.decide(&selection, &|_| Role::Recorded, budget.attempt(1, history.len())) != Found::NoOrder
+        let second_attempt = 1;
+        let steps = budget.attempt(second_attempt, history.len());
+        checker.decide(&selection, &|_| Role::Recorded, steps) != Found::NoOrder
     }
 
     /// The indices of all operations.
@@ -285,7 +325,7 @@ impl<M: Model> Window<M> {
 
     /// The moment after this many operations of the order.
     fn moment(&self, place: usize) -> Moment {
-        place.checked_sub(1).map_or(self.start, |last| self.order[last].1)
+        place.checked_sub(1).map_or(self.start, |last| self.order[last].after)
     }
 
     /// The state after this many operations of the order.
@@ -295,7 +335,7 @@ impl<M: Model> Window<M> {
 
     /// Returns the moment and the state after an operation, or `None` if it cannot take effect at `place` in
     /// this `state`.
-    fn after(&self, model: &M, place: usize, state: &M::State, index: u32) -> Option<(Moment, M::State)> {
+    fn try_step(&self, model: &M, place: usize, state: &M::State, index: u32) -> Option<(Moment, M::State)> {
         let Operation { command, outcome, call, position, .. } = &self.operations[index as usize];
         let before = self.moment(place);
         let (given, next) = model.step(state, command);
@@ -312,16 +352,17 @@ impl<M: Model> Window<M> {
     /// Whether the time or the position of an operation puts it before this moment.
     fn is_too_late(&self, moment: Moment, index: u32) -> bool {
         let Operation { outcome, end, position, .. } = &self.operations[index as usize];
-        outcome.is_certain()
-            && (*end < moment.last_call || (position.is_some() && *position < moment.position))
+        let has_ended_before = *end < moment.last_call;
+        let has_lower_position = position.is_some() && *position < moment.position;
+        outcome.is_certain() && (has_ended_before || has_lower_position)
     }
 
     /// Adds an operation to the end of the order. Returns false if it does not fit there.
-    fn append(&mut self, model: &M, index: u32) -> bool {
-        let Some((moment, state)) = self.after(model, self.order.len(), self.states.last(), index) else {
+    fn try_append(&mut self, model: &M, index: u32) -> bool {
+        let Some((after, state)) = self.try_step(model, self.order.len(), self.states.last(), index) else {
             return false;
         };
-        self.order.push((index, moment));
+        self.order.push(Placed { index, after });
         self.states.push(state);
         true
     }
@@ -330,7 +371,7 @@ impl<M: Model> Window<M> {
     fn take_back(&mut self, model: &M, place: usize) {
         if place < self.order.len() {
             self.states.truncate(place, replay(model, &self.operations, &self.order));
-            self.pending.extend(self.order.drain(place..).map(|(index, _)| index));
+            self.pending.extend(self.order.drain(place..).map(|placed| placed.index));
             self.status = Status::Unchecked;
         }
     }
@@ -350,7 +391,10 @@ impl<M: Model> Window<M> {
 fn replay<M: Model>(
     model: &M,
     operations: &[Operation<M::Command, M::Answer>],
-    order: &[(u32, Moment)],
+    order: &[Placed],
 ) -> impl Fn(&M::State, usize) -> Option<M::State> {
-    move |state, place| model.step(state, &operations[order[place].0 as usize].command).1
+    move |state, place| {
+        let (_, next) = model.step(state, &operations[order[place].index as usize].command);
+        next
+    }
 }

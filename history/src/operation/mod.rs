@@ -143,7 +143,7 @@ impl<C, A> Recorder<C, A> {
             return Err(EventError::CallWhileOpen(process));
         }
         self.open.insert(process, index);
-        let call = self.time(time);
+        let call = self.count_event(time);
         let outcome = Outcome::Unknown;
         self.operations.push(Operation { process, command, outcome, call, end: u64::MAX, position: None });
         Ok(index)
@@ -170,7 +170,7 @@ impl<C, A> Recorder<C, A> {
         time: Option<u64>,
     ) -> Result<&mut Operation<C, A>, EventError> {
         let index = self.open.remove(process).ok_or(EventError::EndWithoutCall(process))?;
-        let end = self.time(time);
+        let end = self.count_event(time);
         let operation = &mut self.operations[index];
         operation.outcome = outcome;
         operation.end = end;
@@ -204,6 +204,8 @@ impl<C, A> Recorder<C, A> {
     /// how many it removed.
     #[doc(hidden)]
     pub fn remove_ended(&mut self, until: u64) -> usize {
+        /// The list keeps room for this many times the remaining operations.
+        const CAPACITY_FACTOR: usize = 4;
         let mut visited = 0;
         let mut kept = 0;
         self.operations.retain(|operation| {
@@ -216,12 +218,12 @@ impl<C, A> Recorder<C, A> {
             kept += usize::from(is_kept);
             is_kept
         });
-        self.operations.shrink_to(4 * kept);
+        self.operations.shrink_to(CAPACITY_FACTOR * kept);
         visited - kept
     }
 
-    /// Returns the time of the next event. If the log has no times, this is the number of earlier events.
-    fn time(&mut self, logged: Option<u64>) -> u64 {
+    /// Counts an event and returns its time. If the log has no times, this is the number of earlier events.
+    fn count_event(&mut self, logged: Option<u64>) -> u64 {
         self.events += 1;
         logged.unwrap_or(self.events - 1)
     }

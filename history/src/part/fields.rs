@@ -22,7 +22,7 @@ pub(crate) struct Fields {
     /// The field of each value.
     field_of: Vec<u32>,
     /// The values below this number are initial values, or are read by some item.
-    read_values: usize,
+    first_unread_value: usize,
     /// The values that each item reads, sorted by field.
     reads: NumberLists,
     /// The values that each item writes.
@@ -66,24 +66,22 @@ impl Fields {
         if READS_MAX < count.saturating_mul(effects.iter().filter(|effect| effect.reads_all).count()) {
             return None;
         }
+        // All reads are numbered before the writes, so the values that nobody reads get the highest numbers.
         let mut numbers = |list: &[_]| -> Vec<ValueNumber> {
             list.iter().map(|value| values.insert_full(*value).0 as u32).collect()
         };
         let reads: NumberLists = effects.iter().map(|effect| numbers(&effect.reads)).collect();
         let writes: NumberLists = effects.iter().map(|effect| numbers(&effect.writes)).collect();
-        let read_values = reads.iter().flatten().fold(count, |end, value| end.max(*value as usize + 1));
-        let fields =
-            values.iter().map(|(field, _)| values.get_index_of(&(*field, None)).expect("it is used") as u32);
-        let field_of: Vec<u32> = fields.collect();
+        let first_unread_value =
+            reads.iter().flatten().fold(count, |end, value| end.max(*value as usize + 1));
+        let field_of: Vec<u32> = values
+            .iter()
+            .map(|(field, _)| values.get_index_of(&(*field, None)).expect("it is used") as u32)
+            .collect();
         let sorted = reads.iter().zip(effects).map(|(reads, effect)| {
             let mut reads = reads.to_vec();
             if effect.reads_all {
-                // The fields that the answer doesn't name must have their initial values.
-                let mut is_named = vec![false; count];
-                for value in &reads {
-                    is_named[field_of[*value as usize] as usize] = true;
-                }
-                reads.extend((0..count as u32).filter(|field| !is_named[*field as usize]));
+                add_initial_values(&mut reads, &field_of, count);
             }
             reads.sort_by_key(|value| (field_of[*value as usize], *value));
             reads.dedup();
@@ -98,13 +96,14 @@ impl Fields {
             .zip(writes.iter())
             .map(|(reads, writes)| FieldMasks { reads: mask(reads), writes: mask(writes) })
             .collect();
-        Some(Self { count, field_of, read_values, reads, writes, masks })
+        Some(Self { count, field_of, first_unread_value, reads, writes, masks })
     }
 
     /// Turns the reads of the first item, which is a checkpoint, into writes. See
     /// [`Part::start_at`](crate::part::Part::start_at). Returns `None` unless the checkpoint has a value for
     /// every field.
     pub(crate) fn starting_at_checkpoint(mut self) -> Option<Self> {
+        // This takes the checkpoint's list from `first`, and those of all other items from `rest`.
         let spliced = |first: &NumberLists, rest: &NumberLists| {
             first.iter().take(1).chain(rest.iter().skip(1)).collect()
         };
@@ -113,8 +112,10 @@ impl Fields {
         self.reads = reads;
         let masks = self.masks[0];
         self.masks[0] = FieldMasks { reads: masks.writes, writes: masks.reads };
-        let fields = self.writes(0).iter().map(|value| self.field_of(*value));
-        (self.reads(0).is_empty() && fields.eq(0..self.count)).then_some(self)
+        let checkpoint = 0;
+        let written_fields = self.writes(checkpoint).iter().map(|value| self.field_of(*value));
+        let overwrites_everything = self.reads(checkpoint).is_empty() && written_fields.eq(0..self.count);
+        overwrites_everything.then_some(self)
     }
 
     /// The number of values of all fields.
@@ -144,29 +145,14 @@ impl Fields {
 
     /// Whether no item reads this value.
     pub(crate) fn is_unread(&self, value: ValueNumber) -> bool {
-        self.read_values <= value as usize
+        self.first_unread_value <= value as usize
     }
 
     /// Whether some field cannot be ordered even when it is treated as a separate register. If so, neither
     /// can the part. This finds most violations without a search.
     pub(crate) fn has_field_without_order(&self, items: &[Item], zones: &mut Zones) -> bool {
-        let mut uses_by_field: Vec<Vec<FieldUse>> = vec![Vec::new(); self.count];
-        for (number, item) in (0..).zip(items) {
-            for (is_read, values) in [(true, self.reads(number)), (false, self.writes(number))] {
-                for value in values {
-                    let uses = &mut uses_by_field[self.field_of(*value)];
-                    if uses.last().is_none_or(|last| last.item != number) {
-                        uses.push(FieldUse { item: number, read: None, written: None });
-                    }
-                    let last = uses.last_mut().expect("it was added above");
-                    let slot = if is_read { &mut last.read } else { &mut last.written };
-                    let reads_two_values = slot.replace(*value).is_some();
-                    if reads_two_values && item.is_required {
-                        return true;
-                    }
-                }
-            }
-        }
+        let Some(uses_by_field) = self.uses_by_field(items) else { return true };
+        // Each register numbers its states from 0, which is the initial value of its field.
         let mut states: IndexSet<ValueNumber, FxBuildHasher> = IndexSet::default();
         for (initial, uses) in (0..).zip(uses_by_field) {
             states.clear();
@@ -190,4 +176,43 @@ impl Fields {
         }
         false
     }
+
+    /// Groups the reads and writes by field. Returns `None` if a required item has two values for one field,
+    /// which is impossible.
+    fn uses_by_field(&self, items: &[Item]) -> Option<Vec<Vec<FieldUse>>> {
+        let mut uses_by_field: Vec<Vec<FieldUse>> = vec![Vec::new(); self.count];
+        for (number, item) in (0..).zip(items) {
+            for &value in self.reads(number) {
+                let previous = use_of(&mut uses_by_field[self.field_of(value)], number).read.replace(value);
+                if previous.is_some() && item.is_required {
+                    return None;
+                }
+            }
+            for &value in self.writes(number) {
+                let previous =
+                    use_of(&mut uses_by_field[self.field_of(value)], number).written.replace(value);
+                if previous.is_some() && item.is_required {
+                    return None;
+                }
+            }
+        }
+        Some(uses_by_field)
+    }
+}
+
+/// Returns the last of a field's uses, after adding one if it doesn't belong to `item`.
+fn use_of(uses: &mut Vec<FieldUse>, item: u32) -> &mut FieldUse {
+    if uses.last().is_none_or(|last| last.item != item) {
+        uses.push(FieldUse { item, read: None, written: None });
+    }
+    uses.last_mut().expect("it was added above")
+}
+
+/// Completes an answer that shows all fields with the initial values of those that it doesn't name.
+fn add_initial_values(reads: &mut Vec<ValueNumber>, field_of: &[u32], field_count: usize) {
+    let mut is_named = vec![false; field_count];
+    for value in reads.iter() {
+        is_named[field_of[*value as usize] as usize] = true;
+    }
+    reads.extend((0..field_count as u32).filter(|field| !is_named[*field as usize]));
 }

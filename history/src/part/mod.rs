@@ -98,8 +98,9 @@ impl<S: Clone + Eq + Hash> Part<S> {
                 is_answered,
             });
             if operation.position.is_some() || !self.positions.is_empty() {
+                // At the first position, fill in the earlier items, which have none.
                 self.positions.resize(self.items.len() - 1, None);
-                self.positions.push(operation.position.filter(|_| is_required));
+                self.positions.push(if is_required { operation.position } else { None });
             }
         }
     }
@@ -110,6 +111,7 @@ impl<S: Clone + Eq + Hash> Part<S> {
         let number = self.items.iter().position(|item| item.operation == checkpoint);
         let first = self.items.remove(number.expect("a checkpoint is required"));
         self.items.retain(|item| first.call <= item.end);
+        // Reserve time 0 for the write.
         for item in &mut self.items {
             item.call = item.call.max(1);
             item.end = item.end.max(1);
@@ -130,6 +132,7 @@ impl<S: Clone + Eq + Hash> Part<S> {
             Outcome::Failed => return None,
         };
         Some(match effect {
+            // A read without an answer only gets a place in the order if it certainly happened.
             Effect::Read(_) | Effect::ReadOther(_) | Effect::ReadAny if answer.is_none() => {
                 return (*outcome == Outcome::Done).then_some(NumberedEffect::ReadAny);
             }

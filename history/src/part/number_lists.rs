@@ -17,7 +17,9 @@ impl NumberLists {
         pairs.clone().for_each(|(list, _)| ends[list as usize] += 1);
         let mut total = 0;
         for end in &mut ends {
-            total += std::mem::replace(end, total);
+            let length = *end;
+            *end = total;
+            total += length;
         }
         let mut numbers = vec![0; total as usize];
         for (list, number) in pairs {

@@ -14,23 +14,33 @@ struct Source {
     latest_end: u64,
 }
 
+/// A required item that shows the system in `state` at some moment between its call and its end.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Sighting {
+    end: u64,
+    call: u64,
+    state: StateNumber,
+}
+
 /// Whether some item needs a state even though a different state was seen before its call, and nothing can
 /// have restored the needed one since. No item may have the effect
 /// [`Any`](crate::part::compact_operation::NumberedEffect::Any).
 pub(crate) fn is_overwritten_value_read(items: &[Item]) -> bool {
     let sources = sorted_sources(items);
     let required = || items.iter().filter(|item| item.is_required);
-    let seen = required().filter_map(|item| Some((item.end, item.call, item.effect.state_after()?)));
-    let mut seen: Vec<(u64, u64, StateNumber)> = seen.collect();
-    seen.sort_unstable();
-    let mut seen = seen.into_iter().peekable();
+    let sighting =
+        |item: &Item| Some(Sighting { end: item.end, call: item.call, state: item.effect.state_after()? });
+    let mut sightings: Vec<Sighting> = required().filter_map(sighting).collect();
+    sightings.sort_unstable();
+    let mut sightings = sightings.into_iter().peekable();
     // Among the items that have ended, we track the latest call with its state, and the latest call with any
     // other state.
     let mut latest_call = 0;
     let mut latest_state = 0;
     let mut latest_other_call = None;
     for item in required() {
-        while let Some((_, call, state)) = seen.next_if(|(end, ..)| *end < item.call) {
+        while let Some(Sighting { call, state, .. }) = sightings.next_if(|sighting| sighting.end < item.call)
+        {
             if state != latest_state {
                 latest_other_call = latest_other_call.max(Some(call.min(latest_call)));
             }
@@ -42,6 +52,7 @@ pub(crate) fn is_overwritten_value_read(items: &[Item]) -> bool {
         let Some(need) = item.effect.need() else { continue };
         let overwritten_at = if latest_state == need { latest_other_call } else { Some(latest_call) };
         let Some(overwritten_at) = overwritten_at else { continue };
+        // The state is restored by a source that is called before this item ends, and ends after the overwrite began.
         let in_time = sources.partition_point(|source| (source.state, source.call) <= (need, item.end));
         let may_be_restored = sources[..in_time]
             .last()

@@ -29,7 +29,7 @@ impl<'a, M: Model> Selection<'a, M> {
     /// Returns the operation behind an item, without its answer if the search must ignore that.
     pub(crate) fn view(&self, item: &Item) -> OperationView<'a, M::Command, M::Answer> {
         let Operation { command, outcome, .. } = &self.history[item.operation as usize];
-        let answer = outcome.answer().filter(|_| item.is_answered);
+        let answer = if item.is_answered { outcome.answer() } else { None };
         OperationView { command, answer, call: item.call, end: item.end, is_required: item.is_required }
     }
 }

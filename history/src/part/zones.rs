@@ -19,6 +19,7 @@ use super::overwritten_values::is_overwritten_value_read;
 use crate::model::Decision;
 use std::hint::select_unpredictable;
 
+/// Stands for no item or no state. It is out of bounds, so looking it up with `get` returns `None`.
 const NONE: u32 = u32::MAX;
 
 /// The initial state, which no operation wrote.
@@ -43,6 +44,7 @@ struct Cluster {
     writer: u32,
     /// The state to which a compare-and-set leads from this one, or [`NONE`].
     next: StateNumber,
+    /// The number of items that read the state.
     reads: u32,
     /// The position of the next read in `order`.
     next_read: u32,
@@ -55,6 +57,7 @@ struct Cluster {
 struct Block {
     /// The sum of the earliest end and the latest call.
     rank: u128,
+    /// The state of its first cluster.
     first: StateNumber,
 }
 
@@ -69,11 +72,11 @@ impl Zones {
             return is_overwritten_value_read(items).then_some(Decision::NoOrder);
         };
         let has_order = self.tie_clusters(items) && self.find_blocks(items) && self.sort(items);
-        if has_order {
-            is_complete.then(|| Decision::Order(self.order.clone()))
-        } else {
-            Some(Decision::NoOrder)
+        if !has_order {
+            return Some(Decision::NoOrder);
         }
+        // An order that leaves out the ignored answers proves nothing.
+        is_complete.then(|| Decision::Order(self.order.clone()))
     }
 
     /// Finds the operations of each state. Returns whether these are all operations, or `None` if two of them lead to
@@ -108,7 +111,7 @@ impl Zones {
             cluster.last_call = cluster.last_call.max(item.call);
             cluster.is_certain |= item.is_required;
         }
-        (!is_written_twice).then_some(is_complete)
+        if is_written_twice { None } else { Some(is_complete) }
     }
 
     /// Ties each state to the one that a compare-and-set found before it. Returns false if a state was never written, or
@@ -128,7 +131,8 @@ impl Zones {
                 };
                 let NumberedEffect::Replace(from, _) = writer.effect else { break };
                 let before = &mut self.clusters[from as usize];
-                if before.next == to {
+                let is_already_tied = before.next == to;
+                if is_already_tied {
                     break;
                 }
                 if before.next != NONE {
@@ -146,17 +150,15 @@ impl Zones {
     /// entered.
     fn find_blocks(&mut self, items: &[Item]) -> bool {
         self.blocks.clear();
-        let mut in_blocks = 0;
-        let mut certain = 0;
+        let mut clusters_in_blocks = 0;
+        let mut certain_clusters = 0;
         for first in 0..self.clusters.len() as StateNumber {
             let cluster = &self.clusters[first as usize];
-            certain += usize::from(cluster.is_certain);
-            let is_first = first == INITIAL
-                || matches!(
-                    items.get(cluster.writer as usize),
-                    Some(Item { effect: NumberedEffect::Write(_), .. })
-                );
-            if !cluster.is_certain || !is_first {
+            certain_clusters += usize::from(cluster.is_certain);
+            let writer = items.get(cluster.writer as usize);
+            let is_plain_write = matches!(writer, Some(Item { effect: NumberedEffect::Write(_), .. }));
+            let starts_block = cluster.is_certain && (first == INITIAL || is_plain_write);
+            if !starts_block {
                 continue;
             }
             let mut first_end = u64::MAX;
@@ -165,14 +167,15 @@ impl Zones {
             while let Some(cluster) = self.clusters.get(state as usize) {
                 first_end = first_end.min(cluster.first_end);
                 last_call = last_call.max(cluster.last_call);
-                in_blocks += 1;
+                clusters_in_blocks += 1;
                 state = cluster.next;
             }
             // The initial state was there before all operations.
             let rank = if first == INITIAL { 0 } else { u128::from(first_end) + u128::from(last_call) };
             self.blocks.push(Block { rank, first });
         }
-        in_blocks == certain
+        // A certain cluster that no block reaches is on a cycle.
+        clusters_in_blocks == certain_clusters
     }
 
     /// Sorts the blocks, and returns whether their operations are in an order that real time allows.
@@ -180,6 +183,7 @@ impl Zones {
         // The initial state is the first block already.
         sort_by_rank(&mut self.blocks[1..]);
         self.order.resize(items.len() + 1, NONE);
+        // Place each cluster's writer, and leave room for its reads after it.
         let mut length = 0;
         for block in &self.blocks {
             let mut state = block.first;
@@ -200,6 +204,11 @@ impl Zones {
             *next_read += u32::from(is_read);
         }
         self.order.truncate(length as usize);
+        self.follows_real_time(items)
+    }
+
+    /// Whether no item in the order ends before the call of an earlier one.
+    fn follows_real_time(&self, items: &[Item]) -> bool {
         let mut last_call = 0;
         self.order.iter().all(|number| {
             let item = &items[*number as usize];

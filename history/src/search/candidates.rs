@@ -36,7 +36,7 @@ impl Search {
         start: usize,
         steps_max: u64,
     ) {
-        if self.candidates.len() - start < 2 {
+        if self.candidates.len() - start <= 1 {
             return;
         }
         let items = &part.items;
@@ -51,19 +51,20 @@ impl Search {
             }
             _ => false,
         };
+        // A write that nobody reads goes first, so drop the other writes, unless they leave the state as it is.
         if let Some(unread) = candidates.iter().copied().find(is_unread) {
             candidates.retain(|candidate| match items[*candidate as usize].effect {
                 NumberedEffect::Write(to) => to == self.state || *candidate == unread,
                 _ => true,
             });
         }
-        // This is the state that the urgent operation needs.
-        let need = self.urgent.and_then(|item| items[item as usize].effect.need());
-        sort_best_last(&mut candidates, items, need);
+        let urgent_need = self.urgent.and_then(|item| items[item as usize].effect.need());
+        sort_best_last(&mut candidates, items, urgent_need);
+        // Keep a candidate unless a better one is interchangeable with it.
         for (position, candidate) in candidates.iter().enumerate() {
             // Comparing all pairs of thousands of candidates takes far more than the budget. Keeping one is always safe.
             let is_over_budget = steps_max < self.steps;
-            // See `first_optional_end`.
+            // The other one must not be called so late that it would rule out an optional item that can be next.
             let latest_call = self.first_optional_end.max(items[*candidate as usize].call);
             let is_interchangeable = |other: &u32| {
                 self.steps += 1;
@@ -89,8 +90,9 @@ impl Search {
         while let Some(item) = dependent.pop() {
             self.steps += self.concurrent.len() as u64;
             let depends = |other: &mut u32| {
-                !part.fields.as_ref().is_some_and(|fields| fields.are_disjoint(item, *other))
-                    && !selection.model.commute(command(item), command(*other))
+                let are_disjoint =
+                    part.fields.as_ref().is_some_and(|fields| fields.are_disjoint(item, *other));
+                !are_disjoint && !selection.model.commute(command(item), command(*other))
             };
             dependent.extend(self.concurrent.extract_if(.., depends));
         }
@@ -122,19 +124,24 @@ fn are_interchangeable<C: Eq, A: Eq, S>(
     let right = right as usize;
     let left_item = &part.items[left];
     let right_item = &part.items[right];
-    // An optional operation whose time is limited cannot always take the place of a required one.
-    let optional_end = if left_item.is_required { right_item.end } else { left_item.end };
-    if left_item.effect != right_item.effect
-        || left_item.is_answered != right_item.is_answered
-        || (left_item.is_required != right_item.is_required && optional_end != u64::MAX)
-        || part.positions.get(left) != part.positions.get(right)
-    {
+    let are_alike = left_item.effect == right_item.effect
+        && left_item.is_answered == right_item.is_answered
+        && part.positions.get(left) == part.positions.get(right);
+    if !are_alike {
         return false;
     }
-    let operation = |item: usize| &history[part.items[item].operation as usize];
-    matches!(left_item.effect, NumberedEffect::Write(_) | NumberedEffect::Replace(..))
-        || (operation(left).command == operation(right).command
-            && operation(left).outcome == operation(right).outcome)
+    // An optional operation whose time is limited cannot always take the place of a required one.
+    let optional_end = if left_item.is_required { right_item.end } else { left_item.end };
+    if left_item.is_required != right_item.is_required && optional_end != u64::MAX {
+        return false;
+    }
+    // These effects say all there is to know. For others, compare the operations themselves.
+    if matches!(left_item.effect, NumberedEffect::Write(_) | NumberedEffect::Replace(..)) {
+        return true;
+    }
+    let left_operation = &history[left_item.operation as usize];
+    let right_operation = &history[right_item.operation as usize];
+    left_operation.command == right_operation.command && left_operation.outcome == right_operation.outcome
 }
 
 #[cfg(test)]

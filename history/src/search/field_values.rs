@@ -69,6 +69,7 @@ impl FieldValues {
     pub(super) fn start(&mut self, fields: Option<&Fields>, items: &[Item]) {
         *self = Self::default();
         let Some(fields) = fields else { return };
+        // Each field starts with the value that has the field's own number.
         self.current.extend(0..fields.count as ValueNumber);
         self.readers.resize(fields.values(), 0);
         self.is_done.resize(items.len(), false);
@@ -149,8 +150,10 @@ impl FieldValues {
     fn count_readers(&mut self, fields: &Fields, item: u32, change: impl Fn(u32) -> u32) {
         for value in fields.reads(item) {
             let before = self.readers[*value as usize];
-            self.readers[*value as usize] = change(before);
-            if (before == 0 || change(before) == 0) && self.holds(fields, *value) {
+            let after = change(before);
+            self.readers[*value as usize] = after;
+            let is_first_or_last_reader = before == 0 || after == 0;
+            if is_first_or_last_reader && self.holds(fields, *value) {
                 self.fingerprint ^= scatter(Numbered::FieldValue, *value);
             }
         }

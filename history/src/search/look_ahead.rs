@@ -20,11 +20,11 @@ pub(crate) struct LookAhead {
     /// The number of sources of each state.
     sources: Vec<u32>,
     /// The optional operations that replace one state by another one, sorted by the state that they need.
-    optional: Vec<Replacement>,
+    optional_replacements: Vec<Replacement>,
     /// For each state, whether no operation can tell that the system was in it.
     is_unread: Vec<bool>,
     /// The required items that need a state, each with that state.
-    needed: Vec<(u32, StateNumber)>,
+    needing_items: Vec<(u32, StateNumber)>,
     reachability: Reachability,
     /// With [`Reachability::Indirect`], an operation that leads to state `s` is a source of all the states in
     /// `targets[target_starts[s]..target_starts[s + 1]]`.
@@ -75,35 +75,39 @@ impl LookAhead {
     /// Prepares for a search in `part`, in which nothing has taken effect.
     pub(crate) fn start<M: Model>(&mut self, model: &M, part: &Part<M::State>) {
         let states = part.states.len();
-        self.reachability = match (part.has_general_effects, part.can_use_may_lead) {
-            (false, _) => Reachability::Direct,
-            (true, true) => Reachability::Indirect,
-            (true, false) => Reachability::Unknown,
+        self.reachability = if !part.has_general_effects {
+            Reachability::Direct
+        } else if part.can_use_may_lead {
+            Reachability::Indirect
+        } else {
+            Reachability::Unknown
         };
         for list in [&mut self.needs, &mut self.sources] {
             list.clear();
             list.resize(states, 0);
         }
         self.is_unread.clear();
-        self.is_unread.resize(states, !part.has_vague_answers && self.reachability != Reachability::Unknown);
-        self.needed.clear();
+        // A state counts as unread until an item needs it, unless there are answers that could depend on any state.
+        let are_all_needs_known = !part.has_vague_answers && self.reachability != Reachability::Unknown;
+        self.is_unread.resize(states, are_all_needs_known);
+        self.needing_items.clear();
         for (number, item) in (0..).zip(&part.items) {
             let Some(need) = item.effect.need() else { continue };
             self.is_unread[need as usize] = false;
             if item.is_required {
                 self.needs[need as usize] += 1;
-                self.needed.push((number, need));
+                self.needing_items.push((number, need));
             }
         }
-        self.optional.clear();
-        for (item, entry) in (0..).zip(&part.items) {
-            if let NumberedEffect::Replace(from, to) = entry.effect
-                && !entry.is_required
+        self.optional_replacements.clear();
+        for (number, item) in (0..).zip(&part.items) {
+            if let NumberedEffect::Replace(from, to) = item.effect
+                && !item.is_required
             {
-                self.optional.push(Replacement { from, to, item });
+                self.optional_replacements.push(Replacement { from, to, item: number });
             }
         }
-        Replacement::sort(&mut self.optional);
+        Replacement::sort(&mut self.optional_replacements);
         if self.reachability == Reachability::Indirect {
             self.find_targets(model, part);
         }
@@ -119,17 +123,12 @@ impl LookAhead {
     /// again.
     fn find_targets<M: Model>(&mut self, model: &M, part: &Part<M::State>) {
         let mut pairs: Vec<(StateNumber, StateNumber)> = Vec::new();
+        // The items with a need that were called earlier, and may still be open.
         let mut earlier: Vec<&Item> = Vec::new();
         for (number, item) in part.items.iter().enumerate() {
             if let Some(result) = item.effect.result() {
                 earlier.retain(|other| item.call <= other.end);
-                let mut replaced_at = u64::MAX;
-                let later = part.items[number + 1..].iter().take_while(|other| {
-                    if other.is_required && item.end < other.call && other.effect.result().is_some() {
-                        replaced_at = replaced_at.min(other.end);
-                    }
-                    other.call <= replaced_at
-                });
+                let later = until_replaced(item, &part.items[number + 1..]);
                 let needs = earlier.iter().copied().chain(later).filter_map(|other| other.effect.need());
                 let targets = needs.filter(|need| self.can_reach(model, part, result, *need));
                 pairs.extend(targets.map(|need| (result, need)));
@@ -147,6 +146,7 @@ impl LookAhead {
         pairs.dedup();
         self.targets.clear();
         self.target_starts.clear();
+        // The pairs are sorted by result. Resizing gives the results without targets an empty range.
         for (result, need) in pairs {
             self.is_unread[result as usize] = false;
             self.target_starts.resize(result as usize + 1, self.targets.len() as u32);
@@ -167,7 +167,7 @@ impl LookAhead {
         part: &Part<M::State>,
         initial: StateNumber,
     ) -> bool {
-        self.needed
+        self.needing_items
             .iter()
             .all(|(_, need)| self.sources[*need as usize] > 0 || self.can_reach(model, part, initial, *need))
     }
@@ -220,9 +220,11 @@ impl LookAhead {
                     || self.may_lose(from, to, &is_remaining, DEPTH_MAX)
             }
             Reachability::Indirect => {
-                let first =
-                    self.needed.partition_point(|(other, _)| *other < item).saturating_sub(NEARBY_NEEDS);
-                !self.needed[first..].iter().take(2 * NEARBY_NEEDS).any(|(_, need)| is_lost(*need))
+                let first = self
+                    .needing_items
+                    .partition_point(|(other, _)| *other < item)
+                    .saturating_sub(NEARBY_NEEDS);
+                !self.needing_items[first..].iter().take(2 * NEARBY_NEEDS).any(|(_, need)| is_lost(*need))
             }
             Reachability::Unknown => true,
         }
@@ -268,15 +270,17 @@ impl LookAhead {
         is_remaining: &impl Fn(u32) -> bool,
         depth: u32,
     ) -> bool {
-        let start = self.optional.partition_point(|replacement| replacement.from < state);
+        if 0 < self.needs[state as usize] {
+            return false;
+        }
+        let start = self.optional_replacements.partition_point(|replacement| replacement.from < state);
         let mut replacements =
-            self.optional[start..].iter().take_while(|replacement| replacement.from == state);
-        self.needs[state as usize] == 0
-            && replacements.all(|Replacement { to, item, .. }| {
-                // The state that the replacement leads to is lost too, unless it has another source.
-                let is_only_source = *to != now && self.sources[*to as usize] == 1 && is_remaining(*item);
-                !is_only_source || depth == 0 || self.may_lose(*to, now, is_remaining, depth - 1)
-            })
+            self.optional_replacements[start..].iter().take_while(|replacement| replacement.from == state);
+        replacements.all(|Replacement { to, item, .. }| {
+            // The state that the replacement leads to is lost too, unless it has another source.
+            let is_only_source = *to != now && self.sources[*to as usize] == 1 && is_remaining(*item);
+            !is_only_source || depth == 0 || self.may_lose(*to, now, is_remaining, depth - 1)
+        })
     }
 
     /// Whether a state can still be reached from another one without a source.
@@ -296,4 +300,17 @@ impl LookAhead {
                 Reachability::Unknown => true,
             }
     }
+}
+
+/// The `later` items that are called before the result of `item` has certainly been replaced.
+fn until_replaced<'a>(item: &'a Item, later: &'a [Item]) -> impl Iterator<Item = &'a Item> {
+    let mut replaced_at = u64::MAX;
+    later.iter().take_while(move |other| {
+        let certainly_replaces =
+            other.is_required && item.end < other.call && other.effect.result().is_some();
+        if certainly_replaces {
+            replaced_at = replaced_at.min(other.end);
+        }
+        other.call <= replaced_at
+    })
 }

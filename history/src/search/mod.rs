@@ -22,12 +22,14 @@ mod field_values;
 mod visited;
 mod used_items;
 mod state_size;
+mod fingerprint;
 
 use crate::model::Model;
 use crate::part::Part;
 use crate::part::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::part::selected_operations::Selection;
 use field_values::FieldValues;
+use fingerprint::{Numbered, scatter};
 use look_ahead::LookAhead;
 use std::iter::successors;
 use std::num::NonZeroU32;
@@ -77,7 +79,7 @@ pub(crate) struct Search {
     /// For each item, the number of items with a smaller position. This is empty if there are no positions.
     predecessors: Vec<u32>,
     /// The number of items with a position that have taken effect.
-    positioned: u32,
+    positioned_count: u32,
     /// The number of steps that the last search took.
     pub(crate) steps: u64,
     /// The items that real time allows to be next, including those whose answer does not fit now.
@@ -87,7 +89,7 @@ pub(crate) struct Search {
     /// The earliest end of the optional items that can be next. An item that was called later is not moved before them.
     first_optional_end: u64,
     /// The number of required items that have not taken effect.
-    required: usize,
+    required_left: usize,
     state: StateNumber,
     /// The latest call of the items that have taken effect.
     last_call: u64,
@@ -114,8 +116,7 @@ struct Link {
 /// A snapshot to which the search can backtrack.
 #[derive(Clone, Copy, Debug)]
 struct Moment {
-    /// The length of `order`.
-    order: usize,
+    order_length: usize,
     state: StateNumber,
     last_call: u64,
 }
@@ -126,7 +127,21 @@ struct Frame {
     /// The moment before the operation that led here.
     before: Moment,
     /// Where the frame's candidates start in [`Search::candidates`].
-    candidates: usize,
+    first_candidate: usize,
+}
+
+/// Whether the bookkeeping for an item is being done or taken back.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    Forward,
+    Back,
+}
+
+impl Direction {
+    /// Updates a count of the items that have yet to take effect.
+    fn remaining(self, count: u32) -> u32 {
+        if self == Self::Forward { count - 1 } else { count + 1 }
+    }
 }
 
 impl Search {
@@ -141,32 +156,33 @@ impl Search {
         if !self.look_ahead.is_possible(selection.model, part, self.state) {
             return Found::NoOrder;
         }
-        let mut if_exhausted = Found::NoOrder;
+        let mut result_if_exhausted = Found::NoOrder;
         let mut before = self.moment();
         loop {
-            let candidates = self.candidates.len();
+            let first_candidate = self.candidates.len();
             self.scan(selection, part);
             self.furthest_call = self.furthest_call.max(self.last_call);
-            if self.required == 0 {
+            if self.required_left == 0 {
                 return Found::Order;
             }
             if limits.steps < self.steps {
                 return Found::Undecided;
             }
-            self.drop_useless_writes(part, candidates);
+            self.drop_useless_writes(part, first_candidate);
             // A single candidate is tried again faster than it is remembered.
-            let is_new = self.candidates.len() - candidates < 2
-                || self.visited.insert(self.point(), &mut self.used, &mut self.steps);
-            if is_new {
-                self.choose(selection, part, candidates, limits.steps);
+            let has_choice = 1 < self.candidates.len() - first_candidate;
+            let was_visited =
+                has_choice && !self.visited.insert(self.point(), &mut self.used, &mut self.steps);
+            if was_visited {
+                self.candidates.truncate(first_candidate);
             } else {
-                self.candidates.truncate(candidates);
+                self.choose(selection, part, first_candidate, limits.steps);
             }
-            self.frames.push(Frame { before, candidates });
+            self.frames.push(Frame { before, first_candidate });
             // Backtrack until some candidate can take effect.
             loop {
-                let Some(frame) = self.frames.last() else { return if_exhausted };
-                if self.candidates.len() == frame.candidates {
+                let Some(frame) = self.frames.last() else { return result_if_exhausted };
+                if self.candidates.len() == frame.first_candidate {
                     let before = frame.before;
                     self.frames.pop();
                     self.undo(part, before);
@@ -174,7 +190,7 @@ impl Search {
                 }
                 let candidate = self.candidates.pop().expect("the frame has candidates");
                 if limits.optional_in_a_row.is_some_and(|max| self.exceeds_optional(part, candidate, max)) {
-                    if_exhausted = Found::Undecided;
+                    result_if_exhausted = Found::Undecided;
                     continue;
                 }
                 before = self.moment();
@@ -199,7 +215,7 @@ impl Search {
     }
 
     fn moment(&self) -> Moment {
-        Moment { order: self.order.len(), state: self.state, last_call: self.last_call }
+        Moment { order_length: self.order.len(), state: self.state, last_call: self.last_call }
     }
 
     fn start<M: Model>(&mut self, model: &M, part: &Part<M::State>) {
@@ -217,10 +233,10 @@ impl Search {
             let smaller = |position: u64| sorted.partition_point(|other| *other < position) as u32;
             self.predecessors.extend(part.positions.iter().map(|position| position.map_or(0, smaller)));
         }
-        self.positioned = 0;
+        self.positioned_count = 0;
         self.steps = 0;
         self.furthest_call = 0;
-        self.required = part.items.iter().filter(|item| item.is_required).count();
+        self.required_left = part.items.iter().filter(|item| item.is_required).count();
         self.state = 0;
         self.last_call = 0;
         self.fingerprint = 0;
@@ -250,31 +266,32 @@ impl Search {
     /// operation can be next if no other one ended before its call.
     fn scan<M: Model>(&mut self, selection: &Selection<M>, part: &Part<M::State>) {
         let start = self.candidates.len();
-        let end = part.items.len() as u32;
+        let head = part.items.len() as u32;
         loop {
             let mut first_end = u64::MAX;
             self.urgent = None;
             self.first_optional_end = u64::MAX;
             self.concurrent.clear();
-            let mut reads = 0;
-            let mut next = self.links[end as usize].next;
-            while next != end && part.items[next as usize].call <= first_end {
+            let mut has_taken_read = false;
+            let mut next = self.links[head as usize].next;
+            while next != head && part.items[next as usize].call <= first_end {
                 let item = &part.items[next as usize];
                 let current = next;
                 next = self.links[current as usize].next;
                 self.steps += 1;
-                if item.end < self.last_call || (!item.is_required && self.is_obsolete(part, current)) {
+                let is_too_late = item.end < self.last_call;
+                if is_too_late || (!item.is_required && self.is_obsolete(part, current)) {
                     self.leave_out(part, current);
                     continue;
                 }
                 if !item.is_required {
                     self.first_optional_end = self.first_optional_end.min(item.end);
                 }
-                if !self.may_be_next(current) {
+                if !self.are_predecessors_done(current) {
                     first_end = first_end.min(item.end);
                     continue;
                 }
-                let fits = match item.effect {
+                let is_fitting_read = match item.effect {
                     NumberedEffect::Read(state) => state == self.state,
                     NumberedEffect::ReadOther(state) => state != self.state,
                     NumberedEffect::ReadAny => self.step(selection, part, current).is_some(),
@@ -284,12 +301,13 @@ impl Search {
                         false
                     }
                 };
-                if fits && item.call <= self.first_optional_end {
-                    self.remove(part, current);
-                    reads += 1;
-                    continue;
-                }
-                if fits {
+                if is_fitting_read {
+                    // Take the read at once, unless that would make it too late for an optional item.
+                    if item.call <= self.first_optional_end {
+                        self.remove(part, current);
+                        has_taken_read = true;
+                        continue;
+                    }
                     self.candidates.push(current);
                 }
                 self.concurrent.push(current);
@@ -298,8 +316,8 @@ impl Search {
                     self.urgent = Some(current);
                 }
             }
-            // With positions, a read can allow operations that were called before it.
-            if self.predecessors.is_empty() || reads == 0 {
+            // With positions, scan again after a read, because it can allow operations that were called before it.
+            if self.predecessors.is_empty() || !has_taken_read {
                 return;
             }
             self.candidates.truncate(start);
@@ -312,8 +330,8 @@ impl Search {
     }
 
     /// Whether all operations with a smaller position have taken effect.
-    fn may_be_next(&self, item: u32) -> bool {
-        self.predecessors.get(item as usize).is_none_or(|smaller| *smaller <= self.positioned)
+    fn are_predecessors_done(&self, item: u32) -> bool {
+        self.predecessors.get(item as usize).is_none_or(|smaller| *smaller <= self.positioned_count)
     }
 
     /// Lets an operation take effect. Returns whether its answer fits and all other answers remain possible. If not, the
@@ -339,13 +357,13 @@ impl Search {
                 }
             },
         };
-        let point = self.point();
+        let point_before = self.point();
         self.remove(part, candidate);
         if let Some(spare) = self.spare_of(candidate) {
             self.link_spare(spare);
         }
         let from = std::mem::replace(&mut self.state, to);
-        if self.point() == point {
+        if self.point() == point_before {
             // An optional item that changes nothing is useless here.
             return false;
         }
@@ -355,7 +373,8 @@ impl Search {
         let links = &self.links;
         let is_remaining = |item: u32| links[links[item as usize].previous as usize].next == item;
         let after = |item: &usize| Some(links[*item].next as usize);
-        let remaining = successors(after(&part.items.len()), after).map_while(|item| part.items.get(item));
+        let head = part.items.len();
+        let remaining = successors(after(&head), after).map_while(|item| part.items.get(item));
         self.look_ahead.may_move(selection.model, part, candidate, from, to, is_remaining)
             && (from == to || self.look_ahead.may_return_in_time(from, remaining, &mut self.steps))
     }
@@ -380,7 +399,7 @@ impl Search {
     /// Removes an item from those that have not taken effect.
     fn remove<S>(&mut self, part: &Part<S>, item: u32) {
         self.unlink(item);
-        self.count(part, item, true);
+        self.count(part, item, Direction::Forward);
         self.order.push(item);
         self.last_call = self.last_call.max(part.items[item as usize].call);
     }
@@ -388,18 +407,18 @@ impl Search {
     /// Removes an optional item that can no longer take effect, or that no answer needs.
     fn leave_out<S>(&mut self, part: &Part<S>, item: u32) {
         self.unlink(item);
-        self.count_left_out(part, item, true);
+        self.count_left_out(part, item, Direction::Forward);
         self.order.push(item | LEFT_OUT);
     }
 
     /// Like [`count`](Self::count), for an item that is left out.
-    fn count_left_out<S>(&mut self, part: &Part<S>, number: u32, is_done: bool) {
+    fn count_left_out<S>(&mut self, part: &Part<S>, number: u32, direction: Direction) {
         let item = &part.items[number as usize];
-        self.look_ahead.count(item, |count| if is_done { count - 1 } else { count + 1 });
+        self.look_ahead.count(item, |count| direction.remaining(count));
         if part.fields.is_some() {
             // The same operations can follow as if the item had been used, so both must count as the same
             // combination.
-            self.mark(item, number, is_done);
+            self.mark(item, number, direction);
         }
     }
 
@@ -411,7 +430,7 @@ impl Search {
 
     /// Takes back all operations since an earlier moment.
     fn undo<S>(&mut self, part: &Part<S>, before: Moment) {
-        while before.order < self.order.len() {
+        while before.order_length < self.order.len() {
             let entry = self.order.pop().expect("it is longer");
             let item = entry & !LEFT_OUT;
             if let Some(spare) = self.spare_of(item) {
@@ -420,10 +439,10 @@ impl Search {
             let Link { previous, next } = self.links[item as usize];
             self.links[previous as usize].next = item;
             self.links[next as usize].previous = item;
-            if entry == item {
-                self.count(part, item, false);
+            if entry & LEFT_OUT == 0 {
+                self.count(part, item, Direction::Back);
             } else {
-                self.count_left_out(part, item, false);
+                self.count_left_out(part, item, Direction::Back);
             }
         }
         self.state = before.state;
@@ -431,30 +450,31 @@ impl Search {
     }
 
     /// Updates all counts and fingerprints when an item takes effect, or when it is undone.
-    fn count<S>(&mut self, part: &Part<S>, number: u32, is_done: bool) {
+    fn count<S>(&mut self, part: &Part<S>, number: u32, direction: Direction) {
         let item = &part.items[number as usize];
-        self.mark(item, number, is_done);
-        let change = |count: u32| if is_done { count - 1 } else { count + 1 };
+        let is_done = direction == Direction::Forward;
+        self.mark(item, number, direction);
         if item.is_required {
-            self.required = if is_done { self.required - 1 } else { self.required + 1 };
+            self.required_left = if is_done { self.required_left - 1 } else { self.required_left + 1 };
         }
-        self.look_ahead.count(item, change);
+        self.look_ahead.count(item, |count| direction.remaining(count));
         match &part.fields {
             Some(fields) if is_done => self.field_values.apply(fields, number),
             Some(fields) => self.field_values.undo(fields, number, &part.items),
             None => {}
         }
         if part.positions.get(number as usize).is_some_and(Option::is_some) {
-            self.positioned = if is_done { self.positioned + 1 } else { self.positioned - 1 };
+            self.positioned_count =
+                if is_done { self.positioned_count + 1 } else { self.positioned_count - 1 };
         }
     }
 
     /// Adds an item to the set of those that have taken effect, or removes the one that was added last.
-    fn mark(&mut self, item: &Item, number: u32, is_done: bool) {
-        match (item.is_required, is_done) {
-            (true, _) => self.fingerprint ^= scatter(Numbered::Item, number),
-            (false, true) => self.used.push(number),
-            (false, false) => self.used.pop(),
+    fn mark(&mut self, item: &Item, number: u32, direction: Direction) {
+        match direction {
+            _ if item.is_required => self.fingerprint ^= scatter(Numbered::Item, number),
+            Direction::Forward => self.used.push(number),
+            Direction::Back => self.used.pop(),
         }
     }
 
@@ -462,24 +482,4 @@ impl Search {
     fn point(&self) -> u128 {
         self.fingerprint ^ scatter(Numbered::State, self.state) ^ self.field_values.fingerprint
     }
-}
-
-/// The kinds of numbers in a fingerprint. Equal numbers of different kinds must not cancel each other.
-#[derive(Clone, Copy)]
-enum Numbered {
-    Item,
-    State,
-    FieldValue,
-}
-
-/// Hashes a number to 128 bits, using SplitMix64 twice with different seeds.
-fn scatter(kind: Numbered, number: u32) -> u128 {
-    let number = u64::from(number) << 2 | kind as u64;
-    let mix = |seed: u64| {
-        let mut mixed = number.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ seed;
-        mixed = (mixed ^ mixed >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ mixed >> 31
-    };
-    u128::from(mix(0x243f_6a88_85a3_08d3)) << 64 | u128::from(mix(0x1319_8a2e_0370_7344))
 }

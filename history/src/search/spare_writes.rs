@@ -18,10 +18,9 @@ impl Search {
             return;
         }
         let mut last_equal = FxHashMap::default();
-        for (number, item) in
-            (0..).zip(&part.items).filter(|(_, item)| !item.is_required && item.end == u64::MAX)
-        {
-            if !self.is_linked(number) {
+        for (number, item) in (0..).zip(&part.items) {
+            let has_unknown_outcome = !item.is_required && item.end == u64::MAX;
+            if !has_unknown_outcome || !self.is_linked(number) {
                 continue;
             }
             let change = match item.effect {

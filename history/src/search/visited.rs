@@ -6,6 +6,9 @@ use rustc_hash::FxHashMap;
 /// Between searches, the table may keep this much capacity.
 const CAPACITY_KEPT: usize = 4_096;
 
+/// Ends a chain of entries, since no entry has this number.
+const NO_ENTRY: u32 = u32::MAX;
+
 /// A set of combinations, each of a *point* (the state, and the required operations that have taken effect) and the
 /// optional operations that were used for it.
 ///
@@ -21,7 +24,7 @@ pub(crate) struct Visited {
 #[derive(Debug)]
 struct Entry {
     used: UsedSet,
-    /// The previous entry with the same point, or [`u32::MAX`].
+    /// The previous entry with the same point, or [`NO_ENTRY`].
     previous: u32,
 }
 
@@ -35,7 +38,7 @@ impl Visited {
 
     /// Adds a combination. Returns false if it was included already. Counts its work and memory in `steps`.
     pub(super) fn insert(&mut self, point: u128, used: &mut UsedItems, steps: &mut u64) -> bool {
-        let last = self.last.entry(point).or_insert(u32::MAX);
+        let last = self.last.entry(point).or_insert(NO_ENTRY);
         let mut number = *last;
         while let Some(entry) = self.entries.get(number as usize) {
             if used.includes(entry.used, steps) {

@@ -6,6 +6,7 @@
 pub fn integer(word: &str) -> Option<i64> {
     match leading_number(word.as_bytes()) {
         Some((number, length)) if length == word.len() => Some(number),
+        // Leave very long and negative numbers to the standard library.
         Some((_, DIGITS_MAX)) => word.parse().ok(),
         None if matches!(word.as_bytes(), [b'-', b'1'..=b'9', ..]) => word.parse().ok(),
         _ => None,
@@ -37,9 +38,11 @@ pub fn leading_number(bytes: &[u8]) -> Option<(i64, usize)> {
 fn eight_digits(bytes: &[u8; 8]) -> Option<i64> {
     let each = |byte: u8| u64::from_le_bytes([byte; 8]);
     let digits = u64::from_le_bytes(*bytes) ^ each(b'0');
+    // Each byte must be at most 9, so that its upper half stays zero even after adding 6.
     if (digits | digits.wrapping_add(each(6))) & each(0xf0) != 0 {
         return None;
     }
+    // Each multiplication joins neighbours: single digits into pairs, pairs into fours, and those into the result.
     let pairs = digits.wrapping_mul(10 << 8 | 1) >> 8 & 0x00ff_00ff_00ff_00ff;
     let fours = pairs.wrapping_mul(100 << 16 | 1) >> 16 & 0x0000_ffff_0000_ffff;
     Some((fours.wrapping_mul(10_000 << 32 | 1) >> 32) as i64)

@@ -51,7 +51,7 @@ pub(super) struct Keys<C> {
     /// The number of keys that have a doubt.
     doubts: usize,
     /// Whether a key [is refuted](Key::is_refuted).
-    has_refuted: bool,
+    has_refuted_key: bool,
     is_undecided: bool,
 }
 
@@ -59,15 +59,23 @@ pub(super) struct Keys<C> {
 struct Key<C> {
     checker: C,
     operations: Vec<usize>,
+    /// The number of its operations that have ended.
     ended: usize,
     /// The value of `ended` at the last search that was decided.
-    searched: usize,
+    ended_at_last_search: usize,
     /// Whether the key is in [`Keys::due`], or its search has to wait for the end and the full budget.
     is_waiting: bool,
     /// The anomaly that explains why the key's operations cannot be ordered.
     order_anomaly: Option<Box<Anomaly>>,
     /// Whether the operations cannot be ordered even if reads may be stale.
     is_refuted: bool,
+}
+
+/// What a search requires of reads.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reads {
+    Fresh,
+    MayBeStale,
 }
 
 /// The search ran out of budget.
@@ -86,7 +94,7 @@ impl<C: KeyChecker> Keys<C> {
         let ending = key.checker.end(record, operation);
         self.doubts += usize::from(key.checker.has_doubt());
         key.ended += 1;
-        if has_grown(key.searched, key.ended) && !key.is_waiting {
+        if has_grown(key.ended_at_last_search, key.ended) && !key.is_waiting {
             key.is_waiting = true;
             self.due.push(place);
         }
@@ -98,33 +106,37 @@ impl<C: KeyChecker> Keys<C> {
         for place in self.due.drain(..) {
             let key = &mut self.keys[place];
             let budget = Budget { steps: record.budget.attempt(0, key.operations.len()) };
+            // If this budget is too small, the key waits for the search at the end.
             key.is_waiting = key.search(record, budget).is_err();
-            self.has_refuted |= key.is_refuted;
+            self.has_refuted_key |= key.is_refuted;
         }
     }
 
     /// Runs a search with the full budget on each key that has changed since its last search.
     pub(super) fn search_all(&mut self, record: &Record) {
-        for key in self.keys.values_mut().filter(|key| key.searched < key.ended) {
+        for key in self.keys.values_mut().filter(|key| key.ended_at_last_search < key.ended) {
             self.is_undecided |= key.search(record, record.budget).is_err();
         }
     }
 
     pub(super) fn decide_doubts(&mut self, record: &Record) {
         for key in self.keys.values_mut() {
-            if let Some(hidden) = key.checker.decide_doubt(record).filter(|_| !key.is_refuted) {
-                key.order_anomaly = Some(Box::new(hidden));
+            if let Some(anomaly) = key.checker.decide_doubt(record)
+                && !key.is_refuted
+            {
+                key.order_anomaly = Some(Box::new(anomaly));
             }
         }
     }
 
+    /// Among the keys' order anomalies, reports the one whose wrong answer belongs to the earliest call.
     pub(super) fn report_order_anomaly(&self, record: &Record) {
         let all = self.keys.values().filter_map(|key| key.order_anomaly.as_deref());
         record.report_anomaly(all.min_by_key(|anomaly| anomaly.operations[0]).cloned());
     }
 
     pub(super) fn has_doubt(&self) -> bool {
-        0 < self.doubts || self.has_refuted
+        0 < self.doubts || self.has_refuted_key
     }
 
     pub(super) fn is_undecided(&self) -> bool {
@@ -133,32 +145,36 @@ impl<C: KeyChecker> Keys<C> {
 }
 
 impl<C: KeyChecker> Key<C> {
+    /// Searches for an order in which every read is fresh. If that is not required or not possible, searches for
+    /// one in which reads may be stale, and refutes the key if there is none either.
     fn search(&mut self, record: &Record, budget: Budget) -> Result<(), Undecided> {
         if self.is_refuted || !record.is_wanted(C::ORDER) {
             return Ok(());
         }
-        let is_strict =
+        let needs_fresh_reads =
             !C::allows_stale_reads(record) && !self.checker.has_doubt() && self.order_anomaly.is_none();
-        if is_strict {
-            self.order_anomaly = self.find_order_anomaly(record, false, budget)?.map(Box::new);
+        if needs_fresh_reads {
+            self.order_anomaly = self.find_order_anomaly(record, Reads::Fresh, budget)?.map(Box::new);
         }
-        if (!is_strict || self.order_anomaly.is_some())
-            && let Some(anomaly) = self.find_order_anomaly(record, true, budget)?
+        let has_fresh_order = needs_fresh_reads && self.order_anomaly.is_none();
+        if !has_fresh_order
+            && let Some(anomaly) = self.find_order_anomaly(record, Reads::MayBeStale, budget)?
         {
             self.order_anomaly = Some(Box::new(anomaly));
             self.is_refuted = true;
         }
-        self.searched = self.ended;
+        self.ended_at_last_search = self.ended;
         Ok(())
     }
 
     fn find_order_anomaly(
         &self,
         record: &Record,
-        are_reads_stale: bool,
+        reads: Reads,
         budget: Budget,
     ) -> Result<Option<Anomaly>, Undecided> {
         let model = C::Model::default();
+        let are_reads_stale = reads == Reads::MayBeStale;
         let mut history = self.checker.history(record, &self.operations, are_reads_stale);
         history.sort_by_cached_key(|operation| operation.call);
         let violation = match check(&model, &history, budget).expect("no operation ends before its call") {
@@ -167,11 +183,12 @@ impl<C: KeyChecker> Key<C> {
             Verdict::NotLinearizable(violation) => violation,
         };
         let explanation = violation.explain(&model, &history);
-        let name = |index: usize| record.name_with_answer(history[index].process as usize);
+        let number_in_record = |index: usize| history[index].process as usize;
+        let name = |index: usize| record.name_with_answer(number_in_record(index));
         let mut anomaly = Anomaly::new(C::ORDER, explanation.sentence(&history).with_names(name));
         anomaly.has_no_origin = explanation.has_no_origin();
         let involved = [&explanation.last].into_iter().chain(&explanation.operations);
-        let involved = involved.map(|index| history[*index].process as usize).collect();
+        let involved = involved.map(|index| number_in_record(*index)).collect();
         Ok(Some(anomaly.with_operations(involved)))
     }
 }

@@ -68,7 +68,7 @@ struct Lock {
     last_claim: Option<usize>,
     /// The time by which all leases have certainly expired.
     free_at: Duration,
-    was_granted: bool,
+    was_ever_granted: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -89,6 +89,7 @@ struct Grant {
 
 #[derive(Clone, Copy, Debug)]
 struct Lease {
+    /// The acquire or renewal that asked for it.
     operation: usize,
     called_at: Option<Duration>,
     length: Duration,
@@ -100,6 +101,32 @@ struct Lease {
 struct Statement {
     at: Duration,
     ends_at: Duration,
+}
+
+/// What any kind of answer says about a lock. A field is `None` if the answer doesn't say.
+#[derive(Default)]
+struct Reply {
+    is_accepted: Option<bool>,
+    token: Option<u64>,
+    valid_for: Option<Duration>,
+}
+
+impl Reply {
+    fn of(record: &Record, operation: usize) -> Self {
+        match record.answer(operation) {
+            Some(Answer::Accepted(is_accepted)) => {
+                Self { is_accepted: Some(*is_accepted), ..Self::default() }
+            }
+            Some(Answer::Token(token)) => {
+                Self { is_accepted: Some(true), token: Some(*token), valid_for: None }
+            }
+            Some(&Answer::Lease { token, valid_ms }) => {
+                let valid_for = Duration::from_millis(valid_ms.max(0).unsigned_abs());
+                Self { is_accepted: Some(true), token, valid_for: Some(valid_for) }
+            }
+            _ => Self::default(),
+        }
+    }
 }
 
 impl Locks {
@@ -133,33 +160,30 @@ impl Locks {
         let command = record.command(operation);
         let clock = &mut self.clock;
         let lock = self.locks.get_mut(command.key()).expect("it was called");
-        let (is_accepted, token, valid_ms) = match record.answer(operation) {
-            Some(Answer::Accepted(is_accepted)) => (Some(*is_accepted), None, None),
-            Some(Answer::Token(token)) => (Some(true), Some(*token), None),
-            Some(Answer::Lease { token, valid_ms }) => (Some(true), *token, Some(*valid_ms)),
-            _ => (None, None, None),
-        };
+        let Reply { is_accepted, token, valid_for } = Reply::of(record, operation);
         let Some(mut lease) = self.requested.remove(&operation) else {
+            // The operation asked for no lease. Among those, only an accepted use can be wrong.
             if let (Command::Use { .. }, Some(true)) = (command, is_accepted) {
                 lock.end_use(record, operation);
             }
             return Ending::default();
         };
         lock.open -= 1;
-        let valid = valid_ms.map(|valid_ms| Duration::from_millis(valid_ms.max(0).unsigned_abs()));
-        lease.stated =
-            clock.now.zip(valid).map(|(at, valid)| Statement { at, ends_at: at.saturating_add(valid) });
-        if valid == Some(Duration::ZERO) {
+        if let (Some(now), Some(valid_for)) = (clock.now, valid_for) {
+            lease.stated = Some(Statement { at: now, ends_at: now.saturating_add(valid_for) });
+        }
+        if valid_for == Some(Duration::ZERO) {
             lock.report_expired(record, clock, operation);
         }
-        if is_accepted != Some(false) && !record.is_refused(operation) {
+        let may_have_succeeded = is_accepted != Some(false) && !record.is_refused(operation);
+        if may_have_succeeded {
             lock.last_claim = Some(operation);
-            let longest = lease.length.max(valid.unwrap_or_default());
+            let longest = lease.length.max(valid_for.unwrap_or_default());
             lock.free_at = lock.free_at.max(clock.now.unwrap_or_default().saturating_add(longest));
         }
         let Some(is_accepted) = is_accepted else { return Ending::default() };
         let is_acquire = matches!(command, Command::Acquire { .. });
-        let ending = Ending { is_behind: is_acquire && !is_accepted, is_exercised: lock.was_granted };
+        let ending = Ending { is_behind: is_acquire && !is_accepted, is_exercised: lock.was_ever_granted };
         match (is_acquire, is_accepted) {
             (true, true) => lock.grant(record, clock, lease, token),
             (true, false) => lock.check_denied_acquire(record, clock, lease),
@@ -171,6 +195,7 @@ impl Locks {
 }
 
 impl Lock {
+    /// Records a successful acquire, which is wrong if another holder's lease is still valid.
     fn grant(&mut self, record: &Record, clock: &mut Clock, lease: Lease, token: Option<u64>) {
         let acquire = lease.operation;
         let process = record.process(acquire);
@@ -180,13 +205,16 @@ impl Lock {
         // Stating too long a validity does not mean that the client received the lock any later.
         let is_newest = is_valid && clock.error < clock.time_left(Lease { stated: None, ..lease });
         let granted_after = if is_newest { record.end(acquire) } else { record.call(acquire) };
-        let own = self.grants.remove(&process).map(|grant| grant.acquire);
+        let previous_acquire = self.grants.remove(&process).map(|grant| grant.acquire);
         for other in self.grants.values_mut() {
             let is_earlier = record.end(other.acquire) < granted_after;
             if is_earlier {
                 other.successor.get_or_insert(acquire);
             }
-            if (is_earlier || is_valid) && clock.proves(Rule::LockTwoHolders, clock.time_left(other.lease)) {
+            let must_have_expired = is_earlier || is_valid;
+            if must_have_expired
+                && clock.check_beyond_error(Rule::LockTwoHolders, clock.time_left(other.lease))
+            {
                 record.report(Rule::LockTwoHolders, || {
                     let held = clock.lease_text(record, other.lease);
                     let name = if lease.stated.is_some() { Record::name_with_answer } else { Record::name };
@@ -195,27 +223,31 @@ impl Lock {
             }
         }
         if let Some(token) = token {
-            // A process that asks again for a lock that it holds may get the same token.
-            if let Some(&highest) =
-                last_before(&self.tokens, granted_after, |granted| record.end(granted.acquire))
-                && (token < highest.token || (token == highest.token && own != Some(highest.acquire)))
-            {
-                report_token(record, GrantedToken { acquire, token }, highest);
+            let highest_earlier =
+                last_before(&self.tokens, granted_after, |granted| record.end(granted.acquire));
+            if let Some(&highest) = highest_earlier {
+                // A process that asks again for a lock that it holds may get the same token.
+                let keeps_own_token = token == highest.token && previous_acquire == Some(highest.acquire);
+                if token <= highest.token && !keeps_own_token {
+                    report_token(record, GrantedToken { acquire, token }, highest);
+                }
             }
             if self.tokens.last().is_none_or(|highest| highest.token <= token) {
                 self.tokens.push(GrantedToken { acquire, token });
             }
         }
         self.grants.insert(process, Grant { acquire, lease, successor: None, later_use: None });
-        self.was_granted = true;
+        self.was_ever_granted = true;
     }
 
+    /// Records a successful renewal. If another process has acquired the lock in the meantime, the renewal is
+    /// wrong if it began after that acquire, or if its lease is still valid.
     fn renew(&mut self, record: &Record, clock: &mut Clock, lease: Lease) {
         let renewal = lease.operation;
         let Some(grant) = self.grants.get_mut(&record.process(renewal)) else { return };
         if let Some(successor) = grant.successor
             && (record.end(successor) < record.call(renewal)
-                || clock.proves(Rule::LockTwoHolders, clock.time_left(lease)))
+                || clock.check_beyond_error(Rule::LockTwoHolders, clock.time_left(lease)))
         {
             record.report(Rule::LockTwoHolders, || {
                 sentence!(
@@ -249,7 +281,7 @@ impl Lock {
     /// Checks a denied renewal, which is wrong if the lease was still valid.
     fn check_denied_renewal(&mut self, record: &Record, clock: &mut Clock, renewal: usize) {
         if let Some(Grant { lease, .. }) = self.grants.remove(&record.process(renewal))
-            && clock.proves(Rule::LockLost, clock.time_left(lease))
+            && clock.check_beyond_error(Rule::LockLost, clock.time_left(lease))
         {
             record.report(Rule::LockLost, || {
                 sentence!("{} was denied, although {}", record.name(renewal), clock.lease_text(record, lease))
@@ -260,11 +292,17 @@ impl Lock {
     /// Checks a denied acquire, which is wrong if the system has settled and all leases have expired.
     fn check_denied_acquire(&self, record: &Record, clock: &mut Clock, lease: Lease) {
         let Lease { operation, called_at, .. } = lease;
-        let last_claim = self.last_claim.map_or(0, |claim| record.end(claim));
-        if 0 < self.open || record.settled_before(operation) <= last_claim {
+        let last_claim_end = self.last_claim.map_or(0, |claim| record.end(claim));
+        let has_settled_since_claim = last_claim_end < record.settled_before(operation);
+        if 0 < self.open || !has_settled_since_claim {
             return;
         }
-        if called_at.is_none_or(|time| clock.proves(Rule::LockStuck, time.saturating_sub(self.free_at))) {
+        let have_leases_expired = match called_at {
+            Some(time) => clock.check_beyond_error(Rule::LockStuck, time.saturating_sub(self.free_at)),
+            // Without a clock, the settle has to be enough.
+            None => true,
+        };
+        if have_leases_expired {
             record.report(Rule::LockStuck, || {
                 let why = match self.last_claim {
                     Some(claim) => sentence!("no lease had begun since the one from {}", record.name(claim)),
@@ -298,7 +336,9 @@ impl Lock {
             });
         }
         for other in self.grants.values_mut() {
-            if record.end(other.acquire) < record.call(acquire) || other.successor == Some(acquire) {
+            let is_earlier_holder =
+                record.end(other.acquire) < record.call(acquire) || other.successor == Some(acquire);
+            if is_earlier_holder {
                 other.later_use.get_or_insert(operation);
             }
         }
@@ -321,8 +361,9 @@ impl Clock {
 
     /// Whether a lease that ended `difference` too early or too late breaks the rule. If only the clock error
     /// excuses it, the rule is added to `excused`.
-    fn proves(&mut self, rule: Rule, difference: Duration) -> bool {
-        if !difference.is_zero() && difference <= self.error && !self.excused.contains(&rule) {
+    fn check_beyond_error(&mut self, rule: Rule, difference: Duration) -> bool {
+        let is_excused = !difference.is_zero() && difference <= self.error;
+        if is_excused && !self.excused.contains(&rule) {
             self.excused.push(rule);
         }
         self.error < difference

@@ -14,7 +14,7 @@ use super::rule::Rule;
 use crate::Value;
 use crate::sentence::{Sentence, sentence};
 use rustc_hash::FxHashMap;
-use sentences::{report_phantom, witness_text};
+use sentences::{report_early_start, report_phantom, report_repeat, witness_text};
 use std::collections::BTreeMap;
 
 pub(super) const ROW: WorkloadRow = WorkloadRow {
@@ -46,15 +46,22 @@ pub(super) struct Log {
     entries: BTreeMap<u64, Entry>,
     origins: FxHashMap<Value, Origin>,
     subscribers: FxHashMap<u64, Subscriber>,
-    /// Each position that was once the highest known one, with the operation that showed it.
-    highest: Vec<(u64, usize)>,
+    /// Each position that was once the highest known one.
+    highest: Vec<Sighting>,
     /// Like `highest`, for acknowledged positions.
-    highest_acknowledged: Vec<(u64, usize)>,
-    /// The highest position below which the log was said to be trimmed, with the operation that said so.
-    trimmed: Option<(u64, usize)>,
+    highest_acknowledged: Vec<Sighting>,
+    /// The highest position below which the log was said to be trimmed.
+    trimmed: Option<Sighting>,
     /// A position that contradicts real time. It is reported last, because losing the end of the log has the
     /// same effect, and later reads would show that loss.
     order_anomaly: Option<Anomaly>,
+}
+
+/// A position, and the operation whose answer named it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Sighting {
+    position: u64,
+    witness: usize,
 }
 
 #[derive(Debug)]
@@ -62,6 +69,7 @@ struct Entry {
     value: Value,
     /// The operation that first showed the entry.
     witness: usize,
+    /// The append that was acknowledged with this position.
     acknowledged: Option<usize>,
     last_delivery: Option<usize>,
     /// The widest gap between two deliveries that ends at this entry.
@@ -100,14 +108,14 @@ struct Subscriber {
 struct Subscription {
     subscribe: usize,
     from: u64,
-    /// The highest position that the subscription has received, with the operation that delivered it.
-    last: Option<(u64, usize)>,
+    /// The highest position that the subscription has received.
+    last: Option<Sighting>,
 }
 
 impl Subscription {
     /// The lowest position that the subscription has yet to receive, or `None` if no higher position exists.
     fn next(&self) -> Option<u64> {
-        self.last.map_or(Some(self.from), |(position, _)| position.checked_add(1))
+        self.last.map_or(Some(self.from), |last| last.position.checked_add(1))
     }
 }
 
@@ -117,12 +125,13 @@ impl Log {
             self.origins.entry(value.clone()).or_default().appends.push(operation);
             return;
         }
-        // Two open receives of one process get their entries in an unknown order.
-        let earlier = self.subscribers.get(&record.process(operation));
-        let continued = earlier.filter(|earlier| {
-            *record.command(operation) == Command::Receive && !record.is_open(earlier.operation)
-        });
-        let subscription = continued.and_then(|earlier| earlier.subscription);
+        // A receive continues the subscription, unless the previous operation is still open: two open receives of
+        // one process get their entries in an unknown order.
+        let is_receive = *record.command(operation) == Command::Receive;
+        let subscription = match self.subscribers.get(&record.process(operation)) {
+            Some(previous) if is_receive && !record.is_open(previous.operation) => previous.subscription,
+            _ => None,
+        };
         self.subscribers.insert(record.process(operation), Subscriber { operation, subscription });
     }
 
@@ -133,7 +142,7 @@ impl Log {
             && *value == Value::Nil
             && !record.promises.repeated_appends;
         if let Some(Answer::Position(Some(position))) = record.answer(operation) {
-            self.learn(record, operation, *position, value);
+            self.record_entry(record, operation, *position, value);
         } else if has_no_entry || record.is_refused(operation) {
             let origin = self.origins.get_mut(value).expect("it was called");
             remove_operation(&mut origin.appends, operation);
@@ -157,6 +166,7 @@ impl Log {
             // A refused receive has no effect, so it leaves the subscription as it was.
             return Ending::default();
         }
+        // Take the subscription out. It is only put back if the answer shows that it goes on.
         let subscriber = self.subscribers.get_mut(&process).filter(|current| current.operation == operation);
         let is_current = subscriber.is_some();
         let mut subscription = subscriber.and_then(|subscriber| subscriber.subscription.take());
@@ -168,13 +178,13 @@ impl Log {
             subscription = from.map(|from| Subscription { subscribe: operation, from, last: None });
         }
         for (position, value) in entries {
-            self.learn(record, operation, *position, value);
+            self.record_entry(record, operation, *position, value);
             if let Some(subscription) = &mut subscription {
                 self.advance(record, operation, subscription, *position);
             }
         }
         if let Some(lowest) = *trimmed {
-            self.trimmed = self.trimmed.max(Some((lowest, operation)));
+            self.trimmed = self.trimmed.max(Some(Sighting { position: lowest, witness: operation }));
             self.check_trim(record);
         } else if !has_ended && let Some(subscription) = subscription {
             if entries.is_empty() && !is_subscribe {
@@ -185,14 +195,15 @@ impl Log {
             }
         }
         let next = subscription.map_or(Some(0), |subscription| subscription.next());
-        let last = highest_before(record, &self.highest_acknowledged, record.call(operation));
+        let next_untrimmed = next.map(|next| next.max(trimmed.unwrap_or(0)));
+        let acknowledged = highest_before(record, &self.highest_acknowledged, record.call(operation));
         let is_behind =
-            next.zip(last).is_some_and(|(next, (last, _))| next.max(trimmed.unwrap_or(0)) <= last);
+            next_untrimmed.zip(acknowledged).is_some_and(|(next, highest)| next <= highest.position);
         Ending { is_behind, is_exercised: !entries.is_empty() }
     }
 
     /// Records an entry that `witness`, an acknowledgement or a delivery, has shown.
-    fn learn(&mut self, record: &Record, witness: usize, position: u64, value: &Value) {
+    fn record_entry(&mut self, record: &Record, witness: usize, position: u64, value: &Value) {
         let is_append = appended(record, witness).is_some();
         match self.entries.get(&position) {
             Some(entry) if entry.value != *value || (is_append && entry.acknowledged.is_some()) => {
@@ -243,41 +254,27 @@ impl Log {
 
     /// Checks the delivery of the entry at `position` to a subscription, and moves the subscription past it.
     fn advance(&mut self, record: &Record, delivery: usize, subscription: &mut Subscription, position: u64) {
-        let got = || sentence!("{} got position {}", record.name(delivery), position);
-        if let Some((last, other)) = subscription.last.filter(|(last, _)| position <= *last) {
+        let was_asked_for = subscription.from <= position;
+        if let Some(last) = subscription.last
+            && position <= last.position
+        {
             if !record.promises.repeated_log_deliveries {
-                record.report(Rule::LogRepeated, || match other == delivery {
-                    true => sentence!("{} after position {}", got(), last),
-                    false => {
-                        sentence!("{} after {} had received position {}", got(), record.name(other), last)
-                    }
-                });
+                report_repeat(record, delivery, position, last);
             }
-            if subscription.from <= position {
+            if was_asked_for {
                 return;
             }
         }
-        let Some(from) = subscription.next().filter(|_| subscription.from <= position) else {
-            return record.report(Rule::LogEarlyStart, || match subscription.subscribe == delivery {
-                true => {
-                    sentence!("{}, but it asked for entries from position {} on", got(), subscription.from)
-                }
-                false => {
-                    let subscribe = record.name(subscription.subscribe);
-                    sentence!(
-                        "{}, but {} asked for entries from position {} on",
-                        got(),
-                        subscribe,
-                        subscription.from
-                    )
-                }
-            });
+        let from = match subscription.next() {
+            Some(next) if was_asked_for => next,
+            _ => return report_early_start(record, delivery, position, subscription),
         };
         let gap = Gap { from, delivery, is_at_start: subscription.last.is_none() };
-        subscription.last = Some((position, delivery));
+        subscription.last = Some(Sighting { position, witness: delivery });
         if let Some((&missing, _)) = self.entries.range(from..position).next() {
             self.report_gap(record, gap, missing, position);
         }
+        // Remember the gap, in case an entry in it becomes known later.
         let entry = self.entries.get_mut(&position).expect("it was learnt");
         let widest = if gap.is_at_start { &mut entry.start_gap } else { &mut entry.inner_gap };
         if from < widest.map_or(position, |widest| widest.from) {
@@ -323,10 +320,11 @@ impl Log {
         let Some(&append) = origin.appends.last() else {
             return report_phantom(record, witness, position, value, origin.refused);
         };
+        // An acknowledged entry is lost if another append was given its position. Otherwise copies merely differ.
         let is_replaced = entry.acknowledged.is_some_and(|acknowledged| {
-            let is_only_here = origin.positions.len() < origin.appends.len();
+            let has_unplaced_append = origin.positions.len() < origin.appends.len();
             let is_new = record.end(acknowledged) < record.call(append) || entry.last_delivery.is_none();
-            appended(record, witness).is_some() || (is_only_here && is_new)
+            appended(record, witness).is_some() || (has_unplaced_append && is_new)
         });
         let shows = || witness_text(record, witness, position, value);
         if is_replaced {
@@ -380,26 +378,27 @@ impl Log {
     /// Checks that an append's position is above all positions that were known before it began. `witness`
     /// shows that the entry at `position` comes from this append, or from a later one.
     fn check_order(&mut self, record: &Record, append: usize, position: u64, witness: usize) {
-        let Some((higher, other)) = highest_before(record, &self.highest, record.call(append)) else {
-            return;
-        };
-        if higher < position || self.order_anomaly.is_some() {
+        let Some(known) = highest_before(record, &self.highest, record.call(append)) else { return };
+        if known.position < position || self.order_anomaly.is_some() {
             return;
         }
         self.order_anomaly = record.anomaly(Rule::LogOrder, || {
             let text =
                 |witness, position| witness_text(record, witness, position, &self.entries[&position].value);
             let began = record.name(append);
-            sentence!("{}, although {} before {} began", text(witness, position), text(other, higher), began)
+            sentence!(
+                "{}, although {} before {} began",
+                text(witness, position),
+                text(known.witness, known.position),
+                began
+            )
         });
     }
 
     /// A log that trims drops its oldest entries. It cannot have dropped one that is appended later.
     fn check_append_after_trim(&self, record: &Record, append: usize, position: u64, value: &Value) {
-        let is_earlier = |(lowest, delivery): &(u64, usize)| {
-            position < *lowest && record.end(*delivery) < record.call(append)
-        };
-        if let Some((lowest, delivery)) = self.trimmed.filter(is_earlier) {
+        let Some(Sighting { position: lowest, witness: delivery }) = self.trimmed else { return };
+        if position < lowest && record.end(delivery) < record.call(append) {
             record.report_about(Rule::LogLost, value, || {
                 sentence!(
                     "{} got position {}, although {} had already been told that the log is trimmed below position {}",
@@ -414,7 +413,8 @@ impl Log {
 
     /// Reports a trimmed entry as lost, unless the log is allowed to trim.
     fn check_trim(&self, record: &Record) {
-        if let (Some((lowest, delivery)), Some((&first, _))) = (self.trimmed, self.entries.first_key_value())
+        let Some(Sighting { position: lowest, witness: delivery }) = self.trimmed else { return };
+        if let Some((&first, _)) = self.entries.first_key_value()
             && first < lowest
             && !record.promises.log_trims
         {
@@ -434,12 +434,13 @@ impl Log {
     fn check_empty_receive(&self, record: &Record, receive: usize, subscription: Subscription) {
         let settled = record.settled_before(receive);
         let Some(next) = subscription.next() else { return };
-        let Some((last, _)) = highest_before(record, &self.highest_acknowledged, settled) else { return };
-        if last < next {
+        let Some(highest) = highest_before(record, &self.highest_acknowledged, settled) else { return };
+        if highest.position < next {
             return;
         }
         let is_due = |entry: &Entry| entry.acknowledged.is_some_and(|append| record.end(append) < settled);
-        let Some((&position, entry)) = self.entries.range(next..=last).find(|(_, entry)| is_due(entry))
+        let Some((&position, entry)) =
+            self.entries.range(next..=highest.position).find(|(_, entry)| is_due(entry))
         else {
             return;
         };
@@ -482,12 +483,12 @@ fn appended(record: &Record, operation: usize) -> Option<&Value> {
     }
 }
 
-fn update_highest(highest: &mut Vec<(u64, usize)>, position: u64, witness: usize) {
-    if highest.last().is_none_or(|(last, _)| *last < position) {
-        highest.push((position, witness));
+fn update_highest(highest: &mut Vec<Sighting>, position: u64, witness: usize) {
+    if highest.last().is_none_or(|last| last.position < position) {
+        highest.push(Sighting { position, witness });
     }
 }
 
-fn highest_before(record: &Record, highest: &[(u64, usize)], time: u64) -> Option<(u64, usize)> {
-    last_before(highest, time, |(_, witness)| record.end(*witness)).copied()
+fn highest_before(record: &Record, highest: &[Sighting], time: u64) -> Option<Sighting> {
+    last_before(highest, time, |sighting| record.end(sighting.witness)).copied()
 }

@@ -45,6 +45,9 @@ pub(super) const ROW: WorkloadRow = WorkloadRow {
     needs_settle: |_| true,
 };
 
+/// A time after all events.
+const END_OF_TIME: u64 = u64::MAX;
+
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     messages: IndexMap<Value, Message, FxBuildHasher>,
@@ -71,6 +74,7 @@ pub(super) struct Queue {
 struct Message {
     /// The puts that took effect or may have.
     puts: Vec<usize>,
+    /// The last put that was refused.
     refused: Option<usize>,
     /// The acknowledged puts, sorted by end.
     acknowledged: Vec<usize>,
@@ -80,13 +84,21 @@ struct Message {
     confirms: usize,
     /// The operations that each certainly removed another copy, sorted by end.
     removals: Vec<usize>,
-    /// The first take that needs the most copies, with the number of copies that were removed before it.
-    latest_copy: Option<(usize, usize)>,
+    /// The first take that needs the most copies.
+    most_demanding_take: Option<Demand>,
+}
+
+/// A take that needs one more copy than were removed before it.
+#[derive(Clone, Copy, Debug)]
+struct Demand {
+    take: usize,
+    removed: usize,
 }
 
 /// A message that a process has taken.
 #[derive(Clone, Copy, Debug)]
 struct Held {
+    /// Its index in [`Queue::messages`].
     message: usize,
     /// The number of copies that were removed before it was taken.
     removed: usize,
@@ -108,29 +120,32 @@ impl Queue {
             return;
         }
         let process = record.process(operation);
-        let mut held = None;
-        if let Some(last) = self.held.get_mut(&process) {
-            held = Some(*last);
-            last.is_fresh = false;
+        let last_taken = self.held.get(&process).copied();
+        if let Some(held) = self.held.get_mut(&process) {
+            held.is_fresh = false;
         }
-        if let Command::Confirm { value: Some(value) } = record.command(operation) {
-            // A process without a receipt may have been given one by another process.
-            held = self.messages.get_index_of(value).map(|message| {
-                self.receipts.remove(&(process, message)).unwrap_or(Held {
-                    message,
-                    removed: 0,
-                    is_fresh: false,
-                })
-            });
-        }
-        if *record.command(operation) == Command::Take {
-            self.open_takes += 1;
-        } else if !record.promises.takes_remove
-            && let Some(held) = held
+        let confirmed = match record.command(operation) {
+            Command::Take => {
+                self.open_takes += 1;
+                return;
+            }
+            Command::Confirm { value: Some(value) } => self.use_receipt(process, value),
+            _ => last_taken,
+        };
+        if let Some(held) = confirmed
+            && !record.promises.takes_remove
         {
             self.confirms.insert(operation, held);
             self.change(record, held.message, |message| message.confirms += 1);
         }
+    }
+
+    /// Returns the message that a confirm of `value` refers to, or `None` if that value was never put or taken.
+    fn use_receipt(&mut self, process: u64, value: &Value) -> Option<Held> {
+        let message = self.messages.get_index_of(value)?;
+        // A process without a receipt may have been given one by another process.
+        let passed_on = Held { message, removed: 0, is_fresh: false };
+        Some(self.receipts.remove(&(process, message)).unwrap_or(passed_on))
     }
 
     pub(super) fn end(&mut self, record: &Record, operation: usize) -> Ending {
@@ -157,21 +172,20 @@ impl Queue {
 
     fn end_take(&mut self, record: &Record, take: usize) -> Ending {
         self.open_takes -= 1;
-        let mut is_exercised = false;
+        let mut got_message = false;
         match record.outcome(take) {
             Outcome::Ok(Answer::Value(Value::Nil)) => self.check_empty_take(record, take),
             Outcome::Ok(Answer::Value(value)) => {
                 self.deliver(record, take, value);
-                is_exercised = true;
+                got_message = true;
             }
             Outcome::Failed => {}
             _ => self.unknown_takes.push(take),
         }
-        // As long as takes return messages, the missing ones may still arrive.
-        Ending {
-            is_behind: 0 < self.due_copies && (is_exercised || !self.may_have_swallowed(record)),
-            is_exercised,
-        }
+        // Unanswered takes excuse the due copies only once a take finds nothing. As long as takes return
+        // messages, the missing ones may still arrive.
+        let is_behind = 0 < self.due_copies && (got_message || !self.may_have_swallowed(record));
+        Ending { is_behind, is_exercised: got_message }
     }
 
     pub(super) fn expire(&mut self, record: &Record, take: usize) {
@@ -180,28 +194,34 @@ impl Queue {
         }
     }
 
+    /// Whether copies are due, and unanswered takes can have swallowed them all.
     pub(super) fn may_have_swallowed(&self, record: &Record) -> bool {
-        let takes = self.unknown_takes.len();
-        let expired = self.expired.len();
-        !redelivers(record)
-            && (1..=takes).contains(&self.due_copies)
-            && (expired == 0
-                || self.count_missing(record, u64::MAX, takes - expired).swallowed == self.due_copies)
+        if redelivers(record) || self.due_copies == 0 || self.unknown_takes.len() < self.due_copies {
+            return false;
+        }
+        if self.expired.is_empty() {
+            return true;
+        }
+        let unexpired_takes = self.unknown_takes.len() - self.expired.len();
+        self.count_missing(record, END_OF_TIME, unexpired_takes).swallowed == self.due_copies
     }
 
     /// Counts the due copies that were acknowledged before the time `settled`, and how many of them takes can
-    /// have swallowed. `unlimited` takes can have swallowed any message, and each expired take only a message
-    /// that was put before it expired.
-    fn count_missing(&self, record: &Record, settled: u64, unlimited: usize) -> Missing {
-        let expired = self.expired.values().rev().copied().filter(|_| !redelivers(record));
-        let mut limits = std::iter::repeat_n(u64::MAX, unlimited).chain(expired).peekable();
+    /// have swallowed. Each of the `unlimited_takes` can have swallowed any message, and each expired take only
+    /// a message that was put before it expired.
+    fn count_missing(&self, record: &Record, settled: u64, unlimited_takes: usize) -> Missing {
+        // If the queue redelivers, an expired take explains no loss.
+        let expired_takes = if redelivers(record) { 0 } else { self.expired.len() };
+        let expiry_times = self.expired.values().rev().take(expired_takes).copied();
+        let mut deadlines = std::iter::repeat_n(END_OF_TIME, unlimited_takes).chain(expiry_times).peekable();
         let mut missing = Missing { copies: 0, swallowed: 0 };
-        // Messages are stored in the order of their first puts, so the latest limit goes to the newest
+        // Messages are stored in the order of their first puts, so the latest deadline goes to the newest
         // message.
         for message in self.due.iter().rev().map(|place| &self.messages[*place]) {
             for _ in 0..message.due(record, settled) {
                 missing.copies += 1;
-                if limits.next_if(|limit| record.call(message.puts[0]) <= *limit).is_some() {
+                let was_put_by = |deadline: &u64| record.call(message.puts[0]) <= *deadline;
+                if deadlines.next_if(was_put_by).is_some() {
                     missing.swallowed += 1;
                 }
             }
@@ -213,14 +233,16 @@ impl Queue {
         let entry = self.messages.entry(value.clone());
         let place = entry.index();
         let message = entry.or_default();
-        let mut removed = message.removals.len();
-        if record.promises.takes_remove {
+        // Count the removed copies that this take cannot have received.
+        let removed = if record.promises.takes_remove {
+            let earlier_takes = message.removals.len();
             message.removals.push(take);
+            earlier_takes
         } else {
-            removed = message.removals.partition_point(|confirm| record.end(*confirm) < record.call(take));
-        }
-        if message.latest_copy.is_none_or(|(_, most)| most < removed) {
-            message.latest_copy = Some((take, removed));
+            ended_before(record, &message.removals, record.call(take))
+        };
+        if message.most_demanding_take.is_none_or(|highest| highest.removed < removed) {
+            message.most_demanding_take = Some(Demand { take, removed });
         }
         message.check_copies(record, value);
         self.change(record, place, |message| message.takes.push(take));
@@ -233,11 +255,11 @@ impl Queue {
         let Some(Held { message: place, removed, is_fresh }) = self.confirms.remove(&confirm) else { return };
         if record.is_refused(confirm) {
             self.change(record, place, |message| message.confirms -= 1);
-        } else if record.is_acknowledged(confirm)
-            && is_fresh
-            && self.messages[place].removals.len() == removed
-        {
-            // Otherwise another confirm may have removed the same copy.
+            return;
+        }
+        // Count a removal only if no other confirm has removed a copy since the take, as that may be the same copy.
+        let is_first_removal_since_take = self.messages[place].removals.len() == removed;
+        if record.is_acknowledged(confirm) && is_fresh && is_first_removal_since_take {
             self.messages[place].removals.push(confirm);
         }
     }
@@ -245,9 +267,9 @@ impl Queue {
     /// Changes a message, and keeps track of what is due.
     fn change(&mut self, record: &Record, place: usize, change: impl FnOnce(&mut Message)) {
         let message = &mut self.messages[place];
-        self.due_copies -= message.due(record, u64::MAX);
+        self.due_copies -= message.due(record, END_OF_TIME);
         change(message);
-        let copies = message.due(record, u64::MAX);
+        let copies = message.due(record, END_OF_TIME);
         self.due_copies += copies;
         if copies == 0 {
             self.due.remove(&place);
@@ -260,16 +282,18 @@ impl Queue {
     /// explain.
     fn check_empty_take(&self, record: &Record, take: usize) {
         let settled = record.settled_before(take);
-        let finished = if redelivers(record) {
+        // If the queue redelivers, it has had time to bring back whatever was swallowed before the settle.
+        let limited_takes = if redelivers(record) {
             ended_before(record, &self.unknown_takes, settled)
         } else {
             self.expired.len()
         };
-        let unlimited = self.open_takes + self.unknown_takes.len() - finished;
-        if settled == 0 || self.due_copies <= unlimited || !record.is_wanted(Rule::QueueLost) {
+        let unlimited_takes = self.open_takes + self.unknown_takes.len() - limited_takes;
+        let is_after_settle = 0 < settled;
+        if !is_after_settle || self.due_copies <= unlimited_takes || !record.is_wanted(Rule::QueueLost) {
             return;
         }
-        let Missing { copies, swallowed } = self.count_missing(record, settled, unlimited);
+        let Missing { copies, swallowed } = self.count_missing(record, settled, unlimited_takes);
         if swallowed == copies {
             return;
         }
@@ -279,7 +303,7 @@ impl Queue {
         };
         record.report(Rule::QueueLost, || {
             let put = last_before(&message.acknowledged, settled, |put| record.end(*put)).expect("it is due");
-            let unconfirmed = message.takes.last().filter(|_| redelivers(record));
+            let unconfirmed = if redelivers(record) { message.takes.last() } else { None };
             let fate = match unconfirmed {
                 Some(take) => sentence!("{} got it, but did not confirm it", record.name(*take)),
                 None => sentence!("no take got it"),
@@ -315,7 +339,7 @@ impl Message {
 
     /// Compares the number of copies that the takes need to the number of puts.
     fn check_copies(&self, record: &Record, value: &Value) {
-        let Some((take, removed)) = self.latest_copy else { return };
+        let Some(Demand { take, removed }) = self.most_demanding_take else { return };
         if removed < self.puts.len() {
             return;
         }

@@ -17,12 +17,14 @@ const DEFAULT_STEPS: u64 = 20_000_000;
 pub(super) struct Record {
     pub(super) promises: Promises,
     pub(super) budget: Budget,
+    /// The rules that are not checked.
     off: Vec<Rule>,
     operations: Vec<Operation<Command, Answer>>,
     now: u64,
     /// The time of each [`Command::Settle`].
     settles: Vec<u64>,
-    found: OnceLock<Anomaly>,
+    /// Checkers report it through a shared reference, while they borrow commands and answers from the record.
+    first_anomaly: OnceLock<Anomaly>,
 }
 
 /// What a workload's checker learned from the end of an operation, apart from anomalies.
@@ -43,7 +45,7 @@ impl Record {
             operations: Vec::new(),
             now: 0,
             settles: Vec::new(),
-            found: OnceLock::new(),
+            first_anomaly: OnceLock::new(),
         }
     }
 
@@ -108,6 +110,7 @@ impl Record {
         self.outcome(operation).answer()
     }
 
+    /// The time at which an operation was called.
     pub(super) fn call(&self, operation: usize) -> u64 {
         self.operations[operation].call
     }
@@ -119,6 +122,11 @@ impl Record {
 
     pub(super) fn is_open(&self, operation: usize) -> bool {
         self.end(operation) == u64::MAX
+    }
+
+    /// Whether each of two operations began before the other one ended.
+    pub(super) fn are_concurrent(&self, one: usize, other: usize) -> bool {
+        self.call(one) < self.end(other) && self.call(other) < self.end(one)
     }
 
     pub(super) fn is_acknowledged(&self, operation: usize) -> bool {
@@ -165,7 +173,7 @@ impl Record {
     }
 
     pub(super) fn has_anomaly(&self) -> bool {
-        self.found.get().is_some()
+        self.first_anomaly.get().is_some()
     }
 
     /// Builds an anomaly without reporting it. Returns `None` if it [would not be reported](Self::is_wanted).
@@ -195,12 +203,12 @@ impl Record {
 
     pub(super) fn report_anomaly(&self, anomaly: Option<Anomaly>) {
         if let Some(anomaly) = anomaly {
-            self.found.get_or_init(|| anomaly);
+            self.first_anomaly.get_or_init(|| anomaly);
         }
     }
 
     pub(super) fn verdict(&self) -> Result<(), Anomaly> {
-        self.found.get().cloned().map_or(Ok(()), Err)
+        self.first_anomaly.get().cloned().map_or(Ok(()), Err)
     }
 }
 
@@ -218,6 +226,6 @@ pub(super) fn remove_operation(operations: &mut Vec<usize>, operation: usize) {
 
 /// Whether the history has grown by a quarter since the last search. At that rate, all searches together take
 /// five times as long as the last one.
-pub(super) fn has_grown(searched: usize, now: usize) -> bool {
-    searched + searched / 4 < now
+pub(super) fn has_grown(searched_length: usize, length: usize) -> bool {
+    searched_length + searched_length / 4 < length
 }

@@ -3,28 +3,31 @@
 //! A read *misses* an update if the update took effect before the read began, and the update began after
 //! every update that could have written the returned value had taken effect.
 //!
-//! Each value has an [`Origin`]: the updates that write it, and the time by which they were all over. Each
-//! update that is known to have taken effect is an [`Effect`]. So one comparison detects a miss: the origin
-//! of the returned value was over before the latest effect began. A value that no update wrote is a phantom.
+//! An update is *pending* while it may still take effect, and *completes* when it is acknowledged or a read
+//! sees it. Each value has an [`Origin`]: the updates that write it, and the time by which they were all over.
+//! Each update that is known to have taken effect is an [`Effect`]. So one comparison detects a miss: the origin
+//! of the returned value was over before the latest effect began. A value that no update wrote is a *phantom*.
 //!
 //! A miss does not yet show whether the read was stale or the update is lost, so it becomes a [`Doubt`]. If a
 //! later operation sees the update, the read was stale. If a later update hides it, we only know that the
 //! order is wrong. Otherwise the update is lost.
 
+mod search_history;
 mod sentences;
 
 use super::anomaly::Anomaly;
-use super::keys::{KeyChecker, ModelOperation, model_operation};
+use super::keys::{KeyChecker, ModelOperation};
 use super::operation::{Answer, Command, shown};
 use super::promises::Workload;
 use super::record::{Ending, Record, last_before, remove_operation};
 use super::row::{AnswerKind, OperationType as Type, WorkloadRow};
 use super::rule::Rule;
-use crate::models::{self, RegisterAnswer, RegisterCommand};
+use crate::Value;
+use crate::models;
 use crate::sentence::{Sentence, sentence};
-use crate::{Outcome, Value};
-use rustc_hash::{FxHashMap, FxHashSet};
-use sentences::{miss_text, report_loss, report_stale, seen_text};
+use rustc_hash::FxHashMap;
+use search_history::without_useless_updates;
+use sentences::{miss_text, phantom_text, report_loss, report_stale, seen_text};
 
 pub(super) const ROW: WorkloadRow = WorkloadRow {
     name: "register",
@@ -45,6 +48,8 @@ pub(super) const ROW: WorkloadRow = WorkloadRow {
     needs_settle: |promises| promises.stale_register_reads,
 };
 
+/// The checker of one register. It refers to operations by their numbers in the [`Record`], and its times are
+/// the record's event numbers.
 #[derive(Debug, Default)]
 pub(super) struct Register {
     origins: FxHashMap<Value, Box<Origin>>,
@@ -52,15 +57,15 @@ pub(super) struct Register {
     effects: Vec<Effect>,
     /// The sum of [`Origin::pending`].
     pending: usize,
-    /// The last two updates that stopped being pending, each with the time at which it stopped. The later one
-    /// comes first.
-    last_done: [Option<(usize, u64)>; 2],
+    last_completion: Option<Completion>,
+    /// The completion before the last one.
+    previous_completion: Option<Completion>,
     doubt: Option<Box<Doubt>>,
     /// Whether a read after a settle has missed an update, or disagreed with another read. If that rule is
     /// off, the search must not find the same anomaly again.
-    has_lost: bool,
+    was_wrong_after_settle: bool,
     /// The last read after a settle whose value was written before that settle.
-    settled_read: Option<usize>,
+    last_settled_read: Option<usize>,
 }
 
 /// The updates that write one value, and its reads.
@@ -71,13 +76,32 @@ struct Origin {
     /// The number of these that may still take effect.
     pending: usize,
     /// The updates that are no longer pending took effect before this time, or never.
-    done: u64,
-    /// The update that a read has shown before it was acknowledged.
-    shown: Option<Effect>,
-    /// The last update that had no effect.
-    refused: Option<usize>,
+    completed_at: u64,
+    /// The update that a read saw before it was acknowledged.
+    early_effect: Option<Effect>,
+    /// The last update that was refused or did not swap.
+    last_without_effect: Option<usize>,
     first_read: Option<usize>,
     last_read: Option<usize>,
+}
+
+impl Origin {
+    /// Whether no update can have written this value at `time` or later.
+    fn was_over_before(&self, time: u64) -> bool {
+        self.pending == 0 && self.completed_at < time
+    }
+
+    /// Whether an update may have written this value after `time`.
+    fn may_write_after(&self, time: u64) -> bool {
+        0 < self.pending || time < self.completed_at
+    }
+}
+
+/// An update that cannot have taken effect after `time`.
+#[derive(Clone, Copy, Debug)]
+struct Completion {
+    update: usize,
+    time: u64,
 }
 
 /// An update that is known to have taken effect.
@@ -123,24 +147,29 @@ impl KeyChecker for Register {
     }
 
     fn end(&mut self, record: &Record, operation: usize) -> Ending {
-        let is_exercised = self.effect_before(record, record.call(operation)).is_some();
-        let ending = match (record.command(operation), record.answer(operation)) {
+        let follows_update = self.latest_effect_before(record, record.call(operation)).is_some();
+        match (record.command(operation), record.answer(operation)) {
             (Command::Read { .. }, Some(Answer::Value(value))) => {
                 let is_behind = self.end_read(record, operation, value);
-                Ending { is_behind, is_exercised: is_exercised || *value != Value::Nil }
+                Ending { is_behind, is_exercised: follows_update || *value != Value::Nil }
             }
+            // A compare-and-set also reads. If it swapped, it saw the value `from`.
             (Command::Cas { from, .. }, Some(Answer::Swapped(true))) => {
                 self.compare_with_doubt(record, operation, from);
-                Ending { is_behind: false, is_exercised }
+                self.end_update(record, operation);
+                Ending { is_behind: false, is_exercised: follows_update }
             }
-            _ => Ending::default(),
-        };
-        self.end_update(record, operation);
-        if is_failed_cas(record, operation) {
-            self.check_for_miss(record, operation);
-            return Ending { is_behind: false, is_exercised };
+            // If it did not swap, it saw another value, and so may have missed an update that wrote `from`.
+            (Command::Cas { .. }, Some(Answer::Swapped(false))) => {
+                self.end_update(record, operation);
+                self.check_for_miss(record, operation);
+                Ending { is_behind: false, is_exercised: follows_update }
+            }
+            _ => {
+                self.end_update(record, operation);
+                Ending::default()
+            }
         }
-        ending
     }
 
     fn has_doubt(&self) -> bool {
@@ -149,12 +178,11 @@ impl KeyChecker for Register {
 
     fn decide_doubt(&self, record: &Record) -> Option<Anomaly> {
         let Doubt { missed, first_read, last_read, is_hidden } = **self.doubt.as_ref()?;
-        let shown_by = self.origins[written(record, missed.update)?].last_read;
+        let read_of_missed_value = self.origins[written(record, missed.update)?].last_read;
         // Only a concurrent read matters here, because a later read was checked when it ended.
-        let overlaps = |other: &usize| {
-            record.call(last_read) < record.end(*other) && record.call(*other) < record.end(last_read)
-        };
-        if let Some(other) = shown_by.filter(overlaps) {
+        if let Some(other) = read_of_missed_value
+            && record.are_concurrent(last_read, other)
+        {
             report_stale(record, last_read, missed, other);
         } else if is_hidden {
             return record.anomaly_about(Self::ORDER, missed.value(record), || {
@@ -176,27 +204,7 @@ impl KeyChecker for Register {
         operations: &[usize],
         are_reads_stale: bool,
     ) -> Vec<ModelOperation<Self::Model>> {
-        let convert = |&operation: &usize| {
-            let (command, answer) = to_model(record, operation)?;
-            let is_read = command == RegisterCommand::Read || is_failed_cas(record, operation);
-            let mut converted = model_operation(record, operation, command, answer);
-            if let Some(RegisterAnswer::Value(value)) = converted.outcome.answer()
-                && self.is_phantom(record, operation, value)
-            {
-                return None;
-            }
-            // A read has shown this update, so the search need not try to postpone it.
-            if let Some(read) = self.shown_by(record, operation)
-                && converted.outcome == Outcome::Unknown
-            {
-                converted.outcome = Outcome::Ok(RegisterAnswer::Ok);
-                converted.end = record.end(read);
-            }
-            if are_reads_stale && is_read {
-                converted.call = self.earliest_moment(record, operation)?;
-            }
-            Some(converted)
-        };
+        let convert = |&operation: &usize| self.operation_for_search(record, operation, are_reads_stale);
         without_useless_updates(operations.iter().filter_map(convert).collect())
     }
 }
@@ -223,54 +231,72 @@ impl Register {
             && *value != Value::Nil
         {
             let effect = Effect { update, witness: read };
-            origin.shown = Some(effect);
-            self.stop_pending(value, effect.update, Some(record.end(read)));
+            origin.early_effect = Some(effect);
+            self.complete(value, Completion { update, time: record.end(read) });
             self.add_effect(record, effect);
         }
         is_behind
     }
 
+    /// Does nothing for a read, or for an update whose outcome is unknown, which stays pending.
     fn end_update(&mut self, record: &Record, update: usize) {
         let Some(value) = written(record, update) else { return };
-        let had_no_effect = had_no_effect(record, update);
-        if !had_no_effect && !record.is_acknowledged(update) {
-            return;
+        if had_no_effect(record, update) {
+            self.discard_update(record, update, value);
+        } else if record.is_acknowledged(update) {
+            self.acknowledge_update(record, update, value);
         }
-        if self.shown_by(record, update).is_none() {
-            self.stop_pending(value, update, (!had_no_effect).then(|| record.end(update)));
+    }
+
+    /// Removes an update that had no effect from the origin of its value. A read of that value may now turn out
+    /// to be a phantom.
+    fn discard_update(&mut self, record: &Record, update: usize, value: &Value) {
+        if self.early_witness(record, update).is_none() {
+            self.stop_pending(value);
         }
-        if had_no_effect {
-            let origin = self.origins.get_mut(value).expect("it was called");
-            remove_operation(&mut origin.updates, update);
-            origin.refused = Some(update);
-            if let Some(read) = origin.first_read.filter(|read| self.is_phantom(record, *read, value)) {
-                self.report_phantom(record, read, value);
-            }
-        } else if !matches!(record.command(update), Command::Cas { .. })
-            || record.answer(update) == Some(&Answer::Swapped(true))
+        let origin = self.origins.get_mut(value).expect("it was called");
+        remove_operation(&mut origin.updates, update);
+        origin.last_without_effect = Some(update);
+        if let Some(read) = origin.first_read
+            && self.is_phantom(record, read, value)
         {
+            self.report_phantom(record, read, value);
+        }
+    }
+
+    fn acknowledge_update(&mut self, record: &Record, update: usize, value: &Value) {
+        if self.early_witness(record, update).is_none() {
+            self.complete(value, Completion { update, time: record.end(update) });
+        }
+        // A compare-and-set may be acknowledged without saying whether it swapped.
+        let is_cas = matches!(record.command(update), Command::Cas { .. });
+        if !is_cas || record.answer(update) == Some(&Answer::Swapped(true)) {
             self.add_effect(record, Effect { update, witness: update });
         }
     }
 
-    /// Records that an update can no longer take effect after the time `done`. `None` means that it never
-    /// took effect.
-    fn stop_pending(&mut self, value: &Value, update: usize, done: Option<u64>) {
+    /// Records that an update of `value` was acknowledged or seen, and so is no longer pending.
+    fn complete(&mut self, value: &Value, completion: Completion) {
+        self.stop_pending(value).completed_at = completion.time;
+        self.previous_completion = self.last_completion;
+        self.last_completion = Some(completion);
+    }
+
+    /// Counts one pending update of `value` less, and returns the origin of that value.
+    fn stop_pending(&mut self, value: &Value) -> &mut Origin {
         let origin = self.origins.get_mut(value).expect("it was called");
         origin.pending -= 1;
         self.pending -= 1;
-        if let Some(time) = done {
-            origin.done = time;
-            self.last_done = [Some((update, time)), self.last_done[0]];
-        }
+        origin
     }
 
-    /// The read that has shown an update before it was acknowledged.
-    fn shown_by(&self, record: &Record, update: usize) -> Option<usize> {
-        let effect = self.origins[written(record, update)?].shown?;
+    /// The read that saw this update before it was acknowledged, and so has already completed it.
+    fn early_witness(&self, record: &Record, update: usize) -> Option<usize> {
+        let effect = self.origins[written(record, update)?].early_effect?;
         (effect.update == update).then_some(effect.witness)
     }
 
+    /// Skips the effect if an update that began later is already known, since only the latest one is looked up.
     fn add_effect(&mut self, record: &Record, effect: Effect) {
         if self.effects.last().is_none_or(|last| record.call(last.update) <= record.call(effect.update)) {
             self.effects.push(effect);
@@ -278,38 +304,47 @@ impl Register {
     }
 
     /// Among the updates that are known to have taken effect before `time`, finds the one that began last.
-    fn effect_before(&self, record: &Record, time: u64) -> Option<Effect> {
-        let effect = last_before(&self.effects, time, |effect| record.end(effect.witness));
-        effect.copied().filter(|effect| !had_no_effect(record, effect.update))
+    fn latest_effect_before(&self, record: &Record, time: u64) -> Option<Effect> {
+        let effect = *last_before(&self.effects, time, |effect| record.end(effect.witness))?;
+        // An update that a read saw early may have been refused afterwards.
+        if had_no_effect(record, effect.update) { None } else { Some(effect) }
     }
 
-    /// Finds an update from before the time `since` that `read` has just missed. `read` may also be a
+    /// Returns the latest effect before `time`, if `read` has just missed it. `read` may also be a
     /// compare-and-set that did not swap.
-    fn missed(&self, record: &Record, read: usize, since: u64) -> Option<Effect> {
-        let effect = self.effect_before(record, since)?;
-        let (pending, done) = match (record.command(read), record.answer(read)) {
-            (Command::Read { .. }, Some(Answer::Value(value))) => {
-                (self.origins[value].pending, self.origins[value].done)
-            }
+    fn missed_effect(&self, record: &Record, read: usize, time: u64) -> Option<Effect> {
+        let effect = self.latest_effect_before(record, time)?;
+        let began = record.call(effect.update);
+        let is_missed = match (record.command(read), record.answer(read)) {
+            (Command::Read { .. }, Some(Answer::Value(value))) => self.origins[value].was_over_before(began),
+            // The update wrote the expected value, so only another update could have made the comparison fail.
             (Command::Cas { from, .. }, _) if written(record, effect.update) == Some(from) => {
-                let other = self.last_done.into_iter().flatten().find(|(update, _)| *update != effect.update);
-                (self.pending, other.map_or(0, |(_, time)| time))
+                self.pending == 0 && self.last_completion_except(effect.update) < began
             }
-            _ => return None,
+            _ => false,
         };
-        (pending == 0 && done < record.call(effect.update)).then_some(effect)
+        is_missed.then_some(effect)
     }
 
-    /// Returns whether the read has missed an update.
+    /// The time at which the last update other than `update` completed, or 0 if none has.
+    fn last_completion_except(&self, update: usize) -> u64 {
+        let mut latest_first = [self.last_completion, self.previous_completion].into_iter().flatten();
+        latest_first.find(|other| other.update != update).map_or(0, |other| other.time)
+    }
+
+    /// Returns whether the read has missed an update. A miss of an update from before a settle is reported as a
+    /// loss at once. Unless reads may be stale, every miss also becomes the doubt.
     fn check_for_miss(&mut self, record: &Record, read: usize) -> bool {
-        let Some(missed) = self.missed(record, read, record.call(read)) else { return false };
-        if let Some(lost) = self.missed(record, read, record.settled_before(read)) {
-            self.has_lost = true;
+        let Some(missed) = self.missed_effect(record, read, record.call(read)) else { return false };
+        if let Some(lost) = self.missed_effect(record, read, record.settled_before(read)) {
+            self.was_wrong_after_settle = true;
             report_loss(record, read, lost, "The system had time to settle");
         }
         if !Self::allows_stale_reads(record) {
-            let same = self.doubt.as_ref().filter(|doubt| doubt.missed.update == missed.update);
-            let first_read = same.map_or(read, |doubt| doubt.first_read);
+            let first_read = match &self.doubt {
+                Some(doubt) if doubt.missed.update == missed.update => doubt.first_read,
+                _ => read,
+            };
             self.doubt = Some(Box::new(Doubt { missed, first_read, last_read: read, is_hidden: false }));
         }
         true
@@ -318,16 +353,15 @@ impl Register {
     /// Checks that reads agree after a settle. After concurrent updates, a read of either value misses
     /// nothing, but a settled register has only one value.
     fn check_agreement(&mut self, record: &Record, read: usize, value: &Value) {
-        let settled = record.settled_before(read);
-        let origin = &self.origins[value];
-        if settled == 0 || 0 < origin.pending || settled < origin.done {
+        let settled_at = record.settled_before(read);
+        let is_after_settle = 0 < settled_at;
+        if !is_after_settle || self.origins[value].may_write_after(settled_at) {
             return;
         }
-        let differs = |other: &usize| {
-            record.settled_before(*other) == settled && record.answer(*other) != record.answer(read)
-        };
-        if let Some(other) = self.settled_read.replace(read).filter(differs) {
-            self.has_lost = true;
+        let Some(other) = self.last_settled_read.replace(read) else { return };
+        let follows_same_settle = record.settled_before(other) == settled_at;
+        if follows_same_settle && record.answer(other) != record.answer(read) {
+            self.was_wrong_after_settle = true;
             record.report(Rule::RegisterDiverged, || {
                 sentence!(
                     "{}, but {}. The system had time to settle, so its copies differ",
@@ -342,19 +376,22 @@ impl Register {
     fn compare_with_doubt(&mut self, record: &Record, operation: usize, value: &Value) {
         let Some(&Doubt { missed, first_read, last_read, .. }) = self.doubt.as_deref() else { return };
         let Some(origin) = self.origins.get(value) else { return };
-        let is_older = origin.pending == 0 && origin.done < record.call(missed.update);
-        if is_older || record.call(operation) < record.end(first_read) {
+        let also_misses_update = origin.was_over_before(record.call(missed.update));
+        let overlaps_first_miss = record.call(operation) < record.end(first_read);
+        if also_misses_update || overlaps_first_miss {
             return;
         }
-        // A later update may write the same value as the missed one, as every delete does.
-        let is_overwrite = 0 < origin.pending || record.call(first_read) < origin.done;
-        if !is_overwrite {
+        // Go by the time and not by the value, because a later update may write the same value as the missed
+        // one, as every delete does.
+        let may_show_later_update = origin.may_write_after(record.call(first_read));
+        if !may_show_later_update {
             report_stale(record, first_read, missed, operation);
         } else if let Some(doubt) = &mut self.doubt {
             doubt.is_hidden |= record.end(last_read) < record.call(operation);
         }
     }
 
+    /// Whether no update that writes `value` had begun when the read ended. A register starts as nil.
     fn is_phantom(&self, record: &Record, read: usize, value: &Value) -> bool {
         let first = self.origins[value].updates.first();
         *value != Value::Nil && first.is_none_or(|update| record.end(read) < record.call(*update))
@@ -362,40 +399,8 @@ impl Register {
 
     fn report_phantom(&self, record: &Record, read: usize, value: &Value) {
         record.report(Rule::RegisterPhantom, || {
-            let elsewhere = || (0..record.len()).find(|other| written(record, *other) == Some(value));
-            let why = match self.origins[value].refused {
-                Some(update) if record.is_refused(update) => sentence!("{} was refused", record.name(update)),
-                Some(update) => sentence!("{} answered that it did not swap", record.name(update)),
-                None => match elsewhere() {
-                    Some(update) => sentence!("{} wrote that value to another key", record.name(update)),
-                    None => sentence!("no operation had written that value"),
-                },
-            };
-            sentence!("{} returned {}, but {}", record.name(read), shown(value), why)
+            phantom_text(record, read, value, self.origins[value].last_without_effect)
         });
-    }
-
-    /// The earliest time whose state a stale read can show. Returns `None` if the read does not constrain the
-    /// order.
-    fn earliest_moment(&self, record: &Record, read: usize) -> Option<u64> {
-        let settled = record.settled_before(read);
-        if 0 < settled && !self.has_lost {
-            return Some(settled);
-        }
-        match (record.command(read), record.answer(read)) {
-            (Command::Read { .. }, Some(Answer::Value(value))) if *value != Value::Nil => {
-                let origin = &self.origins[value];
-                let first_update = *origin.updates.first()?;
-                (origin.first_read == Some(read)).then(|| record.call(first_update))
-            }
-            // A stale compare-and-set from nil can fail as soon as any update has written a value. Until
-            // then, it constrains the order.
-            (Command::Cas { from: Value::Nil, .. }, _) => {
-                let effect = self.effect_before(record, record.end(read));
-                effect.is_none_or(|effect| written(record, effect.update) == Some(&Value::Nil)).then_some(0)
-            }
-            _ => None,
-        }
     }
 }
 
@@ -419,59 +424,4 @@ fn is_failed_cas(record: &Record, operation: usize) -> bool {
 /// Whether an update is known to have changed nothing.
 fn had_no_effect(record: &Record, update: usize) -> bool {
     record.is_refused(update) || is_failed_cas(record, update)
-}
-
-/// Converts an operation to a command and an answer of the model. Returns `None` if it has neither an effect
-/// nor an answer.
-fn to_model(record: &Record, operation: usize) -> Option<(RegisterCommand, Option<RegisterAnswer>)> {
-    if record.is_refused(operation) {
-        return None;
-    }
-    Some(match (record.command(operation), record.answer(operation)) {
-        (Command::Read { .. }, Some(Answer::Value(value))) => {
-            (RegisterCommand::Read, Some(RegisterAnswer::Value(value.clone())))
-        }
-        (Command::Cas { from, to, .. }, answer) => {
-            let answer = match answer {
-                Some(Answer::Swapped(true)) => Some(RegisterAnswer::Ok),
-                Some(Answer::Swapped(false)) => Some(RegisterAnswer::Differs),
-                _ => None,
-            };
-            (RegisterCommand::CompareAndSet(from.clone(), to.clone()), answer)
-        }
-        _ => (RegisterCommand::Write(written(record, operation)?.clone()), Some(RegisterAnswer::Ok)),
-    })
-}
-
-/// An update with an unknown outcome, whose value no operation reads or expects, can only matter by making a
-/// compare-and-set fail. If no compare-and-set may have failed, such updates are removed. Otherwise they all
-/// get the same value, so that the search tries only one of them.
-fn without_useless_updates(
-    mut history: Vec<ModelOperation<models::Register>>,
-) -> Vec<ModelOperation<models::Register>> {
-    let mut needed = FxHashSet::default();
-    let mut may_differ = false;
-    for operation in &history {
-        match (&operation.command, &operation.outcome) {
-            (RegisterCommand::CompareAndSet(from, _), outcome) => {
-                needed.insert(from.clone());
-                may_differ |= matches!(outcome, Outcome::Done | Outcome::Ok(RegisterAnswer::Differs));
-            }
-            (_, Outcome::Ok(RegisterAnswer::Value(value))) => {
-                needed.insert(value.clone());
-            }
-            _ => {}
-        }
-    }
-    let mut shared = None;
-    history.retain_mut(|operation| match &mut operation.command {
-        RegisterCommand::Write(value) | RegisterCommand::CompareAndSet(_, value)
-            if operation.outcome == Outcome::Unknown && !needed.contains(value) =>
-        {
-            *value = shared.get_or_insert_with(|| value.clone()).clone();
-            may_differ
-        }
-        _ => true,
-    });
-    history
 }

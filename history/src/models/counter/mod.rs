@@ -89,8 +89,8 @@ pub fn decide_counter(start: i64, operations: &[View<'_>]) -> Option<Result<Vec<
     if let Some(refutation) = refutation::by_bounds(start, operations) {
         return Some(Err(refutation));
     }
-    // Additions that have ended are optional only while a violation is explained, which runs too many checks
-    // for these searches.
+    // Give up if an optional operation has an end. That only happens while a violation is explained, which runs
+    // too many checks for these searches.
     if operations.iter().any(|view| !view.is_required && view.end != u64::MAX) {
         return None;
     }

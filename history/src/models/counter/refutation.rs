@@ -11,6 +11,9 @@ const POINTS_MAX: usize = 1 << 18;
 /// The maximum number of operations to search before and after the suspect one.
 const REACH_MAX: usize = 256;
 
+/// Up to this reach, a window grows by one operation at a time. It is a power of two.
+const SMALL_REACH: usize = 8;
+
 /// The reason why a counter's operations cannot be ordered.
 #[doc(hidden)]
 pub enum Refutation {
@@ -48,11 +51,12 @@ pub(super) fn by_bounds(start: i64, operations: &[View<'_>]) -> Option<Refutatio
     // The reads that returned a higher sum than all that ended before them.
     let mut peaks: Vec<Read> = Vec::new();
     for read in reads {
-        let possible = possible.while_time(|time| time <= read.end);
-        let certain = certain.while_time(|time| time < read.call);
-        let bounds = [possible.negative + certain.positive, possible.positive + certain.negative];
+        let possible = possible.total_while(|time| time <= read.end);
+        let certain = certain.total_while(|time| time < read.call);
+        let least = i128::from(start) + possible.negative + certain.positive;
+        let most = i128::from(start) + possible.positive + certain.negative;
         // A sum that wraps around has no such bounds.
-        let [Ok(least), Ok(most)] = bounds.map(|total| i64::try_from(i128::from(start) + total)) else {
+        let (Ok(least), Ok(most)) = (i64::try_from(least), i64::try_from(most)) else {
             continue;
         };
         let earlier_peaks = &peaks[..peaks.partition_point(|peak| peak.end < read.call)];
@@ -77,7 +81,7 @@ pub(super) fn by_window(schedule: &Schedule, operations: &[View<'_>], suspect: u
     let optional = Totals::of(operations, |view| (!view.is_required).then_some(view.call));
     let goal = schedule.entries.len().min(suspect + REACH_MAX);
     // The smallest window is the easiest to read, so it grows one entry at a time at first, and then doubles.
-    let reaches = (0..8).chain((3..=REACH_MAX.ilog2()).map(|power| 1 << power));
+    let reaches = (0..SMALL_REACH).chain((SMALL_REACH.ilog2()..=REACH_MAX.ilog2()).map(|power| 1 << power));
     let mut firsts: Vec<usize> = reaches.map(|reach| suspect.saturating_sub(reach)).collect();
     firsts.dedup();
     firsts.into_iter().find_map(|first| {
@@ -94,38 +98,44 @@ pub(super) fn by_window(schedule: &Schedule, operations: &[View<'_>], suspect: u
 /// This allows more than the model does, so a dead end is a proof: the first read may return any sum, and the
 /// optional additions may change the sum by any amount up to their total, any number of times.
 fn dead_end(schedule: &Schedule, optional: &Totals, first: usize, goal: usize) -> Option<usize> {
-    // An operation that was called earlier may have taken effect before one that is left out. That does not matter for an
-    // addition, which can come before the first read.
+    // Mark as done the reads that were open when the last ignored entry ended, since they may have taken effect before
+    // it. Additions need no such care, because they can come before the first read.
     let mut start = Point { next: first, done: 0, sum: 0 };
     let mut furthest = first;
-    if let Some(next) = first.checked_sub(1) {
-        let reads = schedule.waiting(Point { next, ..start }).skip(1).filter(|entry| entry.read.is_some());
+    if let Some(last_ignored) = first.checked_sub(1) {
+        let reads = schedule
+            .waiting(Point { next: last_ignored, ..start })
+            .skip(1)
+            .filter(|entry| entry.read.is_some());
         start.done = reads.map(|entry| entry.bit).sum();
     }
     // The stack holds points, each with a flag that says whether a read has fixed its sum yet.
     let mut stack = vec![(start, false)];
     let mut visited = FxHashSet::default();
-    while let Some((mut point, is_fixed)) = stack.pop() {
-        let is_possible = !is_fixed || schedule.settle(&mut point, drop);
+    while let Some((mut point, is_sum_known)) = stack.pop() {
+        let is_possible = !is_sum_known || schedule.take_fitting_reads(&mut point, drop);
         furthest = furthest.max(point.next);
         if goal <= furthest || POINTS_MAX < visited.len() {
             return None;
         }
-        if !is_possible || !visited.insert((point, is_fixed)) {
+        if !is_possible || !visited.insert((point, is_sum_known)) {
             continue;
         }
         let next = schedule.entries[point.next];
         let has_no_effect = next.read.is_none() && next.added == 0;
-        if point.done & next.bit != 0 || has_no_effect {
-            stack.push((Point { next: point.next + 1, done: point.done & !next.bit, ..point }, is_fixed));
+        let is_done = point.done & next.bit != 0;
+        if is_done || has_no_effect {
+            stack.push((Point { next: point.next + 1, done: point.done & !next.bit, ..point }, is_sum_known));
             continue;
         }
-        let total = optional.while_time(|call| call <= next.end);
-        let is_in_reach =
-            |sum: &i64| !is_fixed || (total.negative..=total.positive).contains(&(sum - point.sum).into());
+        // Either the optional additions move the sum to that of a waiting read, or a required addition comes next.
+        let total = optional.total_while(|call| call <= next.end);
+        let is_in_reach = |sum: &i64| {
+            !is_sum_known || (total.negative..=total.positive).contains(&(sum - point.sum).into())
+        };
         let sums = schedule.waiting(point).rev().filter_map(|entry| entry.read).filter(is_in_reach);
         stack.extend(sums.map(|sum| (Point { sum, ..point }, true)));
-        stack.extend(schedule.additions(point).rev().map(|(_, point)| (point, is_fixed)));
+        stack.extend(schedule.additions(point).rev().map(|(_, point)| (point, is_sum_known)));
     }
     Some(furthest)
 }
@@ -162,7 +172,7 @@ impl Totals {
     }
 
     /// The total of the earliest additions, up to the first whose time is not included.
-    fn while_time(&self, is_included: impl Fn(u64) -> bool) -> Total {
+    fn total_while(&self, is_included: impl Fn(u64) -> bool) -> Total {
         let count = self.0.partition_point(|(time, _)| is_included(*time));
         self.0[..count].last().map_or_else(Total::default, |(_, total)| *total)
     }

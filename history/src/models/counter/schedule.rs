@@ -21,6 +21,7 @@ pub(super) struct Entry {
     /// The sum that the operation read. This is `None` for an addition, and for a read whose answer is
     /// unknown.
     pub(super) read: Option<i64>,
+    /// The amount of an addition, or 0 for a read.
     pub(super) added: i64,
     /// The operation's bit in [`Point::done`], which no concurrent operation shares.
     pub(super) bit: u64,
@@ -57,7 +58,7 @@ impl Schedule {
         let mut magnitude = start.unsigned_abs();
         let mut largest_read = 0;
         // Each operation holds a bit until it ends. The heap has the end and the bit of each current holder.
-        let mut taken = 0_u64;
+        let mut bits_in_use = 0_u64;
         let mut ends: BinaryHeap<Reverse<(u64, u64)>> = BinaryHeap::new();
         for (operation, view) in (0..).zip(operations) {
             let (read, added) = match (view.command, view.answer) {
@@ -71,36 +72,46 @@ impl Schedule {
             while let Some(&Reverse((end, bit))) = ends.peek()
                 && end < view.call
             {
-                taken ^= bit;
+                bits_in_use ^= bit;
                 ends.pop();
             }
             if view.is_required {
-                let bit = 1_u64.checked_shl(taken.trailing_ones())?;
-                taken |= bit;
+                let lowest_free = bits_in_use.trailing_ones();
+                let bit = 1_u64.checked_shl(lowest_free)?;
+                bits_in_use |= bit;
                 ends.push(Reverse((view.end, bit)));
                 entries.push(Entry { operation, end: view.end, read, added, bit });
             }
         }
         entries.sort_by_cached_key(|entry| entry.end);
-        let mut by_call: Vec<u32> = (0..entries.len() as u32).collect();
-        by_call.sort_by_key(|entry| Reverse(entries[*entry as usize].operation));
+        if MAGNITUDE_LIMIT <= magnitude.max(largest_read) {
+            return None;
+        }
+        Self::with_open_lists(entries, operations, only_grows)
+    }
+
+    /// Lists the open entries at the end of each entry. Returns `None` if these lists get too long.
+    fn with_open_lists(entries: Vec<Entry>, operations: &[View<'_>], only_grows: bool) -> Option<Self> {
+        let call_of = |entry: u32| operations[entries[entry as usize].operation as usize].call;
+        // Operations are numbered by call, so the next entry to be called is on top of this stack.
+        let mut uncalled: Vec<u32> = (0..entries.len() as u32).collect();
+        uncalled.sort_by_key(|entry| Reverse(entries[*entry as usize].operation));
         let mut open = Vec::new();
         let mut starts = vec![0];
-        let mut current = Vec::new();
+        // This is sorted by end, so the entry that ends next is always first.
+        let mut open_now = Vec::new();
         for Entry { end, .. } in &entries {
-            while let Some(called) =
-                by_call.pop_if(|next| operations[entries[*next as usize].operation as usize].call <= *end)
-            {
-                current.insert(current.partition_point(|other| *other < called), called);
+            while let Some(called) = uncalled.pop_if(|next| call_of(*next) <= *end) {
+                open_now.insert(open_now.partition_point(|other| *other < called), called);
             }
-            open.extend(&current);
+            open.extend(&open_now);
             if OPEN_MAX < open.len() {
                 return None;
             }
             starts.push(open.len() as u32);
-            current.remove(0);
+            open_now.remove(0);
         }
-        (magnitude.max(largest_read) < MAGNITUDE_LIMIT).then_some(Self { entries, open, starts, only_grows })
+        Some(Self { entries, open, starts, only_grows })
     }
 
     /// The operations that can be next, in the order of their ends.
@@ -114,35 +125,33 @@ impl Schedule {
     /// The additions that can be next, each with the point after it. Among equal amounts, only the first to
     /// end is needed.
     pub(super) fn additions(&self, point: Point) -> impl DoubleEndedIterator<Item = (u32, Point)> {
-        let is_first = move |entry: &&Entry| {
-            entry.added != 0
-                && self
-                    .waiting(point)
-                    .find(|other| other.added == entry.added)
-                    .is_some_and(|first| first.bit == entry.bit)
+        let is_first_of_amount = move |entry: &&Entry| {
+            let first = self.waiting(point).find(|other| other.added == entry.added);
+            first.is_some_and(|first| first.bit == entry.bit)
         };
-        self.waiting(point).filter(is_first).map(move |entry| {
+        self.waiting(point).filter(|entry| entry.added != 0).filter(is_first_of_amount).map(move |entry| {
             (entry.operation, Point { done: point.done | entry.bit, sum: point.sum + entry.added, ..point })
         })
     }
 
     /// Applies every operation that changes nothing and fits the current sum, and passes it to `take`.
     /// Returns whether the remaining reads are still possible.
-    pub(super) fn settle(&self, point: &mut Point, mut take: impl FnMut(u32)) -> bool {
+    pub(super) fn take_fitting_reads(&self, point: &mut Point, mut take: impl FnMut(u32)) -> bool {
         while let Some(first) = self.entries.get(point.next) {
             for entry in self.waiting(*point) {
-                match entry.read {
-                    Some(sum) if sum < point.sum && self.only_grows => return false,
-                    read if entry.added == 0 && read.is_none_or(|sum| sum == point.sum) => {
-                        point.done |= entry.bit;
-                        take(entry.operation);
-                    }
-                    _ => {}
+                let is_overshot = self.only_grows && entry.read.is_some_and(|sum| sum < point.sum);
+                if is_overshot {
+                    return false;
+                }
+                if entry.added == 0 && entry.read.is_none_or(|sum| sum == point.sum) {
+                    point.done |= entry.bit;
+                    take(entry.operation);
                 }
             }
             if point.done & first.bit == 0 {
                 break;
             }
+            // Move past the first entry, and free its bit for a later one.
             point.next += 1;
             point.done ^= first.bit;
         }

@@ -45,6 +45,7 @@ struct List<'a> {
     longest: &'a [Value],
     /// Each reading transaction, with the length that the list had before that transaction.
     reads: Vec<(u32, usize)>,
+    /// Each appending transaction, with its element.
     appends: Vec<(u32, &'a Value)>,
 }
 
@@ -66,10 +67,11 @@ pub(super) fn decide(transactions: &[Transaction<'_, impl Reads>]) -> Option<Dec
     {
         return None;
     }
-    let Some((has_effect, lists)) = effective_transactions(transactions, &writers) else {
+    let Some(Effective { has_effect, lists }) = effective_transactions(transactions, &writers) else {
         return Some(Decision::NoOrder);
     };
     let successors = successors(transactions.len(), &lists, &writers)?;
+    // Free these early, since a long history needs the memory.
     drop((lists, writers));
     match topological_order(transactions, &has_effect, &successors) {
         Some(order) if explains_all_answers(transactions, &order) => Some(Decision::Order(order)),
@@ -99,12 +101,19 @@ fn read_elements<'a, A: Reads>(
 
 type ByName<'a> = IndexMap<&'a Value, List<'a>, FxBuildHasher>;
 
+/// The transactions that take effect, and what they did with each list.
+struct Effective<'a> {
+    /// Indexed by transaction.
+    has_effect: Vec<bool>,
+    lists: ByName<'a>,
+}
+
 /// Finds the transactions that must take effect: the required ones, and those whose appends were read by one
 /// that must. No order needs the others. Returns `None` if some read is impossible in every order.
 fn effective_transactions<'a>(
     transactions: &[Transaction<'a, impl Reads>],
     writers: &Writers<'a>,
-) -> Option<(Vec<bool>, ByName<'a>)> {
+) -> Option<Effective<'a>> {
     let mut has_effect: Vec<bool> = transactions.iter().map(|transaction| transaction.is_required).collect();
     let mut unvisited: Vec<u32> =
         (0..transactions.len() as u32).filter(|number| has_effect[*number as usize]).collect();
@@ -120,17 +129,21 @@ fn effective_transactions<'a>(
                     continue;
                 }
             };
+            // Skip a read whose answer wasn't recorded.
             let Some(Some(elements)) = answers.next() else { continue };
             let list = lists.entry(name).or_default();
-            let own = list.appends.iter().rev().take_while(|(writer, _)| *writer == number).count();
-            list.reads.push((number, elements.len().checked_sub(own)?));
+            let own_appends = list.appends.iter().rev().take_while(|(writer, _)| *writer == number).count();
+            list.reads.push((number, elements.len().checked_sub(own_appends)?));
             for element in elements.iter().skip(list.longest.len()) {
                 let writer = *writers.get(&(name, element))?;
-                if !std::mem::replace(&mut has_effect[writer as usize], true) {
+                if !has_effect[writer as usize] {
+                    has_effect[writer as usize] = true;
                     unvisited.push(writer);
                 }
             }
-            if !elements.iter().zip(list.longest).all(|(element, other)| element == other) {
+            let agrees_with_longest =
+                elements.iter().zip(list.longest).all(|(element, other)| element == other);
+            if !agrees_with_longest {
                 return None;
             }
             if list.longest.len() < elements.len() {
@@ -138,7 +151,7 @@ fn effective_transactions<'a>(
             }
         }
     }
-    Some((has_effect, lists))
+    Some(Effective { has_effect, lists })
 }
 
 /// For each transaction, lists the transactions that must come after it. Returns `None` if there are too
@@ -152,17 +165,18 @@ fn successors(count: usize, lists: &ByName<'_>, writers: &Writers<'_>) -> Option
         let unseen = list.appends.iter().filter(|(_, element)| !elements.contains(element));
         let unseen: Vec<u32> = unseen.map(|(writer, _)| *writer).collect();
         // The writers that can be next once the list has this length.
-        let next = |length: usize| seen.get(length..=length).unwrap_or(&unseen);
+        let next_writers = |length: usize| seen.get(length..=length).unwrap_or(&unseen);
+        // This returns `None` once there are too many dependencies.
         let mut add = |before: u32, after: &[u32]| {
             successors[before as usize].extend(after.iter().filter(|after| **after != before));
             dependencies += after.len();
             (dependencies <= DEPENDENCIES_MAX).then_some(())
         };
         for (place, writer) in seen.iter().enumerate() {
-            add(*writer, next(place + 1))?;
+            add(*writer, next_writers(place + 1))?;
         }
         for (reader, length) in &list.reads {
-            add(*reader, next(*length))?;
+            add(*reader, next_writers(*length))?;
             if let Some(last) = length.checked_sub(1) {
                 add(seen[last], &[*reader])?;
             }
@@ -191,9 +205,11 @@ fn topological_order(
     let mut is_done = vec![false; transactions.len()];
     for first_to_end in by_end {
         while !is_done[first_to_end] {
-            let is_called =
-                |next: &Reverse<usize>| transactions[next.0].call <= transactions[first_to_end].end;
-            let Reverse(next) = ready.pop().filter(is_called)?;
+            let Reverse(next) = ready.pop()?;
+            // A transaction cannot come before one that ended before its call.
+            if transactions[first_to_end].end < transactions[next].call {
+                return None;
+            }
             is_done[next] = true;
             order.push(next as u32);
             for after in successors[next].iter().map(|after| *after as usize) {

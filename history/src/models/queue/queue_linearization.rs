@@ -47,8 +47,8 @@ pub(super) fn decide<'a>(
     operations: impl Iterator<Item = OperationView<'a, QueueCommand, QueueAnswer>>,
 ) -> Option<Decision> {
     let mut values: IndexMap<&Value, Uses, FxBuildHasher> = IndexMap::default();
-    let mut empty = Vec::new();
-    let mut unanswered = Vec::new();
+    let mut empty_dequeues = Vec::new();
+    let mut unanswered_dequeues = Vec::new();
     // This becomes false if we relax a constraint. After that, failing to find an order is still a proof, but
     // finding one isn't.
     let mut is_exact = true;
@@ -57,9 +57,12 @@ pub(super) fn decide<'a>(
         match (command, answer) {
             _ if call == NEVER.call => return None,
             (QueueCommand::Enqueue(value), Some(QueueAnswer::Ok) | None) => {
-                if values.entry(value).or_default().enqueue.replace(interval).is_some() {
+                let uses = values.entry(value).or_default();
+                let is_added_twice = uses.enqueue.is_some();
+                if is_added_twice {
                     return None;
                 }
+                uses.enqueue = Some(interval);
             }
             (QueueCommand::Dequeue, Some(QueueAnswer::Value(value))) => {
                 let uses = values.entry(value).or_default();
@@ -67,12 +70,13 @@ pub(super) fn decide<'a>(
             }
             (QueueCommand::Dequeue, Some(QueueAnswer::Empty)) => {
                 if is_required {
-                    empty.push(interval);
+                    empty_dequeues.push(interval);
                 }
             }
             (QueueCommand::Dequeue, None) => {
+                // Treat it as if it could take effect at any later time, or not at all.
                 is_exact &= !is_required && end == u64::MAX;
-                unanswered.push(Interval { end: u64::MAX, ..interval });
+                unanswered_dequeues.push(Interval { end: u64::MAX, ..interval });
             }
             (_, Some(_)) => return None,
         }
@@ -84,7 +88,9 @@ pub(super) fn decide<'a>(
             (Some(enqueue), [dequeue]) if enqueue.call <= dequeue.end => {
                 elements.push(Element::new(enqueue, *dequeue))
             }
+            // The value was removed twice, or without having been added before.
             (_, [_, ..]) => return Some(Decision::NoOrder),
+            // No order needs the value.
             (None | Some(Interval { is_required: false, .. }), []) => {}
             (Some(_), []) if uses.has_optional_dequeue => is_exact = false,
             (Some(enqueue), []) => never_returned.push(enqueue),
@@ -93,11 +99,11 @@ pub(super) fn decide<'a>(
     // Dequeues without an answer may have removed these values. The value that blocks the queue first gets
     // the first dequeue.
     never_returned.sort_by_cached_key(|enqueue| enqueue.end);
-    let dequeues = unanswered.into_iter().chain(std::iter::repeat(NEVER));
+    let dequeues = unanswered_dequeues.into_iter().chain(std::iter::repeat(NEVER));
     elements.extend(
         never_returned.into_iter().zip(dequeues).map(|(enqueue, dequeue)| Element::new(enqueue, dequeue)),
     );
-    match order(elements, empty) {
+    match order(elements, empty_dequeues) {
         Some(order) => is_exact.then_some(Decision::Order(order)),
         None => Some(Decision::NoOrder),
     }
@@ -129,6 +135,7 @@ fn order(mut elements: Vec<Element>, mut empty: Vec<Interval>) -> Option<Vec<u32
         if interval.end < moment || moment == NEVER.call {
             return None;
         }
+        // From here on, `call` is the moment at which this dequeue takes effect.
         interval.call = moment;
     }
     // Every value that can be removed before such a moment is placed before it. The others can be added after
@@ -148,18 +155,19 @@ fn order(mut elements: Vec<Element>, mut empty: Vec<Interval>) -> Option<Vec<u32
 /// Orders the operations of these elements, if that is possible. The elements must be sorted by the call of
 /// their dequeue.
 fn first_in_first_out(elements: &[Element]) -> Option<impl Iterator<Item = u32>> {
-    let sorted = |time: fn(&Interval) -> u64| {
+    let sorted_by_enqueue = |time: fn(&Interval) -> u64| {
         let mut numbers: Vec<usize> = (0..elements.len()).collect();
         numbers.sort_by_cached_key(|number| time(&elements[*number].enqueue));
         numbers.into_iter()
     };
-    let mut by_call = sorted(|enqueue| enqueue.call).peekable();
+    let mut by_call = sorted_by_enqueue(|enqueue| enqueue.call).peekable();
     let mut may_be_next = BinaryHeap::new();
     let mut is_added = vec![false; elements.len()];
     let mut added_at = 0;
     let mut removed_at = 0;
     let mut moments = Vec::new();
-    for urgent in sorted(|enqueue| enqueue.end) {
+    // The urgent element is the one whose enqueue ends next, so it must be added now.
+    for urgent in sorted_by_enqueue(|enqueue| enqueue.end) {
         let end = elements[urgent].enqueue.end;
         while let Some(number) = by_call.next_if(|number| elements[*number].enqueue.call <= end) {
             may_be_next.push(Reverse(number));
@@ -171,7 +179,8 @@ fn first_in_first_out(elements: &[Element]) -> Option<impl Iterator<Item = u32>>
             is_added[next] = true;
             added_at = added_at.max(enqueue.call);
             removed_at = removed_at.max(dequeue.call);
-            if dequeue.end < removed_at || (dequeue.is_required && removed_at == NEVER.call) {
+            let is_behind_value_that_stays = removed_at == NEVER.call;
+            if dequeue.end < removed_at || (dequeue.is_required && is_behind_value_that_stays) {
                 return None;
             }
             moments.extend([(added_at, enqueue.operation), (removed_at, dequeue.operation)]);

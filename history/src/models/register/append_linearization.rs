@@ -19,6 +19,14 @@ use rustc_hash::FxHashMap;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// The number of the state before all operations.
+const INITIAL: StateNumber = 0;
+
+/// The number of the operation that leads to a state other than [`INITIAL`].
+fn operation_before(state: StateNumber) -> usize {
+    state as usize - 1
+}
+
 /// See [`Model::decide`](crate::Model::decide). The state after operation *n* has the number *n* + 1.
 pub(super) fn decide<'a>(
     start: &'a Value,
@@ -29,8 +37,8 @@ pub(super) fn decide<'a>(
     let mut items = Vec::new();
     let mut reads = Vec::new();
     let mut written = FxHashMap::default();
-    writes.add(start.text(), 0);
-    written.insert(0, start);
+    writes.add(start.text(), INITIAL);
+    written.insert(INITIAL, start);
     for (operation, OperationView { command, answer, call, end, is_required }) in (0..).zip(operations) {
         let state = operation + 1;
         match (command, answer) {
@@ -46,6 +54,7 @@ pub(super) fn decide<'a>(
             }
             _ => return None,
         }
+        // Every item starts as a write. `find_effects` corrects the reads, and the appends that were seen.
         let effect = NumberedEffect::Write(state);
         items.push(Item { call, end, effect, operation, is_required, is_answered: answer.is_some() });
     }
@@ -53,7 +62,8 @@ pub(super) fn decide<'a>(
     if !texts.find_effects(&writes, &mut items) {
         return Some(Decision::NoOrder);
     }
-    Zones::default().decide(&items, items.len() + 1).or_else(|| texts.decide_with_repeated_writes(items))
+    let state_count = items.len() + 1;
+    Zones::default().decide(&items, state_count).or_else(|| texts.decide_with_repeated_writes(items))
 }
 
 /// The search of a history with repeated writes gets this many steps per operation.
@@ -75,8 +85,9 @@ impl Texts<'_> {
     fn find_effects(&self, writes: &Pieces, items: &mut [Item]) -> bool {
         for (read, value) in self.reads.iter().copied() {
             let text = value.text();
-            let is_called =
-                |state: StateNumber| state == 0 || items[state as usize - 1].call <= items[read].end;
+            let is_called = |state: StateNumber| {
+                state == INITIAL || items[operation_before(state)].call <= items[read].end
+            };
             let states = match split(&text, writes, &self.appends, is_called) {
                 Split::Impossible => return false,
                 Split::Unique(states) => states,
@@ -87,20 +98,20 @@ impl Texts<'_> {
                 }
             };
             // Equal texts can be different values, such as nil and the empty text.
-            let is_same_value = match self.written.get(&states[0]) {
+            let last_state = states[0];
+            let is_same_value = match self.written.get(&last_state) {
                 Some(written) => *written == value,
                 None => Value::from(&*text) == *value,
             };
             if !is_same_value {
                 return false;
             }
-            items[read].effect = NumberedEffect::Read(states[0]);
-            for [to, from] in states.array_windows() {
-                let before = std::mem::replace(
-                    &mut items[*to as usize - 1].effect,
-                    NumberedEffect::Replace(*from, *to),
-                );
-                if before.need().is_some_and(|other| other != *from) {
+            items[read].effect = NumberedEffect::Read(last_state);
+            for &[to, from] in states.array_windows() {
+                let append = &mut items[operation_before(to)];
+                let known_predecessor = append.effect.need();
+                append.effect = NumberedEffect::Replace(from, to);
+                if known_predecessor.is_some_and(|other| other != from) {
                     return false;
                 }
             }
@@ -120,18 +131,19 @@ impl Texts<'_> {
                 }),
                 None => state,
             };
-            if let Some(item) = state.checked_sub(1) {
-                items[item as usize].effect = NumberedEffect::Write(first);
+            if state != INITIAL {
+                items[operation_before(state)].effect = NumberedEffect::Write(first);
             }
         }
-        if first_states.len() == self.written.len() {
+        let has_repeated_writes = first_states.len() < self.written.len();
+        if !has_repeated_writes {
             return None;
         }
         if !self.find_effects(&writes, &mut items) {
             return Some(Decision::NoOrder);
         }
         let history: Vec<_> = items.iter().map(operation_on_numbers).collect::<Option<_>>()?;
-        let start = Value::Integer(0);
+        let start = Value::Integer(INITIAL.into());
         let indices = Vec::from_iter(0..items.len() as u32);
         let model = Register::new(start.clone());
         let selection = Selection { model: &model, history: &history, indices: &indices, start: &start };
@@ -214,6 +226,7 @@ fn split(text: &str, writes: &Pieces, appends: &Pieces, is_called: impl Fn(State
     // This maps the length of each prefix that can be assembled to its last piece, or to `None` if several
     // pieces fit.
     let mut last_pieces: BTreeMap<usize, Option<LastPiece>> = BTreeMap::new();
+    // Start with the write, and then try to append to each prefix that can be assembled, shortest first.
     let mut appended_at = None;
     loop {
         let pieces = if appended_at.is_some() { appends } else { writes };
@@ -222,9 +235,11 @@ fn split(text: &str, writes: &Pieces, appends: &Pieces, is_called: impl Fn(State
             let piece = LastPiece { state, appended_at };
             last_pieces.entry(at + length).and_modify(|known| *known = None).or_insert(Some(piece));
         }
-        let Some((next, _)) = last_pieces.range(appended_at.map_or(0, |at| at + 1)..).next() else { break };
+        let shortest_untried = appended_at.map_or(0, |at| at + 1);
+        let Some((next, _)) = last_pieces.range(shortest_untried..).next() else { break };
         appended_at = Some(*next);
     }
+    // Follow the last pieces back from the whole text to its write.
     let mut states = Vec::new();
     let mut remaining = Some(text.len());
     while let Some(length) = remaining {

@@ -18,13 +18,13 @@ pub(super) fn decide(operations: &[View<'_>]) -> Option<Decision> {
     for (number, operation) in (0..).zip(operations) {
         match (operation.command, operation.answer) {
             (SetCommand::Add(member), None | Some(SetAnswer::Bool(true))) => {
-                let same = additions.entry(member).or_default();
-                if let Some(first) = same.first()
+                let of_member = additions.entry(member).or_default();
+                if let Some(first) = of_member.first()
                     && (operations[*first as usize].answer.is_some() || operation.answer.is_some())
                 {
                     return None;
                 }
-                same.push(number);
+                of_member.push(number);
             }
             (SetCommand::Read, Some(SetAnswer::Values(members))) => {
                 if operation.is_required {
@@ -53,28 +53,31 @@ fn order<'a>(
         moments.push((call.max(earliest), number));
         (earliest <= end).then_some(call.max(earliest))
     };
-    let mut last_read = 0;
-    let mut before = &BTreeSet::new();
+    let mut last_read_at = 0;
+    let mut known_members = &BTreeSet::new();
     for (read, members) in reads {
-        if !before.is_subset(members) {
+        if !known_members.is_subset(members) {
             return None;
         }
-        let mut all_added_at = last_read;
-        for member in members.difference(before) {
-            let mut same = additions.remove(member)?.into_iter().filter(|number| {
-                operations[*number as usize].is_required || last_read <= operations[*number as usize].end
+        let mut all_added_at = last_read_at;
+        for member in members.difference(known_members) {
+            // Leave out the optional additions that ended before the last read, which lacked this member.
+            let mut of_member = additions.remove(member)?.into_iter().filter(|number| {
+                operations[*number as usize].is_required || last_read_at <= operations[*number as usize].end
             });
-            all_added_at = all_added_at.max(place(same.next()?, last_read)?);
-            for repetition in same {
-                place(repetition, last_read)?;
+            let added_at = place(of_member.next()?, last_read_at)?;
+            all_added_at = all_added_at.max(added_at);
+            for repetition in of_member {
+                place(repetition, last_read_at)?;
             }
         }
-        last_read = place(*read, all_added_at)?;
-        before = members;
+        last_read_at = place(*read, all_added_at)?;
+        known_members = members;
     }
+    // Additions that no read shows come after the last read. A read without an answer fits at any time.
     for (number, operation) in (0..).zip(operations).filter(|(_, operation)| operation.is_required) {
         match (operation.command, operation.answer) {
-            (SetCommand::Add(member), _) if additions.contains_key(member) => place(number, last_read)?,
+            (SetCommand::Add(member), _) if additions.contains_key(member) => place(number, last_read_at)?,
             (SetCommand::Read, None) => place(number, 0)?,
             _ => continue,
         };

@@ -101,20 +101,20 @@ impl Model for Set {
         command: &'a SetCommand,
         answer: Option<&'a SetAnswer>,
     ) -> Option<FieldEffect<'a>> {
-        let field = |member: &'a Value, is_in: bool| (member, is_in.then_some(member));
+        let present = |member: &'a Value| (member, Some(member));
+        let absent = |member: &'a Value| (member, None);
+        let field = |member: &'a Value, is_in: bool| if is_in { present(member) } else { absent(member) };
         let reads = match (command, answer) {
             (_, None) => Vec::new(),
             (SetCommand::Add(member), Some(SetAnswer::Bool(is_new))) => vec![field(member, !is_new)],
             (_, Some(SetAnswer::Bool(is_in))) => vec![field(command.member()?, *is_in)],
-            (SetCommand::Read, Some(SetAnswer::Values(members))) => {
-                members.iter().map(|member| field(member, true)).collect()
-            }
+            (SetCommand::Read, Some(SetAnswer::Values(members))) => members.iter().map(present).collect(),
             (_, Some(SetAnswer::Values(_))) => return None,
         };
         let writes = match command {
             _ if answer == Some(&SetAnswer::Bool(false)) => Vec::new(),
-            SetCommand::Add(member) => vec![field(member, true)],
-            SetCommand::Remove(member) => vec![field(member, false)],
+            SetCommand::Add(member) => vec![present(member)],
+            SetCommand::Remove(member) => vec![absent(member)],
             SetCommand::Contains(_) | SetCommand::Read => Vec::new(),
         };
         Some(FieldEffect { reads, reads_all: matches!(answer, Some(SetAnswer::Values(_))), writes })
@@ -129,13 +129,14 @@ impl Model for Set {
         let is_read = matches!(command, SetCommand::Contains(_));
         let is_add = matches!(command, SetCommand::Add(_));
         if !self.is_split {
-            return match (is_read, answer) {
-                (true, _) | (false, Some(SetAnswer::Bool(false))) => Effect::ReadAny,
-                (false, None) => Effect::Update,
-                (false, Some(_)) => Effect::Any,
+            return match answer {
+                _ if is_read => Effect::ReadAny,
+                Some(SetAnswer::Bool(false)) => Effect::ReadAny,
+                None => Effect::Update,
+                Some(_) => Effect::Any,
             };
         }
-        // The set holds this value or nothing.
+        // This part of the set holds this value or nothing. An addition leaves it in, and a removal leaves it out.
         let state = |is_in: bool| if is_in { BTreeSet::from([value.clone()]) } else { BTreeSet::new() };
         match answer {
             Some(SetAnswer::Bool(is_in)) if is_read => Effect::Read(state(*is_in)),

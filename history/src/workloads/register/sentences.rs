@@ -22,6 +22,25 @@ pub(super) fn miss_text(record: &Record, read: usize, Effect { update, witness }
     sentence!("{}, although it began after {}", seen_text(record, read), known)
 }
 
+/// Says that a read returned a value that no update wrote. `without_effect` is an update that tried to.
+pub(super) fn phantom_text(
+    record: &Record,
+    read: usize,
+    value: &Value,
+    without_effect: Option<usize>,
+) -> Sentence {
+    let why = match without_effect {
+        Some(update) if record.is_refused(update) => sentence!("{} was refused", record.name(update)),
+        Some(update) => sentence!("{} answered that it did not swap", record.name(update)),
+        None => match (0..record.len()).find(|other| written(record, *other) == Some(value)) {
+            Some(update) => sentence!("{} wrote that value to another key", record.name(update)),
+            None => sentence!("no operation had written that value"),
+        },
+    };
+    sentence!("{} returned {}, but {}", record.name(read), shown(value), why)
+}
+
+/// Reports that `read` missed an update which the operation `other` saw.
 pub(super) fn report_stale(record: &Record, read: usize, missed: Effect, other: usize) {
     record.report_about(Rule::RegisterStale, missed.value(record), || {
         sentence!(

@@ -13,11 +13,12 @@ const DESCRIBED_MAX: usize = 20;
 
 pub(super) fn anomaly(record: &Record, lists: &Lists, rule: Rule, mut cycle: Vec<Edge>) -> Anomaly {
     // The cycle starts at the transaction that was acknowledged last, because that one completed it.
-    let answered =
-        |edge: &Edge| record.is_acknowledged(edge.from as usize).then(|| record.end(edge.from as usize));
-    let last = (0..cycle.len()).max_by_key(|place| answered(&cycle[*place]));
+    let acknowledged_at =
+        |transaction: usize| record.is_acknowledged(transaction).then(|| record.end(transaction));
+    let last = (0..cycle.len()).max_by_key(|place| acknowledged_at(cycle[*place].from as usize));
     cycle.rotate_left(last.unwrap_or(0));
     let members: Vec<usize> = cycle.iter().map(|edge| edge.from as usize).collect();
+    // The transactions at both ends of the described edges get the labels T1, T2 and so on.
     let named = &members[..members.len().min(DESCRIBED_MAX + 1)];
     let label = |transaction: usize| match named.iter().position(|member| *member == transaction) {
         Some(place) => sentence!("T{}", place + 1),
@@ -60,13 +61,14 @@ fn title(rule: Rule) -> &'static str {
     }
 }
 
+/// Says why the transaction `edge.from` comes before `edge.to`, as a clause.
 fn reason(lists: &Lists, edge: &Edge, label: &dyn Fn(usize) -> Sentence) -> Sentence {
     let before = label(edge.from as usize);
     let after = label(edge.to as usize);
     let list = &lists[edge.list as usize];
     let name = list.name();
     let value = |element: u32| shown(list.value(element as usize));
-    let reader = |element: u32| {
+    let first_reader = |element: u32| {
         list.elements[element as usize].position.map(|position| label(list.order[position].reader))
     };
     match edge.kind {
@@ -84,7 +86,7 @@ fn reason(lists: &Lists, edge: &Edge, label: &dyn Fn(usize) -> Sentence) -> Sent
         Kind::Write | Kind::AssumedWrite => {
             let earlier = value(edge.earlier);
             let later = value(edge.later);
-            match (reader(edge.earlier), reader(edge.later)) {
+            match (first_reader(edge.earlier), first_reader(edge.later)) {
                 (_, Some(reader)) => {
                     sentence!(
                         "{} read {} and saw {} (from {}) before {} (from {})",

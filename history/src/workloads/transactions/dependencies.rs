@@ -4,10 +4,10 @@
 //! A transaction has committed if it was acknowledged, or if one of its elements was read. An element that no
 //! read shows is *unseen*, and comes after all elements that were read.
 
-use super::graph::{ACYCLIC, Edge, Graph, Kind, Pattern};
-use super::list::List;
+use super::graph::{ACYCLIC, Edge, Endpoint, Graph, Kind, Pattern};
+use super::list::{List, Read};
 use super::unseen_order::{self, Found, Unseen};
-use super::{Lists, are_concurrent, cycle_text, is_strict};
+use super::{Lists, cycle_text, is_strict};
 use crate::workloads::anomaly::Anomaly;
 use crate::workloads::promises::{Isolation, Workload};
 use crate::workloads::record::Record;
@@ -17,9 +17,11 @@ use crate::workloads::rule::Rule;
 pub(super) struct Dependencies<'a> {
     record: &'a Record,
     lists: &'a Lists,
+    /// Indexed by operation.
     has_committed: Vec<bool>,
     edges: Vec<Edge>,
-    vertices: u32,
+    /// One vertex for each operation, followed by the auxiliary ones.
+    vertex_count: u32,
     unseen: Vec<Unseen>,
     /// The first lost update between concurrent transactions, or else the first lost update of all.
     lost_update: Option<[Edge; 2]>,
@@ -31,9 +33,11 @@ pub(super) struct Dependencies<'a> {
 #[derive(Clone, Copy)]
 struct Version {
     position: usize,
-    writer: u32,
-    element: u32,
+    writer: Endpoint,
 }
+
+/// Fills the fields of an edge that don't apply to it.
+const UNUSED: u32 = 0;
 
 impl<'a> Dependencies<'a> {
     pub(super) fn new(record: &'a Record, lists: &'a Lists) -> Self {
@@ -42,45 +46,47 @@ impl<'a> Dependencies<'a> {
             .map(|operation| is_transaction(operation) && record.is_acknowledged(operation))
             .collect();
         for version in lists.values().flat_map(versions) {
-            has_committed[version.writer as usize] = true;
+            has_committed[version.writer.vertex as usize] = true;
         }
-        let mut all = Self {
+        let mut dependencies = Self {
             record,
             lists,
             has_committed,
             edges: Vec::new(),
-            vertices: record.len() as u32,
+            vertex_count: record.len() as u32,
             unseen: Vec::new(),
             lost_update: None,
             is_undecided: false,
         };
         for (number, list) in (0..).zip(lists.values()) {
-            if list.order.iter().any(|placed| 1 < list.elements[placed.element].writers.len()) {
-                all.is_undecided = true;
+            let has_ambiguous_writer =
+                list.order.iter().any(|placed| 1 < list.elements[placed.element].writers.len());
+            if has_ambiguous_writer {
+                dependencies.is_undecided = true;
             } else if !list.has_diverged {
-                all.add_list(number, list);
+                dependencies.add_list(number, list);
             }
         }
         if is_strict(record) {
-            all.add_time();
+            dependencies.add_time();
         }
-        all
+        dependencies
     }
 
     /// Finds the most specific cycle that the isolation level forbids. Only the last search tries the orders
     /// of unseen appends.
     pub(super) fn anomaly(&mut self, is_last: bool) -> Option<Anomaly> {
         let record = self.record;
-        let graph = Graph::new(record.len() as u32, self.vertices, std::mem::take(&mut self.edges));
-        let widest = match record.promises.isolation {
+        let graph = Graph::new(record.len() as u32, self.vertex_count, std::mem::take(&mut self.edges));
+        let forbidden = match record.promises.isolation {
             Isolation::SnapshotIsolation => Pattern::NoAdjacentMisses,
             _ if is_strict(record) => Pattern::DependenciesAndTime,
             _ => Pattern::Dependencies,
         };
-        let has_cycle = graph.components(widest).iter().any(|component| *component != ACYCLIC);
+        let has_cycle = graph.components(forbidden).iter().any(|component| *component != ACYCLIC);
         let (rule, cycle) = if has_cycle || self.lost_update.is_some() {
-            self.most_specific_cycle(&graph, widest)?
-        } else if is_last && widest == Pattern::NoAdjacentMisses {
+            self.most_specific_cycle(&graph, forbidden)?
+        } else if is_last && forbidden == Pattern::NoAdjacentMisses {
             self.cycle_of_unseen_appends(&graph)?
         } else {
             return None;
@@ -88,11 +94,12 @@ impl<'a> Dependencies<'a> {
         Some(cycle_text::anomaly(record, self.lists, rule, cycle))
     }
 
-    fn most_specific_cycle(&self, graph: &Graph, widest: Pattern) -> Option<(Rule, Vec<Edge>)> {
+    /// Tries the patterns from the narrowest up to `forbidden`, and returns the first cycle whose rule is on.
+    fn most_specific_cycle(&self, graph: &Graph, forbidden: Pattern) -> Option<(Rule, Vec<Edge>)> {
         let is_wanted = |rule| self.record.is_wanted(rule);
         let without_time = graph.components(Pattern::Dependencies);
         let search = |pattern: Pattern, rule: Rule| {
-            if widest < pattern || !is_wanted(rule) {
+            if forbidden < pattern || !is_wanted(rule) {
                 None
             } else if pattern == Pattern::DependenciesAndTime {
                 graph.shortest_cycle(pattern, &graph.components(pattern), is_wanted)
@@ -112,11 +119,11 @@ impl<'a> Dependencies<'a> {
 
     fn cycle_of_unseen_appends(&mut self, graph: &Graph) -> Option<(Rule, Vec<Edge>)> {
         let record = self.record;
-        let end = |writer: u32| {
+        let likely_commit_time = |writer: u32| {
             let writer = writer as usize;
             if record.is_acknowledged(writer) { record.end(writer) } else { record.call(writer) }
         };
-        match unseen_order::search(graph, &self.unseen, end, record.budget.steps) {
+        match unseen_order::search(graph, &self.unseen, likely_commit_time, record.budget.steps) {
             Found::Order => None,
             Found::NoOrder(assumed) => {
                 self.most_specific_cycle(&graph.with_edges(&assumed), Pattern::NoAdjacentMisses)
@@ -128,56 +135,59 @@ impl<'a> Dependencies<'a> {
         }
     }
 
-    /// Adds the dependencies that one list gives. Each end of an edge is a transaction, paired with the
-    /// element that it appended.
+    /// Adds the dependencies that one list gives.
     fn add_list(&mut self, number: u32, list: &List) {
         let versions: Vec<Version> = versions(list).collect();
         let unseen = self.unseen_writers(list);
-        let edge = |kind, (from, earlier), (to, later)| Edge { from, to, kind, list: number, earlier, later };
-        let writer_of = |version: &Version| (version.writer, version.element);
+        let edge = |kind, from, to| Edge::between(from, to, kind, number);
         for [earlier, later] in versions.array_windows() {
-            self.add(edge(Kind::Write, writer_of(earlier), writer_of(later)));
+            self.add(edge(Kind::Write, earlier.writer, later.writer));
         }
         // One extra vertex leads to all unseen writers, so that a read that misses them needs only one edge.
-        let hub = (self.vertices, 0);
+        let hub = Endpoint { vertex: self.vertex_count, element: UNUSED };
         if !unseen.is_empty() {
-            self.vertices += 1;
+            self.vertex_count += 1;
         }
         for writer in &unseen {
             self.add(edge(Kind::Link, hub, *writer));
             if let Some(last) = versions.last() {
-                self.add(edge(Kind::Write, writer_of(last), *writer));
+                self.add(edge(Kind::Write, last.writer, *writer));
             }
         }
         // The first transaction that has read the whole list, and then appended an element that no read shows.
         let mut extender = None;
-        for &(transaction, length) in &list.reads {
+        for &Read { transaction, length } in &list.reads {
             let own_append = list.appends_of(self.record, transaction).next();
             let own_append = own_append.and_then(|element| list.elements.get_index_of(element));
-            let reader = (transaction as u32, own_append.unwrap_or(0) as u32);
+            let element = own_append.map_or(UNUSED, |element| element as u32);
+            let reader = Endpoint { vertex: transaction as u32, element };
             let (seen, missed) =
                 versions.split_at(versions.partition_point(|version| version.position < length));
             if let Some(last) = seen.last() {
-                self.add(edge(Kind::Read, writer_of(last), reader));
+                self.add(edge(Kind::Read, last.writer, reader));
             }
             if let Some(next) = missed.first() {
-                let is_own_append = next.writer == transaction as u32;
-                let is_intermediate_read = seen.last().is_some_and(|last| last.writer == next.writer);
+                let is_own_append = next.writer.vertex == reader.vertex;
+                let is_intermediate_read =
+                    seen.last().is_some_and(|last| last.writer.vertex == next.writer.vertex);
                 if is_own_append || is_intermediate_read {
                     continue;
                 }
-                let miss = edge(Kind::Miss, reader, writer_of(next));
+                let miss = edge(Kind::Miss, reader, next.writer);
                 self.add(miss);
                 if own_append.is_some() {
-                    self.add_lost_update([miss, edge(Kind::Write, writer_of(next), reader)]);
+                    self.add_lost_update([miss, edge(Kind::Write, next.writer, reader)]);
                 }
             } else if own_append.is_none() {
+                // The read saw all versions, so it misses only the unseen writers.
                 if !unseen.is_empty() {
                     self.add(edge(Kind::Miss, reader, hub));
                 }
             } else if let Some(other) = extender {
+                // Both appended to the same full list, so each missed the other.
                 self.add_lost_update([edge(Kind::Miss, reader, other), edge(Kind::Miss, other, reader)]);
             } else {
+                // Bypass the hub, which would lead back to this reader, since it is an unseen writer itself.
                 extender = Some(reader);
                 for writer in &unseen {
                     self.add(edge(Kind::Miss, reader, *writer));
@@ -188,14 +198,18 @@ impl<'a> Dependencies<'a> {
     }
 
     /// Lists each committed transaction that has an unseen element, with the first such element.
-    fn unseen_writers(&self, list: &List) -> Vec<(u32, u32)> {
+    fn unseen_writers(&self, list: &List) -> Vec<Endpoint> {
+        let mut writers = Vec::new();
         let unseen = (0..).zip(list.elements.values()).filter(|(_, element)| element.position.is_none());
-        let mut writers: Vec<(u32, u32)> = unseen
-            .flat_map(|(number, element)| element.writers.iter().map(move |writer| (*writer as u32, number)))
-            .filter(|(writer, _)| self.has_committed[*writer as usize])
-            .collect();
+        for (number, element) in unseen {
+            for &writer in &element.writers {
+                if self.has_committed[writer] {
+                    writers.push(Endpoint { vertex: writer as u32, element: number });
+                }
+            }
+        }
         writers.sort_unstable();
-        writers.dedup_by_key(|(writer, _)| *writer);
+        writers.dedup_by_key(|writer| writer.vertex);
         writers
     }
 
@@ -208,23 +222,24 @@ impl<'a> Dependencies<'a> {
         let mut by_end: Vec<usize> =
             committed.iter().copied().filter(|other| record.is_acknowledged(*other)).collect();
         by_end.sort_by_cached_key(|transaction| record.end(*transaction));
-        let edge = |kind, from, to| Edge { from, to, kind, list: 0, earlier: 0, later: 0 };
-        let first = self.vertices;
-        self.vertices += by_end.len() as u32;
-        for (moment, ended) in (first..).zip(&by_end) {
+        let edge = |kind, from, to| Edge { from, to, kind, list: UNUSED, earlier: UNUSED, later: UNUSED };
+        let first_moment = self.vertex_count;
+        self.vertex_count += by_end.len() as u32;
+        for (moment, ended) in (first_moment..).zip(&by_end) {
             self.edges.push(edge(Kind::Time, *ended as u32, moment));
         }
-        for moment in first + 1..self.vertices {
+        for moment in first_moment + 1..self.vertex_count {
             self.edges.push(edge(Kind::Link, moment - 1, moment));
         }
         for transaction in committed {
             let ended = by_end.partition_point(|other| record.end(*other) < record.call(transaction)) as u32;
             if let Some(last) = ended.checked_sub(1) {
-                self.edges.push(edge(Kind::Link, first + last, transaction as u32));
+                self.edges.push(edge(Kind::Link, first_moment + last, transaction as u32));
             }
         }
     }
 
+    /// Skips an edge from a transaction to itself.
     fn add(&mut self, edge: Edge) {
         if edge.from != edge.to {
             self.edges.push(edge);
@@ -232,20 +247,18 @@ impl<'a> Dependencies<'a> {
     }
 
     fn add_lost_update(&mut self, cycle: [Edge; 2]) {
-        let overlaps =
-            |[edge, _]: [Edge; 2]| are_concurrent(self.record, edge.from as usize, edge.to as usize);
-        if self.lost_update.is_none_or(|known| !overlaps(known) && overlaps(cycle)) {
+        let is_concurrent =
+            |[edge, _]: [Edge; 2]| self.record.are_concurrent(edge.from as usize, edge.to as usize);
+        if self.lost_update.is_none_or(|known| !is_concurrent(known) && is_concurrent(cycle)) {
             self.lost_update = Some(cycle);
         }
     }
 }
 
+/// The elements that reads have shown, in order, except for those without a single known writer.
 fn versions(list: &List) -> impl Iterator<Item = Version> {
     list.order.iter().enumerate().filter_map(|(position, placed)| {
-        Some(Version {
-            position,
-            writer: list.written_at(position)?.0 as u32,
-            element: placed.element as u32,
-        })
+        let (writer, _) = list.written_at(position)?;
+        Some(Version { position, writer: Endpoint { vertex: writer as u32, element: placed.element as u32 } })
     })
 }

@@ -11,6 +11,9 @@ use std::collections::VecDeque;
 const STEPS_PER_EDGE: usize = 8;
 const STEPS_MIN: usize = 1_000_000;
 
+/// No edge leads from a transaction to itself.
+const CYCLE_LENGTH_MIN: usize = 2;
+
 /// The component of a node that is on no cycle.
 pub(super) const ACYCLIC: u32 = u32::MAX;
 
@@ -37,9 +40,43 @@ pub(super) struct Edge {
     pub(super) from: u32,
     pub(super) to: u32,
     pub(super) kind: Kind,
+    /// The index of the list that gives the dependency.
     pub(super) list: u32,
+    /// The element of that list that `from` appended, if the kind refers to it.
     pub(super) earlier: u32,
+    /// Likewise for `to`.
     pub(super) later: u32,
+}
+
+/// One end of an edge: a vertex, with the element that its transaction appended.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Endpoint {
+    pub(super) vertex: u32,
+    pub(super) element: u32,
+}
+
+impl Edge {
+    pub(super) fn between(from: Endpoint, to: Endpoint, kind: Kind, list: u32) -> Self {
+        Self { from: from.vertex, to: to.vertex, kind, list, earlier: from.element, later: to.element }
+    }
+
+    pub(super) fn reversed(self) -> Self {
+        Self { from: self.to, to: self.from, earlier: self.later, later: self.earlier, ..self }
+    }
+}
+
+/// The states of a pattern's automaton. Patterns that don't count misses stay in the first one.
+const BEFORE_MISS: u32 = 0;
+const AFTER_MISS: u32 = 1;
+const STATES: u32 = 2;
+
+fn node_of(vertex: u32, state: u32) -> u32 {
+    STATES * vertex + state
+}
+
+/// The node of the same vertex in this state.
+fn in_state(node: u32, state: u32) -> u32 {
+    node_of(node / STATES, state)
 }
 
 /// The edges that a cycle may have. Each pattern allows the cycles of those before it, except for `OneMiss`.
@@ -60,17 +97,23 @@ impl Pattern {
     /// Follows an edge from `node`, and returns the next node, or `None` if the pattern forbids that edge
     /// there.
     fn follow(self, node: u32, edge: &Edge) -> Option<u32> {
-        let state = match (self, edge.kind, node % 2) {
-            (_, Kind::Link, state) => state,
-            (Self::DependenciesAndTime, ..) => 0,
-            (_, Kind::Time, _) | (Self::Writes, Kind::Read, _) => return None,
-            (Self::Dependencies, ..) => 0,
-            (Self::OneMiss | Self::NoAdjacentMisses, Kind::Miss, 0) => 1,
-            (_, Kind::Miss, _) => return None,
-            (Self::OneMiss, _, state) => state,
-            _ => 0,
+        let state = node % STATES;
+        let is_allowed = match edge.kind {
+            Kind::Link | Kind::Write | Kind::AssumedWrite => true,
+            Kind::Read => self != Self::Writes,
+            Kind::Time => self == Self::DependenciesAndTime,
+            Kind::Miss => match self {
+                Self::Writes | Self::WritesAndReads => false,
+                Self::OneMiss | Self::NoAdjacentMisses => state == BEFORE_MISS,
+                Self::Dependencies | Self::DependenciesAndTime => true,
+            },
         };
-        Some(2 * edge.to + state)
+        let next_state = match (self, edge.kind) {
+            (Self::OneMiss | Self::NoAdjacentMisses, Kind::Miss) => AFTER_MISS,
+            (Self::OneMiss, _) | (_, Kind::Link) => state,
+            _ => BEFORE_MISS,
+        };
+        is_allowed.then(|| node_of(edge.to, next_state))
     }
 }
 
@@ -83,9 +126,51 @@ pub(super) struct Graph {
     transactions: u32,
 }
 
-/// A node, with the list and the kind of the edge that led to it if the next edge can [extend](extends) that
-/// edge.
-type Visit = (u32, Option<(u32, Kind)>);
+/// A node that a walk has reached.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Visit {
+    node: u32,
+    /// The edge that led here, if the next edge may extend it.
+    extendable: Option<EdgeLabel>,
+}
+
+/// How a walk got to a visit.
+#[derive(Clone, Copy)]
+struct Arrival<'a> {
+    from: Visit,
+    edge: &'a Edge,
+}
+
+/// A visit that waits in the queue of the breadth-first search.
+struct QueuedVisit<'a> {
+    visit: Visit,
+    /// This is `None` at the start of the walk.
+    arrival: Option<Arrival<'a>>,
+    length: usize,
+}
+
+/// The list and the kind of an edge.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct EdgeLabel {
+    list: u32,
+    kind: Kind,
+}
+
+impl EdgeLabel {
+    fn of(edge: &Edge) -> Self {
+        Self { list: edge.list, kind: edge.kind }
+    }
+
+    /// Whether `next` can be merged into an edge with this label. The graph only has edges to and from the
+    /// adjacent append, but a read also misses all later appends, and sees all earlier ones.
+    fn is_extended_by(self, next: &Edge) -> bool {
+        self.list == next.list
+            && matches!(
+                (self.kind, next.kind),
+                (Kind::Write | Kind::Miss, Kind::Write) | (Kind::Write, Kind::Read)
+            )
+    }
+}
 
 impl Graph {
     pub(super) fn new(transactions: u32, vertices: u32, mut edges: Vec<Edge>) -> Self {
@@ -109,13 +194,13 @@ impl Graph {
     }
 
     fn edges_from(&self, node: u32) -> &[Edge] {
-        let vertex = node as usize / 2;
+        let vertex = (node / STATES) as usize;
         &self.edges[self.starts[vertex] as usize..self.starts[vertex + 1] as usize]
     }
 
     /// The [`components`] of the nodes.
     pub(super) fn components(&self, pattern: Pattern) -> Vec<u32> {
-        components(2 * self.vertices(), |node| {
+        components(STATES * self.vertices(), |node| {
             self.edges_from(node).iter().filter_map(move |edge| pattern.follow(node, edge))
         })
     }
@@ -132,17 +217,16 @@ impl Graph {
         is_wanted: impl Fn(Rule) -> bool,
     ) -> Option<(Rule, Vec<Edge>)> {
         let is_one_miss = pattern == Pattern::OneMiss;
-        let own = self.components(if is_one_miss { Pattern::NoAdjacentMisses } else { pattern });
+        // A cycle with one miss doesn't close in its own automaton, so look for it in the next wider one.
+        let components = self.components(if is_one_miss { Pattern::NoAdjacentMisses } else { pattern });
         let mut steps = STEPS_MIN + STEPS_PER_EDGE * self.edges.len();
         let mut best: Option<(Rule, Vec<Edge>)> = None;
-        for node in (0..2 * self.transactions).filter(|node| own[*node as usize] != ACYCLIC) {
+        for node in (0..STATES * self.transactions).filter(|node| components[*node as usize] != ACYCLIC) {
             let length_max = best.as_ref().map_or(usize::MAX, |(_, cycle)| cycle.len() - 1);
-            if steps == 0 || length_max < 2 {
+            if steps == 0 || length_max < CYCLE_LENGTH_MIN {
                 break;
             }
-            // A walk with one miss starts in state 0, and returns to its vertex in state 1.
-            let ends = if is_one_miss { (node & !1, node | 1) } else { (node, node) };
-            let Some(walk) = self.shortest_walk(pattern, ends, outer, length_max, &mut steps) else {
+            let Some(walk) = self.shortest_walk(pattern, node, outer, length_max, &mut steps) else {
                 continue;
             };
             let cycle = first_cycle(walk);
@@ -155,24 +239,28 @@ impl Graph {
         best
     }
 
-    /// Searches breadth-first. An edge that extends the previous one adds nothing to the length of the walk.
+    /// Searches breadth-first for a walk from the vertex of `node` back to it. An edge that extends the previous
+    /// one adds nothing to the length of the walk.
     fn shortest_walk(
         &self,
         pattern: Pattern,
-        (start, goal): (u32, u32),
+        node: u32,
         outer: &[u32],
         length_max: usize,
         steps: &mut usize,
     ) -> Option<Vec<Edge>> {
-        let component = |node: u32| outer[node as usize & !1];
-        // Each visit maps to the visit before it, and the edge between them.
-        let mut reached: FxHashMap<Visit, Option<(Visit, &Edge)>> = FxHashMap::default();
-        let mut queue = VecDeque::from([(0, (start, None), None)]);
-        while let Some((length, visit, arrival)) = queue.pop_front() {
-            let (node, extendable) = visit;
-            if node == goal && arrival.is_some() {
-                let arrivals = std::iter::successors(arrival, |(before, _): &(Visit, &Edge)| reached[before]);
-                let mut walk: Vec<Edge> = arrivals.map(|(_, edge)| *edge).collect();
+        let (start, goal) = match pattern {
+            Pattern::OneMiss => (in_state(node, BEFORE_MISS), in_state(node, AFTER_MISS)),
+            _ => (node, node),
+        };
+        let component = |node: u32| outer[in_state(node, BEFORE_MISS) as usize];
+        let mut reached: FxHashMap<Visit, Option<Arrival<'_>>> = FxHashMap::default();
+        let first = Visit { node: start, extendable: None };
+        let mut queue = VecDeque::from([QueuedVisit { visit: first, arrival: None, length: 0 }]);
+        while let Some(QueuedVisit { visit, arrival, length }) = queue.pop_front() {
+            if visit.node == goal && arrival.is_some() {
+                let arrivals = std::iter::successors(arrival, |arrival| reached[&arrival.from]);
+                let mut walk: Vec<Edge> = arrivals.map(|arrival| *arrival.edge).collect();
                 walk.reverse();
                 return Some(walk);
             }
@@ -180,29 +268,31 @@ impl Graph {
                 continue;
             }
             reached.insert(visit, arrival);
-            for edge in self.edges_from(node) {
+            for edge in self.edges_from(visit.node) {
                 *steps = steps.saturating_sub(1);
-                let next = pattern.follow(node, edge).filter(|next| component(*next) == component(start));
-                let Some(next) = next else { continue };
-                if edge.kind == Kind::Link || extendable.is_some_and(|previous| extends(previous, edge)) {
-                    let extendable = if edge.kind == Kind::Read { None } else { extendable };
-                    queue.push_front((length, (next, extendable), Some((visit, edge))));
+                let Some(next) = pattern.follow(visit.node, edge) else { continue };
+                if component(next) != component(start) {
+                    continue;
+                }
+                let arrival = Some(Arrival { from: visit, edge });
+                let is_extension = visit.extendable.is_some_and(|previous| previous.is_extended_by(edge));
+                if edge.kind == Kind::Link || is_extension {
+                    let extendable = if edge.kind == Kind::Read { None } else { visit.extendable };
+                    queue.push_front(QueuedVisit {
+                        visit: Visit { node: next, extendable },
+                        arrival,
+                        length,
+                    });
                 } else if length < length_max {
                     let extendable =
-                        matches!(edge.kind, Kind::Write | Kind::Miss).then_some((edge.list, edge.kind));
-                    queue.push_back((length + 1, (next, extendable), Some((visit, edge))));
+                        matches!(edge.kind, Kind::Write | Kind::Miss).then_some(EdgeLabel::of(edge));
+                    let visit = Visit { node: next, extendable };
+                    queue.push_back(QueuedVisit { visit, arrival, length: length + 1 });
                 }
             }
         }
         None
     }
-}
-
-/// Whether an edge can be merged with a previous edge of this list and kind. The graph only has edges to and
-/// from the adjacent append, but a read also misses all later appends, and sees all earlier ones.
-fn extends((list, kind): (u32, Kind), next: &Edge) -> bool {
-    list == next.list
-        && matches!((kind, next.kind), (Kind::Write | Kind::Miss, Kind::Write) | (Kind::Write, Kind::Read))
 }
 
 /// Merges the links of a closed walk into the edges before them, and returns the first simple cycle in it.
@@ -248,11 +338,13 @@ fn rule_of(cycle: &[Edge]) -> Rule {
 /// Joins each edge with those that extend it, as long as the cycle still shows its rule.
 fn shortened(mut cycle: Vec<Edge>, rule: Rule) -> Vec<Edge> {
     let count = cycle.len();
-    let is_extension = |last: &Edge, edge: &Edge| extends((last.list, last.kind), edge);
+    let is_extension = |last: &Edge, edge: &Edge| EdgeLabel::of(last).is_extended_by(edge);
+    // Start at an edge that doesn't extend the one before it, so that no run of extensions wraps around.
     let first = (0..count).find(|place| !is_extension(&cycle[(place + count - 1) % count], &cycle[*place]));
     cycle.rotate_left(first.unwrap_or(0));
     let mut short: Vec<Edge> = Vec::new();
     for (place, edge) in cycle.iter().enumerate() {
+        // Merging such an edge into a miss would make two misses adjacent, which is no longer a long fork.
         let separates_misses =
             rule == Rule::TransactionsLongFork && cycle[(place + 1) % count].kind == Kind::Miss;
         match short.last_mut().filter(|last| is_extension(last, edge) && last.from != edge.to) {
@@ -292,7 +384,10 @@ pub(super) fn components<I: Iterator<Item = u32>>(nodes: u32, successors: impl F
     let mut path = Vec::new();
     let mut count = 0;
     for root in 0..nodes {
-        let mut entered = (low_link[root as usize] == NEW).then_some(root);
+        if low_link[root as usize] != NEW {
+            continue;
+        }
+        let mut entered = Some(root);
         loop {
             if let Some(node) = entered.take() {
                 count += 1;
@@ -312,8 +407,10 @@ pub(super) fn components<I: Iterator<Item = u32>>(nodes: u32, successors: impl F
                 Some(next) => low_link[node] = low_link[node].min(low_link[next as usize]),
                 None => {
                     path.pop();
-                    if low_link[node] == number {
-                        let label = if height + 1 < stack.len() { number } else { ACYCLIC };
+                    let is_root_of_component = low_link[node] == number;
+                    if is_root_of_component {
+                        let is_alone = stack.len() == height + 1;
+                        let label = if is_alone { ACYCLIC } else { number };
                         for member in stack.drain(height..) {
                             component[member] = label;
                             low_link[member] = FINISHED;

@@ -19,16 +19,22 @@ pub(super) struct List {
     pub(super) elements: IndexMap<Value, Element, FxBuildHasher>,
     /// The longest read. If reads disagree, the one that ended last wins.
     pub(super) order: Vec<Placed>,
-    /// Each transaction that has read the list, with the number of elements that it saw.
-    pub(super) reads: Vec<(usize, usize)>,
+    pub(super) reads: Vec<Read>,
     /// Whether reads have disagreed. Then not all `reads` are prefixes of `order`.
     pub(super) has_diverged: bool,
     /// The acknowledged elements that are not in `order`, as pairs of the acknowledgement's time and the
     /// element.
     unseen: BTreeSet<(u64, usize)>,
     /// The item of `reads` that began last.
-    last_read: Option<(usize, usize)>,
+    last_read: Option<Read>,
     doubt: Option<Doubt>,
+}
+
+/// A transaction that has read the list, with the number of elements that it saw.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Read {
+    pub(super) transaction: usize,
+    pub(super) length: usize,
 }
 
 #[derive(Debug, Default)]
@@ -39,7 +45,9 @@ pub(super) struct Element {
     pub(super) position: Option<usize>,
     /// How many times the element appears in [`List::order`].
     copies: usize,
+    /// The last transaction that appended the element and aborted.
     aborted: Option<usize>,
+    /// The first transaction that appended the element and was acknowledged.
     acknowledged: Option<usize>,
     first_reader: Option<usize>,
 }
@@ -93,10 +101,12 @@ impl List {
         }
     }
 
+    /// Learns the order from a read, and checks the read against the earlier ones.
     pub(super) fn read(&mut self, record: &Record, reader: usize, values: &[Value]) -> ReadResult {
         let agrees = |(placed, value): &(&Placed, &Value)| self.value(placed.element) == *value;
         let common = self.order.iter().zip(values).take_while(agrees).count();
-        let replaced = self.order.get(common).copied().filter(|_| common < values.len());
+        // If both the read and the known order go on after their common prefix, they disagree, and the read wins.
+        let replaced = if common < values.len() { self.order.get(common).copied() } else { None };
         if replaced.is_some() {
             self.truncate(record, common);
         }
@@ -109,14 +119,15 @@ impl List {
                 (common..values.len()).find_map(|position| self.reordered_append(record, reader, position))
             })
             .or_else(|| self.intermediate_read(record, reader, values.len()));
-        self.reads.push((reader, values.len()));
-        if self.last_read.is_none_or(|(last, _)| record.call(last) < record.call(reader)) {
-            self.last_read = Some((reader, values.len()));
+        let read = Read { transaction: reader, length: values.len() };
+        self.reads.push(read);
+        if self.last_read.is_none_or(|last| record.call(last.transaction) < record.call(reader)) {
+            self.last_read = Some(read);
         }
-        if let Some(lost) = self.missed(record, values.len(), record.settled_before(reader)) {
+        if let Some(lost) = self.missed_element(record, values.len(), record.settled_before(reader)) {
             self.report_loss(record, reader, lost, "The system had time to settle");
         }
-        let missed = self.missed(record, values.len(), record.call(reader));
+        let missed = self.missed_element(record, values.len(), record.call(reader));
         let stale = self.update_doubt(record, reader, values.len(), missed);
         ReadResult { is_behind: missed.is_some(), suspected, stale }
     }
@@ -134,10 +145,8 @@ impl List {
     /// Whether the last read lacks this element, although it was acknowledged before that read began.
     pub(super) fn is_missed_by_last_read(&self, record: &Record, element: &Value) -> bool {
         let element = &self.elements[element];
-        self.last_read.is_some_and(|(reader, length)| {
-            !element.is_within(length)
-                && element.acknowledged.is_some_and(|writer| record.end(writer) < record.call(reader))
-        })
+        let (Some(read), Some(writer)) = (self.last_read, element.acknowledged) else { return false };
+        !element.is_within(read.length) && record.end(writer) < record.call(read.transaction)
     }
 
     /// The transaction that appends an element, unless there are several appends or none.
@@ -230,14 +239,12 @@ impl List {
     /// Builds the anomaly for two reads that saw different elements at `position`. Returns `None` if nobody
     /// appended one of the elements, which is an anomaly of its own.
     fn divergence(&self, record: &Record, reader: usize, other: Placed, position: usize) -> Option<Anomaly> {
-        let elements = [self.order[position].element, other.element];
-        let [Some(&writer), Some(&other_writer)] =
-            elements.map(|element| self.elements[element].writers.first())
-        else {
-            return None;
-        };
+        let element = self.order[position].element;
+        let writer = *self.elements[element].writers.first()?;
+        let other_writer = *self.elements[other.element].writers.first()?;
         let anomaly = record.anomaly(Rule::TransactionsDiverged, || {
-            let [value, other_value] = elements.map(|element| shown(self.value(element)));
+            let value = shown(self.value(element));
+            let other_value = shown(self.value(other.element));
             let place = match position.checked_sub(1) {
                 Some(before) => format!("directly after {}", shown(self.value(self.order[before].element))),
                 None => "as the first element".to_owned(),
@@ -315,7 +322,8 @@ impl List {
 
     /// Finds an element that was in the list before the time `since`, but is not among its first `length`
     /// elements.
-    fn missed(&self, record: &Record, length: usize, since: u64) -> Option<usize> {
+    fn missed_element(&self, record: &Record, length: usize, since: u64) -> Option<usize> {
+        // Time 0 is before all events. It is passed for a read that follows no settle.
         if since == 0 {
             return None;
         }
@@ -337,7 +345,7 @@ impl List {
         length: usize,
         missed: Option<usize>,
     ) -> Option<Anomaly> {
-        let answered = self.doubt.take_if(|doubt| self.elements[doubt.element].is_within(length));
+        let resolved = self.doubt.take_if(|doubt| self.elements[doubt.element].is_within(length));
         if is_strict(record)
             && let Some(element) = missed
         {
@@ -347,7 +355,7 @@ impl List {
                 doubt.last_reader = reader;
             }
         }
-        let Doubt { element, first_reader, .. } = answered?;
+        let Doubt { element, first_reader, .. } = resolved?;
         record.anomaly_about(Rule::TransactionsStale, self.value(element), || {
             let miss = self.miss_text(record, first_reader, element);
             sentence!(
@@ -395,7 +403,11 @@ impl Element {
 
     /// Finds a transaction that ended before `time` and proves that the element was in its list.
     fn witness_before(&self, record: &Record, time: u64) -> Option<usize> {
+        // An element that nobody appended is an anomaly of its own, so no read has to show it.
+        if self.writers.is_empty() {
+            return None;
+        }
         let mut witnesses = [self.acknowledged, self.first_reader].into_iter().flatten();
-        witnesses.find(|witness| record.end(*witness) < time && !self.writers.is_empty())
+        witnesses.find(|witness| record.end(*witness) < time)
     }
 }

@@ -53,11 +53,12 @@ pub(super) struct Transactions {
     lists: Lists,
     /// The number of lists with a doubt.
     doubts: usize,
+    /// An anomaly that is held back, because it may only be the result of another one.
     suspected: Option<Anomaly>,
     /// A stale read, which is reported unless the search finds an anomaly that violates more than real time.
     stale: Option<Anomaly>,
     /// The length of the record at the last search.
-    searched: usize,
+    length_at_last_search: usize,
     /// Whether a transaction has ended since then.
     has_changed: bool,
     is_undecided: bool,
@@ -92,8 +93,8 @@ impl Transactions {
         for (list, element) in appends(record, transaction) {
             self.lists[list].end_append(record, transaction, element);
         }
-        // An anomaly that involves an aborted transaction would only repeat the aborted read, whose rule must
-        // be off.
+        // Drop a suspected anomaly that involves this aborted transaction. It would only repeat the aborted read,
+        // which has been reported unless its rule is off.
         if record.is_refused(transaction) {
             self.suspected.take_if(|anomaly| anomaly.operations.contains(&transaction));
         }
@@ -101,19 +102,23 @@ impl Transactions {
     }
 
     pub(super) fn check(&mut self, record: &Record) {
-        if self.has_changed && (self.stale.is_some() || has_grown(self.searched, record.len())) {
-            self.search(record, false);
+        if self.has_changed && (self.stale.is_some() || has_grown(self.length_at_last_search, record.len())) {
+            let is_last = false;
+            self.search(record, is_last);
         }
-        let is_certain = |anomaly: &&Anomaly| {
-            !anomaly.operations.iter().any(|transaction| record.is_open(*transaction))
-                && !self.may_be_loss(record, anomaly)
-        };
-        record.report_anomaly(self.suspected.as_ref().filter(is_certain).cloned());
+        let Some(suspected) = &self.suspected else { return };
+        let may_still_abort = suspected.operations.iter().any(|transaction| record.is_open(*transaction));
+        if !may_still_abort && !self.may_be_loss(record, suspected) {
+            record.report_anomaly(Some(suspected.clone()));
+        }
     }
 
     pub(super) fn search_all(&mut self, record: &Record) {
-        self.search(record, true);
-        record.report_anomaly(self.suspected.clone().filter(|anomaly| !self.may_be_loss(record, anomaly)));
+        let is_last = true;
+        self.search(record, is_last);
+        if !self.may_suspect_be_loss(record) {
+            record.report_anomaly(self.suspected.clone());
+        }
     }
 
     pub(super) fn decide_doubts(&self, record: &Record) {
@@ -128,13 +133,14 @@ impl Transactions {
     }
 
     pub(super) fn has_doubt(&self, record: &Record) -> bool {
-        0 < self.doubts || self.has_doubt_about_suspect(record)
+        0 < self.doubts || self.may_suspect_be_loss(record)
     }
 
     pub(super) fn is_undecided(&self) -> bool {
         self.is_undecided
     }
 
+    /// Passes the transaction's first read of each list to that list. `answers` has one item for each read.
     fn read(&mut self, record: &Record, transaction: usize, answers: &[Vec<Value>]) -> Ending {
         let mut views: FxHashMap<&Value, ListView<'_>> = FxHashMap::default();
         let mut answers = answers.iter();
@@ -153,8 +159,10 @@ impl Transactions {
             self.doubts += usize::from(list.has_doubt());
             ending.is_behind |= is_behind;
             ending.is_exercised |= is_behind || !elements.is_empty();
-            self.stale = self.stale.take().or(stale);
-            if suspected.is_some() && !self.is_search_needless() {
+            if self.stale.is_none() {
+                self.stale = stale;
+            }
+            if suspected.is_some() && !self.has_specific_suspect() {
                 self.suspected = suspected;
             }
         }
@@ -162,7 +170,7 @@ impl Transactions {
     }
 
     /// Whether the suspected anomaly is as specific as any that a search could find.
-    fn is_search_needless(&self) -> bool {
+    fn has_specific_suspect(&self) -> bool {
         self.suspected.as_ref().is_some_and(|anomaly| anomaly.rule != Rule::TransactionsStale)
     }
 
@@ -170,19 +178,20 @@ impl Transactions {
         if self.lists.is_empty() || record.has_anomaly() {
             return;
         }
-        self.searched = record.len();
+        self.length_at_last_search = record.len();
         self.has_changed = false;
-        if !self.is_search_needless() {
+        if !self.has_specific_suspect() {
             let mut dependencies = Dependencies::new(record, &self.lists);
             self.suspected = dependencies.anomaly(is_last);
             self.is_undecided = is_last && dependencies.is_undecided;
         }
-        if !self.is_search_needless() || self.has_doubt_about_suspect(record) {
+        // Report a stale read, unless there is a more specific anomaly that no lost append can explain.
+        if !self.has_specific_suspect() || self.may_suspect_be_loss(record) {
             record.report_anomaly(self.stale.take());
         }
     }
 
-    fn has_doubt_about_suspect(&self, record: &Record) -> bool {
+    fn may_suspect_be_loss(&self, record: &Record) -> bool {
         self.suspected.as_ref().is_some_and(|anomaly| self.may_be_loss(record, anomaly))
     }
 
@@ -194,7 +203,7 @@ impl Transactions {
         // A lost update between concurrent transactions loses an append by its nature, so it is the more
         // specific anomaly.
         if let (Rule::TransactionsLostUpdate, [first, second, ..]) = (anomaly.rule, &anomaly.operations[..])
-            && are_concurrent(record, *first, *second)
+            && record.are_concurrent(*first, *second)
         {
             return false;
         }
@@ -223,16 +232,15 @@ impl<'a> ListView<'a> {
                     why()
                 )
             });
-            None
         };
-        let internal = Rule::TransactionsInternal;
         let Some(snapshot) = elements.strip_suffix(&self.appended[..]) else {
-            return report(internal, &|| {
+            report(Rule::TransactionsInternal, &|| {
                 format!(
                     ", but the list should end with this transaction's own appends, {}",
                     shown_list(&self.appended)
                 )
             });
+            return None;
         };
         if let Some(earlier) = self.snapshot {
             let why = || {
@@ -241,30 +249,33 @@ impl<'a> ListView<'a> {
                     shown_list(earlier)
                 )
             };
-            return if earlier == snapshot { None } else { report(internal, &why) };
-        }
-        let own =
-            appends(record, transaction).filter(|(name, _)| **name == list.key).map(|(_, element)| element);
-        let mut own = own.filter(|element| list.only_writer(element) == Some(transaction));
-        match own.find(|element| snapshot.contains(element)) {
-            Some(element) if self.appended.contains(element) => {
-                report(Rule::TransactionsAppliedTwice, &|| {
-                    format!(", which contains the transaction's own element {} twice", shown(element))
-                })
+            if earlier != snapshot {
+                report(Rule::TransactionsInternal, &why);
             }
-            Some(element) => report(internal, &|| format!(" before it appended {}", shown(element))),
-            None => Some(*self.snapshot.insert(snapshot)),
+            return None;
         }
+        // The snapshot must not contain an element that only this transaction appends.
+        let mut own_elements = list
+            .appends_of(record, transaction)
+            .filter(|element| list.only_writer(element) == Some(transaction));
+        let Some(element) = own_elements.find(|element| snapshot.contains(element)) else {
+            self.snapshot = Some(snapshot);
+            return Some(snapshot);
+        };
+        if self.appended.contains(element) {
+            report(Rule::TransactionsAppliedTwice, &|| {
+                format!(", which contains the transaction's own element {} twice", shown(element))
+            });
+        } else {
+            report(Rule::TransactionsInternal, &|| format!(" before it appended {}", shown(element)));
+        }
+        None
     }
 }
 
 /// Whether transactions must follow real time.
 fn is_strict(record: &Record) -> bool {
     record.promises.isolation == Isolation::StrictSerializable && !record.is_off(Rule::TransactionsStale)
-}
-
-fn are_concurrent(record: &Record, first: usize, second: usize) -> bool {
-    record.call(first) < record.end(second) && record.call(second) < record.end(first)
 }
 
 fn accesses(record: &Record, transaction: usize) -> &[ListAccess] {

@@ -5,14 +5,14 @@
 //! and every other dependency puts a commit before a snapshot. If two transactions append to one list, one of
 //! them must commit before the other's snapshot. If no read says which, we may have to try both.
 
-use super::graph::{ACYCLIC, Edge, Graph, Kind, components};
+use super::graph::{ACYCLIC, Edge, Endpoint, Graph, Kind, components};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 
 /// The transactions whose appends to one list no read shows, each with one such element.
 pub(super) struct Unseen {
     pub(super) list: u32,
-    pub(super) writers: Vec<(u32, u32)>,
+    pub(super) writers: Vec<Endpoint>,
 }
 
 pub(super) enum Found {
@@ -48,8 +48,17 @@ fn commit_of(vertex: u32) -> u32 {
     2 * vertex + 1
 }
 
-/// The graph must have no cycle without adjacent misses. `end` says when a transaction has probably committed.
-pub(super) fn search(graph: &Graph, unseen: &[Unseen], end: impl Fn(u32) -> u64, mut steps: u64) -> Found {
+fn vertex_of(event: u32) -> u32 {
+    event / 2
+}
+
+/// The graph must have no cycle without adjacent misses. The search gives up after `steps`.
+pub(super) fn search(
+    graph: &Graph,
+    unseen: &[Unseen],
+    likely_commit_time: impl Fn(u32) -> u64,
+    mut steps: u64,
+) -> Found {
     let groups: Vec<&Unseen> = unseen.iter().filter(|group| 1 < group.writers.len()).collect();
     if groups.is_empty() {
         return Found::Order;
@@ -66,9 +75,9 @@ pub(super) fn search(graph: &Graph, unseen: &[Unseen], end: impl Fn(u32) -> u64,
     }
     // One extra event per group stands for all the edges that could be assumed within it.
     for (hub, group) in (events..).zip(&groups) {
-        for (writer, _) in &group.writers {
-            earlier[hub as usize].push(commit_of(*writer));
-            earlier[snapshot_of(*writer) as usize].push(hub);
+        for writer in &group.writers {
+            earlier[hub as usize].push(commit_of(writer.vertex));
+            earlier[snapshot_of(writer.vertex) as usize].push(hub);
         }
     }
     let mut labels = components(earlier.len() as u32, |event| earlier[event as usize].iter().copied());
@@ -76,14 +85,16 @@ pub(super) fn search(graph: &Graph, unseen: &[Unseen], end: impl Fn(u32) -> u64,
     // the extra events.
     let mut by_label: BTreeMap<u32, Vec<&Unseen>> = BTreeMap::new();
     for (label, group) in labels[events as usize..].iter_mut().zip(groups) {
-        by_label.entry(std::mem::replace(label, ACYCLIC)).or_default().push(group);
+        by_label.entry(*label).or_default().push(group);
+        *label = ACYCLIC;
     }
     let mut found = Found::Order;
     for groups in by_label.into_values() {
         let mut commits: Vec<u32> =
-            groups.iter().flat_map(|group| &group.writers).map(|(writer, _)| commit_of(*writer)).collect();
-        commits.sort_by_cached_key(|commit| end(commit / 2));
-        match (Component { earlier: &earlier, labels: &labels, commits, groups }).search(&mut steps) {
+            groups.iter().flat_map(|group| &group.writers).map(|writer| commit_of(writer.vertex)).collect();
+        commits.sort_by_cached_key(|commit| likely_commit_time(vertex_of(*commit)));
+        let component = Component { earlier: &earlier, labels: &labels, commits, groups };
+        match component.search(&mut steps) {
             Found::Order => {}
             Found::Undecided => found = Found::Undecided,
             no_order @ Found::NoOrder(_) => return no_order,
@@ -92,6 +103,7 @@ pub(super) fn search(graph: &Graph, unseen: &[Unseen], end: impl Fn(u32) -> u64,
     found
 }
 
+/// The two events that an edge orders, the earlier one first.
 fn events_of(edge: &Edge) -> (u32, u32) {
     match edge.kind {
         Kind::Miss => (snapshot_of(edge.from), commit_of(edge.to)),
@@ -107,19 +119,12 @@ impl Component<'_> {
         let mut assumed: Vec<Assumption> = Vec::new();
         loop {
             if let Some(ranks) = self.ranks(&assumed, steps) {
-                let Some(edge) = self.groups.iter().find_map(|group| overlap(group, &ranks)) else {
+                let Some(edge) = self.groups.iter().find_map(|group| order_for_overlap(group, &ranks)) else {
                     return Found::Order;
                 };
                 assumed.push(Assumption { edge, is_second_try: false });
             } else if let Some(place) = assumed.iter().rposition(|assumption| !assumption.is_second_try) {
-                let failed = assumed[place].edge;
-                let opposite = Edge {
-                    from: failed.to,
-                    to: failed.from,
-                    earlier: failed.later,
-                    later: failed.earlier,
-                    ..failed
-                };
+                let opposite = assumed[place].edge.reversed();
                 assumed.truncate(place);
                 assumed.push(Assumption { edge: opposite, is_second_try: true });
             } else {
@@ -136,15 +141,16 @@ impl Component<'_> {
     fn ranks(&self, assumed: &[Assumption], steps: &mut u64) -> Option<FxHashMap<u32, usize>> {
         /// The rank of an event while it is on the path of the depth-first search.
         const OPEN: usize = usize::MAX;
-        let mut added: FxHashMap<u32, Vec<u32>> = FxHashMap::default();
+        let mut assumed_earlier: FxHashMap<u32, Vec<u32>> = FxHashMap::default();
         for (from, to) in assumed.iter().map(|assumption| events_of(&assumption.edge)) {
-            added.entry(to).or_default().push(from);
+            assumed_earlier.entry(to).or_default().push(from);
         }
-        let earlier =
-            |event: u32| self.earlier[event as usize].iter().chain(added.get(&event).into_iter().flatten());
+        let earlier = |event: u32| {
+            self.earlier[event as usize].iter().chain(assumed_earlier.get(&event).into_iter().flatten())
+        };
         let label = self.labels[self.commits[0] as usize];
         let mut ranks = FxHashMap::default();
-        let mut count = 0;
+        let mut next_rank = 0;
         // The path begins at an imaginary event that comes after all commits. Its iterator has the same type
         // as `earlier`'s.
         let all_commits = [].iter().chain(Some(&self.commits).into_iter().flatten());
@@ -153,9 +159,9 @@ impl Component<'_> {
             *steps = steps.saturating_sub(1);
             let Some(&before) = rest.next() else {
                 if let Some(event) = *event {
-                    ranks.insert(event, count);
+                    ranks.insert(event, next_rank);
                 }
-                count += 1;
+                next_rank += 1;
                 path.pop();
                 continue;
             };
@@ -174,12 +180,12 @@ impl Component<'_> {
 
 /// Finds two writers where neither commits before the other's snapshot, and returns an edge that would order
 /// them.
-fn overlap(group: &Unseen, ranks: &FxHashMap<u32, usize>) -> Option<Edge> {
+fn order_for_overlap(group: &Unseen, ranks: &FxHashMap<u32, usize>) -> Option<Edge> {
     let mut writers = group.writers.clone();
-    writers.sort_by_key(|(writer, _)| ranks[&commit_of(*writer)]);
-    for &[(from, earlier), (to, later)] in writers.array_windows() {
-        if ranks[&snapshot_of(to)] < ranks[&commit_of(from)] {
-            return Some(Edge { from, to, kind: Kind::AssumedWrite, list: group.list, earlier, later });
+    writers.sort_by_key(|writer| ranks[&commit_of(writer.vertex)]);
+    for &[first, second] in writers.array_windows() {
+        if ranks[&snapshot_of(second.vertex)] < ranks[&commit_of(first.vertex)] {
+            return Some(Edge::between(first, second, Kind::AssumedWrite, group.list));
         }
     }
     None
