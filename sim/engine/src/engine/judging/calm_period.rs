@@ -38,7 +38,9 @@ impl<R: Replica> Judge<R> {
         self.check_lasting_properties(run)?;
         let hold_since = self.custom.as_ref().and_then(|custom| custom.hold_since);
         let within = run.scenario.time_to_recover();
-        let start = hold_since.filter(|_| calm_since + within <= run.now).unwrap_or(calm_since);
+        // First wait for the deadline. Then wait until the lasting properties have held for the same length of time.
+        let is_past_deadline = calm_since + within <= run.now;
+        let start = if is_past_deadline { hold_since.unwrap_or(calm_since) } else { calm_since };
         if run.now < start + within {
             return Ok(start + within);
         }
@@ -62,10 +64,11 @@ impl<R: Replica> Judge<R> {
             return Ok(());
         };
         let held_since = custom.hold_since.take();
-        let Some(calm_since) = self.calm_since.filter(|since| *since + run.scenario.time_to_recover() <= now)
-        else {
+        let Some(calm_since) = self.calm_since else { return Ok(()) };
+        let deadline = calm_since + run.scenario.time_to_recover();
+        if now < deadline {
             return Ok(());
-        };
+        }
         let held = held_since
             .map_or_else(String::new, |since| format!(", and after it had held for {}", now - since));
         let detail = format!("{} after the last fault{held}: {}", now - calm_since, violation.detail);

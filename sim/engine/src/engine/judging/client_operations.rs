@@ -58,8 +58,16 @@ impl<A: Application> ClientOperations<A> {
     }
 
     pub(super) fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation> {
+        if self.keeps_commands {
+            self.track_command(event);
+        }
+        self.keep_input(|| CheckerInput::Client(event.clone()));
+        self.check(|checker| checker.on_client(event))
+    }
+
+    /// Keeps the command of an operation that begins, and pairs it with its answer when the operation ends.
+    fn track_command(&mut self, event: &HistoryEvent<A::Command, A::Answer>) {
         match event {
-            _ if !self.keeps_commands => {}
             HistoryEvent::Invoked { operation, client, command, .. } => {
                 self.open.insert(
                     *client,
@@ -72,8 +80,6 @@ impl<A: Application> ClientOperations<A> {
                 }
             }
         }
-        self.keep_input(|| CheckerInput::Client(event.clone()));
-        self.check(|checker| checker.on_client(event))
     }
 
     /// Keeps what the checkers are told, in case a late answer needs a second check.
@@ -105,7 +111,8 @@ impl<A: Application> ClientOperations<A> {
         if let Some(late_answers) = &mut self.late_answers {
             late_answers.on_sent(client, token);
         }
-        if let Some(open) = self.open.get_mut(&client).filter(|open| !open.is_sent)
+        if let Some(open) = self.open.get_mut(&client)
+            && !open.is_sent
             && let Operation::Command(command) = &request.operation
             && !A::is_read(command)
         {

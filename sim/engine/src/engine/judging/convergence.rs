@@ -33,7 +33,13 @@ struct States<R: Replica> {
     guarantees: Guarantees<R>,
     roles: NodeRoles,
     /// The replicas as they were when they crashed, oldest first.
-    crashed: VecDeque<(NodeId, Time, R)>,
+    crashed: VecDeque<CrashedReplica<R>>,
+}
+
+struct CrashedReplica<R> {
+    node: NodeId,
+    at: Time,
+    replica: R,
 }
 
 impl<R: Replica> Convergence<R> {
@@ -48,7 +54,9 @@ impl<R: Replica> Convergence<R> {
         }
         let is_checked = |property| declaration.checks(property);
         let mut guarantees = (replica_type.guarantees)();
-        guarantees.update_id.take_if(|_| !is_checked(Property::NO_LOST_UPDATES));
+        if !is_checked(Property::NO_LOST_UPDATES) {
+            guarantees.update_id = None;
+        }
         let sessions = SessionGuarantees::new(
             guarantees.read_your_writes.filter(|_| is_checked(Property::READ_YOUR_WRITES)),
             guarantees.monotonic_reads.filter(|_| is_checked(Property::MONOTONIC_READS)),
@@ -67,11 +75,10 @@ impl<R: Replica> Judge<R> {
         run: &WorldView<'_, R>,
         event: &ClientEvent<R::Application>,
     ) -> Result<(), Violation> {
-        let Some(convergence) =
-            self.convergence.as_mut().filter(|_| self.checkers.is_some() && !self.has_lost_needed_data)
-        else {
+        if !self.is_checking() || self.has_lost_needed_data {
             return Ok(());
-        };
+        }
+        let Some(convergence) = &mut self.convergence else { return Ok(()) };
         convergence.history.on_client(event, &Nodes { hosts: run.hosts, states: &convergence.states })
     }
 
@@ -79,27 +86,30 @@ impl<R: Replica> Judge<R> {
     pub(crate) fn keep_crashed_replica(&mut self, node: NodeId, at: Time, replica: Option<R>) {
         let Some(convergence) = &mut self.convergence else { return };
         let States { roles, crashed, .. } = &mut convergence.states;
-        let Some(replica) = replica.filter(|_| roles.of(node).has_state) else { return };
+        let Some(replica) = replica else { return };
+        if !roles.of(node).has_state {
+            return;
+        }
         if crashed.len() == CRASHES_KEPT {
             crashed.pop_front();
         }
-        crashed.push_back((node, at, replica));
+        crashed.push_back(CrashedReplica { node, at, replica });
     }
 
     pub(super) fn have_values_converged(&self, run: &WorldView<'_, R>) -> bool {
-        self.convergent(run)
-            .is_none_or(|(history, nodes)| history.has_converged(&nodes, &run.declaration.unchecked))
+        let Some((history, nodes)) = self.history_and_nodes(run) else { return true };
+        history.has_converged(&nodes, &run.declaration.unchecked)
     }
 
     /// Whether the values have converged even by the properties that are switched off.
     pub(super) fn have_values_converged_by_all_rules(&self, run: &WorldView<'_, R>) -> bool {
-        self.convergent(run)
-            .is_none_or(|(history, nodes)| history.has_converged(&nodes, &Unchecked::default()))
+        let Some((history, nodes)) = self.history_and_nodes(run) else { return true };
+        history.has_converged(&nodes, &Unchecked::default())
     }
 
     pub(super) fn check_convergence(&self, run: &WorldView<'_, R>) -> Result<(), Violation> {
-        self.convergent(run)
-            .map_or(Ok(()), |(history, nodes)| history.check_convergence(&nodes, &run.declaration.unchecked))
+        let Some((history, nodes)) = self.history_and_nodes(run) else { return Ok(()) };
+        history.check_convergence(&nodes, &run.declaration.unchecked)
     }
 
     pub(super) fn was_guarantee_judged(
@@ -107,13 +117,13 @@ impl<R: Replica> Judge<R> {
         run: &WorldView<'_, R>,
         property: Property,
     ) -> Result<(), Excuse> {
-        self.convergent(run)
-            .map_or(Err(Excuse::NoOccasion), |(history, nodes)| history.was_judged(property, &nodes))
+        let Some((history, nodes)) = self.history_and_nodes(run) else { return Err(Excuse::NoOccasion) };
+        history.was_judged(property, &nodes)
     }
 
     /// Describes two values that differ. Returns `None` if all values are equal, or the system is not convergent.
     pub(super) fn difference_of_values(&self, run: &WorldView<'_, R>) -> Option<Sentence> {
-        let (_, nodes) = self.convergent(run)?;
+        let (_, nodes) = self.history_and_nodes(run)?;
         Some(difference(&nodes, unequal(&nodes, &nodes.running())?))
     }
 
@@ -123,19 +133,22 @@ impl<R: Replica> Judge<R> {
         let nodes = Nodes { hosts: run.hosts, states: &convergence.states };
         let running = nodes.running();
         let hash = |node: &NodeId| {
-            // Equal values may differ as text.
+            // Hash the text of the first node with an equal value, because equal values may differ as text.
             let first = running.iter().find(|first| nodes.are_equal([**first, *node])).unwrap_or(node);
             (*node, xxh3_64(nodes.value_text(*first).as_bytes()))
         };
         running.iter().map(hash).collect()
     }
 
-    fn convergent<'a>(
+    /// What the convergence checkers work on. `None` if the system is not convergent, or the run is not checked.
+    fn history_and_nodes<'a>(
         &'a self,
         run: &WorldView<'a, R>,
     ) -> Option<(&'a ConvergentHistory<R::Application>, Nodes<'a, R>)> {
-        let Convergence { history, states } =
-            self.convergence.as_deref().filter(|_| self.checkers.is_some())?;
+        if !self.is_checking() {
+            return None;
+        }
+        let Convergence { history, states } = self.convergence.as_deref()?;
         Some((history, Nodes { hosts: run.hosts, states }))
     }
 }
@@ -157,7 +170,7 @@ impl<R: Replica> Nodes<'_, R> {
         self.hosts[position(node)].replica.as_ref().expect("only running nodes are looked at")
     }
 
-    fn has(&self, replica: &R, (update, answer): Operation<'_, R>) -> bool {
+    fn has_update(&self, replica: &R, (update, answer): Operation<'_, R>) -> bool {
         self.states.guarantees.state.as_ref().is_some_and(|state| (state.contains)(replica, update, answer))
     }
 }
@@ -176,7 +189,7 @@ impl<R: Replica> Replicas<R::Application> for Nodes<'_, R> {
     }
 
     fn contains(&self, node: NodeId, update: Operation<'_, R>) -> bool {
-        self.has(self.replica(node), update)
+        self.has_update(self.replica(node), update)
     }
 
     fn can_follow(&self, answer: &Answer<R>) -> bool {
@@ -197,8 +210,9 @@ impl<R: Replica> Replicas<R::Application> for Nodes<'_, R> {
     }
 
     fn last_crashed_with(&self, update: Operation<'_, R>) -> Option<(NodeId, Time)> {
-        let found = self.states.crashed.iter().rev().find(|(.., replica)| self.has(replica, update));
-        found.map(|(node, at, _)| (*node, *at))
+        let found =
+            self.states.crashed.iter().rev().find(|crashed| self.has_update(&crashed.replica, update));
+        found.map(|crashed| (crashed.node, crashed.at))
     }
 
     fn update_id(&self, update: Operation<'_, R>) -> Option<String> {

@@ -59,7 +59,7 @@ impl<R: Replica> Judge<R> {
             *checked = (host.incarnation, host.view.applied);
         }
         if run.is_healed {
-            // An `Eventually` property may still be false, because its deadline hasn't passed.
+            // Ignore the result: an `Eventually` property may still be false, because its deadline hasn't passed.
             let _ = self.check_custom(run, When::Eventually);
             self.check_lasting_properties(run)?;
         }
@@ -67,7 +67,7 @@ impl<R: Replica> Judge<R> {
     }
 
     pub(super) fn check_custom(&mut self, run: &WorldView<'_, R>, when: When) -> Result<(), Violation> {
-        if self.grading.due_at == Time::ZERO {
+        if self.grading.is_due_now() {
             self.find_faults(run, run.now);
         }
         let Some(custom) = self.custom.as_deref_mut().filter(|custom| custom.has(when)) else {

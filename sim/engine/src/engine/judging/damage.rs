@@ -38,9 +38,9 @@ impl<R: Replica> Judge<R> {
     /// Whether the cluster depends on a node that may refuse to answer.
     pub fn is_held_up_by_damage(&self, run: &WorldView<'_, R>) -> bool {
         let leads = |host: &Host<R>| host.replica.is_some() && host.view.role == Role::Leader;
+        let is_damaged_leader = |host: &Host<R>| host.disk.faults.is_damaged && leads(host);
         self.has_lost_needed_data
-            || run.declaration.detects_damage()
-                && run.hosts.iter().any(|host| host.disk.faults.is_damaged && leads(host))
+            || (run.declaration.detects_damage() && run.hosts.iter().any(is_damaged_leader))
     }
 
     /// The rules and properties that damage has waived.
@@ -52,7 +52,8 @@ impl<R: Replica> Judge<R> {
             return Vec::new();
         }
         let workloads = run.declaration.workloads();
-        let rules = waived_rules().filter(|rule| workloads.iter().any(|it| it.kind == rule.workload()));
+        let rules =
+            waived_rules().filter(|rule| workloads.iter().any(|workload| workload.kind == rule.workload()));
         let session_guarantees = [Property::READ_YOUR_WRITES, Property::MONOTONIC_READS]
             .into_iter()
             .filter(|property| run.declaration.checks(*property))

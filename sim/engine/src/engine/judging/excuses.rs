@@ -39,7 +39,7 @@ pub struct FurtherChecks {
     pub properties: Vec<(&'static str, Judged)>,
 }
 
-/// A run that has ended.
+/// A run that has ended. Each method says whether the run has judged the property or the rule that it is named after.
 struct Ending<'a, R: Replica> {
     judge: &'a Judge<R>,
     checkers: &'a Checkers,
@@ -67,7 +67,7 @@ impl<R: Replica> Judge<R> {
             _ if self.cannot_recover && self.is_held_up_by_damage(run) => Err(Excuse::Damage),
             _ if self.cannot_recover => Err(Excuse::NoQuorum),
             Stop::Ended | Stop::Missed(_) if run.is_healed => Ok(()),
-            _ => Err(early_end(stop)),
+            _ => Err(excuse_for_early_end(stop)),
         }
     }
 
@@ -92,13 +92,15 @@ impl<R: Replica> Judge<R> {
         results.extend(ending.promises_without_clients());
         results.extend(ending.custom());
         results.extend(ending.last_requests.further.properties.iter().copied());
-        let (property, rule) = match stop {
+        // What the run has violated was judged, and needs no excuse.
+        let (violated_property, violated_rule) = match stop {
             Stop::Violation(found) => (found.property.name(), found.rule.map_or("", |rule| rule.name)),
             _ => ("", ""),
         };
-        let passed = results.into_iter().filter(|(name, _)| *name != property && *name != rule);
-        let excuses = passed.filter_map(|(name, result)| Some((name, result.err()?)));
-        NotJudged::of_run(excuses, self.was_asked && run.counts.operations.ok == 0)
+        results.retain(|(name, _)| *name != violated_property && *name != violated_rule);
+        let excuses = results.into_iter().filter_map(|(name, result)| Some((name, result.err()?)));
+        let has_answered_nothing = self.was_asked && run.counts.operations.ok == 0;
+        NotJudged::of_run(excuses, has_answered_nothing)
     }
 }
 
@@ -112,6 +114,7 @@ impl<R: Replica> Ending<'_, R> {
         if declaration.unchecked.contains(property) {
             return Err(Excuse::SwitchedOff);
         }
+        // If the run lacked requests or answers, give that as the excuse, unless the checker's excuse holds regardless.
         self.by_checker(property).map_err(|excuse| match excuse {
             Excuse::NotApplicable
             | Excuse::NotShown
@@ -185,7 +188,7 @@ impl<R: Replica> Ending<'_, R> {
             let of_rules =
                 self.last_requests.further.liveness_rules.iter().copied().filter(|(rule, _)| is_on(rule));
             let applicable =
-                of_rules.map(|(_, result)| result).filter(|it| *it != Err(Excuse::NotApplicable));
+                of_rules.map(|(_, result)| result).filter(|result| *result != Err(Excuse::NotApplicable));
             applicable.min().unwrap_or(Err(Excuse::NotApplicable))
         } else if is_on(rule::OPERATIONS_END) {
             self.last_answers()
@@ -224,7 +227,8 @@ impl<R: Replica> Ending<'_, R> {
         if self.run.hosts.len() == 1 {
             return Err(Excuse::NotApplicable);
         }
-        self.final_node_check(true)?;
+        let is_asked_for = true;
+        self.final_node_check(is_asked_for)?;
         let silent = self.last_requests.final_answers.silent.iter();
         let excuse = |node| {
             if self.run.hosts[position(node)].has_had_disk_fault {
@@ -238,16 +242,17 @@ impl<R: Replica> Ending<'_, R> {
 
     /// Whether the run required operator requests to succeed. Returns `None` if the system has no operator.
     fn operators(&self) -> Option<Judged> {
-        self.run.declaration.has_operator().then(|| {
-            if !self.run.declaration.replies_to_operators() {
-                Err(Excuse::NotShown)
-            } else if self.last_requests.has_open_change {
-                Err(Excuse::OpenRequest)
-            } else if self.last_requests.of_operators {
-                self.recovery()
-            } else {
-                self.recovery().and(Err(Excuse::Settings))
-            }
+        if !self.run.declaration.has_operator() {
+            return None;
+        }
+        Some(if !self.run.declaration.replies_to_operators() {
+            Err(Excuse::NotShown)
+        } else if self.last_requests.has_open_change {
+            Err(Excuse::OpenRequest)
+        } else if self.last_requests.of_operators {
+            self.recovery()
+        } else {
+            self.recovery().and(Err(Excuse::Settings))
         })
     }
 
@@ -286,7 +291,9 @@ impl<R: Replica> Ending<'_, R> {
             for (rule, result) in &self.last_requests.further.liveness_rules {
                 results.push((rule.name, *result));
             }
-            results.extend(self.operators().map(|result| (rule::OPERATORS_ARE_OBEYED.name, result)));
+            if let Some(result) = self.operators() {
+                results.push((rule::OPERATORS_ARE_OBEYED.name, result));
+            }
         }
         results
     }
@@ -313,13 +320,13 @@ impl<R: Replica> Ending<'_, R> {
                 When::Always => Ok(()),
                 When::Eventually | When::EventuallyAlways => self.recovery(),
                 When::AtEnd if self.judge.has_checked_end => Ok(()),
-                When::AtEnd => Err(early_end(self.stop)),
+                When::AtEnd => Err(excuse_for_early_end(self.stop)),
             };
             (property.name(), result)
         })
     }
 }
 
-fn early_end(stop: &Stop) -> Excuse {
+fn excuse_for_early_end(stop: &Stop) -> Excuse {
     if matches!(stop, Stop::Cutoff(_)) { Excuse::Undecided } else { Excuse::ShortRun }
 }

@@ -56,18 +56,18 @@ impl<R: Replica> Judge<R> {
     pub(crate) fn check_expectation(&mut self, run: &WorldView<'_, R>, position: usize) -> Result<(), Stop> {
         self.expectations.checked[position] = true;
         let that = &run.scenario.expect[position].that;
-        let verdict = self.scenario_use.has_occurred(run, that).unwrap_or_else(|| self.holds(run, that));
-        verdict.map_err(|what| {
-            self.expectations.missed = Some(position);
-            let difference = self.difference_of_values(run).filter(|_| *that == Predicate::Converged(true));
-            let missed = match difference {
-                Some(difference) => {
-                    Missed::whole(format!("expected equal values: {difference}").about(&[&difference]))
-                }
-                None => what,
-            };
-            Stop::Missed(missed.into())
-        })
+        let Err(mut missed) = self.check_predicate(run, that) else { return Ok(()) };
+        self.expectations.missed = Some(position);
+        if let Some(difference) = self.difference_of_values(run)
+            && *that == Predicate::Converged(true)
+        {
+            missed = Missed::whole(format!("expected equal values: {difference}").about(&[&difference]));
+        }
+        Err(Stop::Missed(missed.into()))
+    }
+
+    fn check_predicate(&self, run: &WorldView<'_, R>, that: &Predicate) -> Result<(), Missed> {
+        self.scenario_use.has_occurred(run, that).unwrap_or_else(|| self.check_current_state(run, that))
     }
 
     /// Whether an expectation would be missed if the run ended now.
@@ -77,7 +77,7 @@ impl<R: Replica> Judge<R> {
         open.any(|(Expectation { that, .. }, _)| match that {
             Predicate::Violated(_) => false,
             Predicate::Converged(true) if self.difference_of_values(run).is_some() => true,
-            _ => self.scenario_use.has_occurred(run, that).unwrap_or_else(|| self.holds(run, that)).is_err(),
+            _ => self.check_predicate(run, that).is_err(),
         })
     }
 
@@ -93,16 +93,16 @@ impl<R: Replica> Judge<R> {
         })
     }
 
-    fn holds(&self, run: &WorldView<'_, R>, that: &Predicate) -> Result<(), Missed> {
+    fn check_current_state(&self, run: &WorldView<'_, R>, that: &Predicate) -> Result<(), Missed> {
         // A node without state counts as down, so that it need not converge.
-        let counts =
+        let is_relevant =
             |node| !matches!(that, Predicate::Converged(_)) || run.declaration.roles.of(node).has_state;
         let answers = self.answers(run);
         let state = RunState {
             nodes: run
                 .hosts
                 .iter()
-                .map(|host| (host.replica.is_some() && counts(host.id), &host.view))
+                .map(|host| (host.replica.is_some() && is_relevant(host.id), &host.view))
                 .collect(),
             log_terms: &|node| run.hosts[position(node)].log().iter().map(|entry| entry.id.term).collect(),
             elections: run.counts.elections,

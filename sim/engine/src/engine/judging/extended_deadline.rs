@@ -48,10 +48,10 @@ impl Indexes {
     }
 
     /// Adopts the present indexes, and returns whether one of them has come closer to `target`.
-    fn advance(&mut self, now: Self, target: LogIndex) -> bool {
-        let pairs = [(self.applied, now.applied), (self.matched, now.matched), (self.last, now.last)];
-        // Every new leader raises its match indexes from zero, which is no progress.
-        *self = Self { matched: self.matched.max(now.matched), ..now };
+    fn advance(&mut self, new: Self, target: LogIndex) -> bool {
+        let pairs = [(self.applied, new.applied), (self.matched, new.matched), (self.last, new.last)];
+        // Keep the highest match index: every new leader raises its own from zero, which is no progress.
+        *self = Self { matched: self.matched.max(new.matched), ..new };
         pairs.into_iter().any(|(before, after)| before < after.min(target))
     }
 }
@@ -91,13 +91,19 @@ impl<R: Replica> Judge<R> {
         let patience = within / 2 + self.time_for_snapshot(run);
         let progress = self.recovery_progress.as_mut()?;
         let deadline = (progress.advanced_at + patience).min(progress.healed_at + within * FACTOR_MAX);
-        (run.now < deadline).then(|| *progress.extended_to.insert(deadline))
+        if deadline <= run.now {
+            return None;
+        }
+        progress.extended_to = Some(deadline);
+        Some(deadline)
     }
 
     /// The time to recover, with its extensions.
     pub(crate) fn time_given(&self, run: &WorldView<'_, R>) -> Span {
-        let extended = self.recovery_progress.as_ref().and_then(|it| Some(it.extended_to? - it.healed_at));
-        extended.unwrap_or_else(|| run.scenario.time_to_recover())
+        match self.recovery_progress {
+            Some(RecoveryProgress { healed_at, extended_to: Some(deadline), .. }) => deadline - healed_at,
+            _ => run.scenario.time_to_recover(),
+        }
     }
 
     /// How long it may take to encode, send and decode the largest snapshot so far. No index rises in that time.

@@ -52,9 +52,16 @@ impl<R: Replica> Judge<R> {
         custom.faults.now = run.now;
         let end =
             custom.faults.none_since(|fault| !matches!(fault, ActiveFault::ClockDrift(_)) && matters(fault));
-        // After the repair, a node is only down by its own exit, which must not excuse the next one for good.
+        // Count the faults as over at the repair, at the latest. After it, a node is only down by its own exit, which must
+        // not excuse the next exit for good.
         let end = end.into_iter().chain(custom.faults.repaired_at).min();
-        end.is_none_or(|end| Time::ZERO < end && run.now <= end + within)
+        match end {
+            // A fault is still active.
+            None => true,
+            // There has never been a fault.
+            Some(Time::ZERO) => false,
+            Some(end) => run.now <= end + within,
+        }
     }
 
     /// Scans all hosts and links, and records the faults that are active at `at`.
@@ -69,12 +76,12 @@ impl<R: Replica> Judge<R> {
             let usual_sync = base_sync(run.scenario, id).longest();
             let drifts =
                 run.scenario.clocks.iter().any(|clock| clock.node == id.get() && clock.drift_ppm != 0);
+            let has_slow_disk = host.holds_syncs || usual_sync.min(limit) < host.disk.sync.longest();
             let of_host = [
                 (host.replica.is_none() && !host.awaits_others).then_some(ActiveFault::Down(id)),
                 host.paused.then_some(ActiveFault::Paused(id)),
                 (!run.is_fast(host, &self.grading.thresholds)).then_some(ActiveFault::SlowHost(id)),
-                (host.holds_syncs || usual_sync.min(limit) < host.disk.sync.longest())
-                    .then_some(ActiveFault::SlowDisk(id)),
+                has_slow_disk.then_some(ActiveFault::SlowDisk(id)),
                 host.disk.faults.is_full.then_some(ActiveFault::FullDisk(id)),
                 drifts.then_some(ActiveFault::ClockDrift(id)),
             ];

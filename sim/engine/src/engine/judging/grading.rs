@@ -67,15 +67,21 @@ impl Grading {
         }
     }
 
+    /// Whether a grade may have changed in the current event.
+    #[inline(always)]
+    pub(super) fn is_due_now(&self) -> bool {
+        self.due_at == Time::ZERO
+    }
+
     /// Grades all hosts and links as they are at `at`.
     fn grade<R: Replica>(&mut self, run: &WorldView<'_, R>, at: Time) {
-        // A blocking sync also holds up the links to its host.
+        // Reuse the grades of the links until they are due, except with blocking syncs, which hold up the links to a host.
         self.grades.has_same_links = at < self.links_due_at && !run.declaration.design.blocking_sync;
         if !self.grades.has_same_links {
             self.grade_links(run, at);
         }
-        let point_ends = run.effects.fault_points.triggers.iter().map(|trigger| trigger.times.end);
-        self.due_at = point_ends.filter(|end| at < *end).fold(self.links_due_at, Time::min);
+        let fault_point_ends = run.effects.fault_points.triggers.iter().map(|trigger| trigger.times.end);
+        self.due_at = fault_point_ends.filter(|end| at < *end).fold(self.links_due_at, Time::min);
         let drifts = run.scenario.clocks.iter().any(|clock| Thresholds::DRIFT_PPM < clock.drift_ppm.abs());
         let mut unrest = if drifts || !self.are_links_calm {
             Some(Excuse::Settings)
@@ -95,7 +101,7 @@ impl Grading {
             }
         }
         self.grades.unrest = unrest;
-        self.healthy_since = unrest.is_none().then(|| self.healthy_since.unwrap_or(at));
+        self.healthy_since = if unrest.is_none() { self.healthy_since.or(Some(at)) } else { None };
     }
 
     fn grade_links<R: Replica>(&mut self, run: &WorldView<'_, R>, at: Time) {
@@ -109,9 +115,9 @@ impl Grading {
         for host in run.hosts {
             let is_held_up = run.is_held_up_by_disk(host, &limits);
             for from in run.hosts.iter().map(|from| from.id).filter(|from| *from != host.id) {
-                let place = position(from) * count + position(host.id);
-                let (grade, latency) = self.grade_link(run, at, (from, host.id), place);
-                self.grades.links[place] =
+                let link_index = position(from) * count + position(host.id);
+                let (grade, latency) = self.grade_link(run, at, from, host.id, link_index);
+                self.grades.links[link_index] =
                     (if is_held_up { grade.min(LinkGrade::Slow) } else { grade }, latency);
                 self.are_links_calm &= grade != LinkGrade::Blocked
                     && latency <= limits.heartbeat_delay
@@ -120,19 +126,21 @@ impl Grading {
         }
     }
 
+    /// Returns the grade of a link and its latency. Moves `links_due_at` up to the time at which they may change.
     fn grade_link<R: Replica>(
         &mut self,
         run: &WorldView<'_, R>,
         at: Time,
-        (from, to): (NodeId, NodeId),
-        place: usize,
+        from: NodeId,
+        to: NodeId,
+        link_index: usize,
     ) -> (LinkGrade, Span) {
         let link = run.network.link_state(from, to);
         let limit = self.thresholds.usual_latency;
         let mut latency = link.usual_latency;
         let mut drops = Thresholds::LOSS_PPM < link.loss.get();
         let mut is_blocked = link.is_cut || link.loss == Ppm::ONE;
-        if let Some(Some(interference)) = self.interferences.get(place) {
+        if let Some(Some(interference)) = self.interferences.get(link_index) {
             let end =
                 if run.network.may_interfere(at, from, to) { interference.until } else { interference.last };
             is_blocked |= run.network.is_blocked(at, from, to);
@@ -143,15 +151,16 @@ impl Grading {
             }
         }
         // An ordered link stays slow until the messages that were sent during its fault have arrived.
-        let is_behind = at + limit < link.ordered_until && !self.grades.links[place].0.is_usable();
-        if is_behind && latency <= limit {
+        let (previous_grade, _) = self.grades.links[link_index];
+        let has_backlog = at + limit < link.ordered_until && !previous_grade.is_usable();
+        if has_backlog && latency <= limit {
             self.links_due_at = self.links_due_at.min(Time(link.ordered_until.0 - limit.0));
         }
         let grade = if is_blocked {
             LinkGrade::Blocked
         } else if drops || run.network.holds.may_apply_to(from, to) {
             LinkGrade::Leaky
-        } else if is_behind || limit < latency {
+        } else if has_backlog || limit < latency {
             LinkGrade::Slow
         } else if link.loss == Ppm::ZERO {
             LinkGrade::Reliable
@@ -161,17 +170,20 @@ impl Grading {
         (grade, latency)
     }
 
-    /// Records that a rule or a full link has dropped a message, or delayed it until `arrival`.
-    fn interfere(&mut self, place: usize, sent: Time, arrival: Option<Time>, timeout: Span) {
-        self.interferences.resize(self.interferences.len().max(place + 1), None);
-        let old = self.interferences[place].filter(|old| sent <= old.until);
+    /// Records that a rule or a full link has dropped a message, or delayed it until `arrival`. The message continues the
+    /// link's current series, unless that has expired.
+    fn note_interference(&mut self, link_index: usize, sent: Time, arrival: Option<Time>, timeout: Span) {
+        self.interferences.resize(self.interferences.len().max(link_index + 1), None);
+        let old = self.interferences[link_index].filter(|old| sent <= old.until);
         let since = old.map_or(sent, |old| old.since);
         let last = arrival.unwrap_or(sent).max(old.map_or(sent, |old| old.last));
         let delay = (arrival.unwrap_or(sent) - sent).max(old.map_or(Span::ZERO, |old| old.delay));
         let drops = arrival.is_none() || old.is_some_and(|old| old.drops);
-        let until = last + timeout + (sent - since) + (sent - since);
-        self.interferences[place] = Some(Interference { since, last, until, delay, drops });
-        if old.is_none_or(|old| (old.drops, old.delay) != (drops, delay)) {
+        let tried_for = sent - since;
+        let until = last + timeout + tried_for + tried_for;
+        self.interferences[link_index] = Some(Interference { since, last, until, delay, drops });
+        let may_change_grade = old.is_none_or(|old| (old.drops, old.delay) != (drops, delay));
+        if may_change_grade {
             self.due_at = Time::ZERO;
             self.links_due_at = Time::ZERO;
         }
@@ -196,7 +208,8 @@ impl<R: Replica> Judge<R> {
         self.grading.grades.touched |= hosts;
         self.grading.due_at = Time::ZERO;
         self.grading.touched_at = now;
-        if hosts != NodeSet::MAX {
+        let is_repair = hosts == NodeSet::MAX;
+        if !is_repair {
             self.grading.disturbed_at = now;
         }
     }
@@ -239,7 +252,7 @@ impl<R: Replica> Judge<R> {
         route: Route,
     ) -> Result<(), Stop> {
         self.note_route(run, from, to, route);
-        let place = position(from) * run.hosts.len() + position(to);
+        let link_index = position(from) * run.hosts.len() + position(to);
         let limits = self.grading.thresholds;
         let timeout = run.scenario.cluster.election_timeout_max;
         let arrival = match route.arrival {
@@ -247,12 +260,14 @@ impl<R: Replica> Judge<R> {
             Err(LossCause::Cut | LossCause::Down) => return Ok(()),
             Err(cause) => {
                 if cause != LossCause::Random {
-                    self.grading.interfere(place, sent, None, timeout);
+                    self.grading.note_interference(link_index, sent, None, timeout);
                 }
                 return self.on_transient_fault(TransientFault::LostMessage { from, to }, sent, sent);
             }
         };
-        if let Some(again) = route.second_arrival.filter(|_| route.decided_by_rule) {
+        if let Some(again) = route.second_arrival
+            && route.decided_by_rule
+        {
             self.on_transient_fault(TransientFault::SlowHeartbeat, sent, again)?;
         }
         let delay = arrival - sent;
@@ -260,7 +275,7 @@ impl<R: Replica> Judge<R> {
             return Ok(());
         }
         if route.decided_by_rule && run.network.delays_by_rule(sent, from, to) {
-            self.grading.interfere(place, sent, Some(arrival), timeout);
+            self.grading.note_interference(link_index, sent, Some(arrival), timeout);
         }
         if limits.delay < delay {
             self.on_transient_fault(TransientFault::LateMessage { from, to }, sent, arrival)
@@ -273,25 +288,25 @@ impl<R: Replica> Judge<R> {
 
     /// Reports a transient fault if the sync that a host has just begun takes too long.
     #[inline(always)]
-    pub(crate) fn on_sync(&mut self, host: &Host<R>, takes: Span) -> Result<(), Stop> {
+    pub(crate) fn on_sync(&mut self, host: &Host<R>, duration: Span) -> Result<(), Stop> {
         let limits = &self.grading.thresholds;
-        // The grade of a slow disk is its excuse, and its repair also ends the sync.
-        if takes <= limits.delay || limits.usual_sync < host.disk.sync.usual_longest() {
+        // Don't report the syncs of a slow disk: its grade already excuses it, and its repair also ends the sync.
+        if duration <= limits.delay || limits.usual_sync < host.disk.sync.usual_longest() {
             return Ok(());
         }
         self.on_transient_fault(
             TransientFault::LateHost(host.id),
-            Time(host.sync_due.0.saturating_sub(takes.0)),
+            Time(host.sync_due.0.saturating_sub(duration.0)),
             host.sync_due,
         )
     }
 
     /// Reports a transient fault if a host takes too long to encode or decode a state.
-    pub(crate) fn on_work(&mut self, node: NodeId, now: Time, takes: Span) -> Result<(), Stop> {
-        if takes <= self.grading.thresholds.work {
+    pub(crate) fn on_work(&mut self, node: NodeId, now: Time, duration: Span) -> Result<(), Stop> {
+        if duration <= self.grading.thresholds.work {
             Ok(())
         } else {
-            self.on_transient_fault(TransientFault::LateHost(node), now, now + takes)
+            self.on_transient_fault(TransientFault::LateHost(node), now, now + duration)
         }
     }
 
@@ -337,7 +352,7 @@ impl<R: Replica> WorldView<'_, R> {
         let syncs = EXTRA_BLOCKING_SYNCS
             + u64::from(self.scenario.workload.as_ref().map_or(0, |workload| workload.clients));
         let sync = &host.disk.sync;
-        host.holds_syncs
-            || limits.usual_sync.0 < sync.longest().0.max(sync.usual_longest().0.saturating_mul(syncs))
+        let longest_wait = sync.longest().0.max(sync.usual_longest().0.saturating_mul(syncs));
+        host.holds_syncs || limits.usual_sync.0 < longest_wait
     }
 }

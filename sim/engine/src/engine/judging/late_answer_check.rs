@@ -18,8 +18,9 @@ const TEXT_MAX: usize = 80;
 impl<A: Application> LateAnswers<A> {
     /// An unused client id for the late answer at `place` in a round. Each needs its own, because a client runs one
     /// operation at a time.
-    fn stand_in(&self, place: usize) -> ClientId {
-        ClientId(self.latest_operations.keys().map(|client| client.0).max().unwrap_or(0) + 1 + place as u32)
+    fn stand_in_client(&self, place: usize) -> ClientId {
+        let highest_in_use = self.latest_operations.keys().map(|client| client.0).max().unwrap_or(0);
+        ClientId(highest_in_use + 1 + place as u32)
     }
 
     /// Replays the history to `checkers`, with the answers in `round` instead of the ones that ended their operations.
@@ -35,7 +36,7 @@ impl<A: Application> LateAnswers<A> {
             while let Some((place, late)) = due.next_if(|(_, late)| late.position == position) {
                 checkers.on_client(&HistoryEvent::Completed {
                     operation: late.operation,
-                    client: self.stand_in(place),
+                    client: self.stand_in_client(place),
                     completion: Completion::Ok(late.answer.clone()),
                     at: late.at,
                 })?;
@@ -46,12 +47,13 @@ impl<A: Application> LateAnswers<A> {
                 })) if let Some(place) = places.get(operation) => {
                     checkers.on_client(&HistoryEvent::Invoked {
                         operation: *operation,
-                        client: self.stand_in(*place),
+                        client: self.stand_in_client(*place),
                         command: command.clone(),
                         mode: *mode,
                         at: *at,
                     })?;
                 }
+                // Skip the completion that a late answer replaces.
                 Some(CheckerInput::Client(HistoryEvent::Completed { operation, .. }))
                     if places.contains_key(operation) => {}
                 Some(CheckerInput::Client(event)) => checkers.on_client(event)?,
@@ -97,7 +99,7 @@ impl<A: Application> LateAnswers<A> {
             printable(&command, TEXT_MAX),
             late.operation.0,
             known.client.0,
-            self.stand_in(place).0,
+            self.stand_in_client(place).0,
             rule::LATE_READS_ARE_RIGHT.name
         );
         violation
@@ -109,14 +111,20 @@ impl<R: Replica> Judge<R> {
     pub(crate) fn check_late_answers(&mut self, run: &WorldView<'_, R>) -> Result<(), Violation> {
         let is_on =
             self.operations.has_checkers() && !run.declaration.unchecked.names(rule::LATE_READS_ARE_RIGHT);
-        let Some(late) = self.operations.late_answers.as_deref_mut().filter(|_| is_on) else { return Ok(()) };
+        if !is_on {
+            return Ok(());
+        }
+        let Some(late) = self.operations.late_answers.as_deref_mut() else { return Ok(()) };
+        let is_checked = true;
         for round in std::mem::take(&mut late.rounds) {
-            let mut checkers = setup::operations(&late.specification, run.scenario, run.declaration, true);
+            let mut checkers =
+                setup::operations(&late.specification, run.scenario, run.declaration, is_checked);
             checkers.late_answers = None;
             let verdict = late.check_round(&round, &mut checkers);
             verdict.map_err(|violation| {
                 late.explain(&round, violation, &|node| run.declaration.name_of(node, run.hosts.len()))
             })?;
+            // Put an undecided round back, so that `unjudged_late_answers` counts it.
             if checkers.is_undecided() {
                 late.rounds.push(round);
             }

@@ -21,7 +21,7 @@ pub struct LateAnswers<A: Application> {
     pub carrier: Option<Carrier<A>>,
     pub inputs: Vec<CheckerInput<A>>,
     /// The smallest and the largest clock offset so far, in nanoseconds.
-    clocks: Option<(i64, i64)>,
+    clock_offset_range: Option<(i64, i64)>,
     /// Every operation, indexed by its id.
     pub operations: Vec<KnownOperation<A>>,
     pub(super) latest_operations: SortedMap<ClientId, OperationId>,
@@ -53,6 +53,7 @@ pub struct KnownOperation<A: Application> {
     /// The node whose answer has ended the operation.
     pub answered_by: Option<NodeId>,
     pub answers: Vec<A::Answer>,
+    /// How many late answers it has had, which is also the round for its next one.
     late_answers: usize,
 }
 
@@ -71,7 +72,7 @@ impl<A: Application> LateAnswers<A> {
             specification: specification.clone(),
             carrier,
             inputs: Vec::new(),
-            clocks: None,
+            clock_offset_range: None,
             operations: Vec::new(),
             latest_operations: SortedMap::new(),
             attempts: BTreeMap::new(),
@@ -101,15 +102,15 @@ impl<A: Application> LateAnswers<A> {
                     known.answers.push(answer.clone());
                 }
             }
-            // The checkers keep only the extremes, and each operation shows them every clock.
+            // Skip an offset that is no new extreme. The checkers keep only those, and each operation shows them every clock.
             CheckerInput::Clock(ahead)
-                if self.clocks.is_some_and(|(least, most)| (least..=most).contains(ahead)) =>
+                if self.clock_offset_range.is_some_and(|(least, most)| (least..=most).contains(ahead)) =>
             {
                 return;
             }
             CheckerInput::Clock(ahead) => {
-                let (least, most) = self.clocks.unwrap_or((*ahead, *ahead));
-                self.clocks = Some((least.min(*ahead), most.max(*ahead)));
+                let (least, most) = self.clock_offset_range.unwrap_or((*ahead, *ahead));
+                self.clock_offset_range = Some((least.min(*ahead), most.max(*ahead)));
             }
             _ => {}
         }
@@ -119,12 +120,15 @@ impl<A: Application> LateAnswers<A> {
     /// Assigns an attempt to the client's latest operation. That is also right for a redundant copy of an answered request,
     /// because the copy is sent before the next operation begins.
     pub(super) fn on_sent(&mut self, client: ClientId, token: Token) {
-        self.attempts.extend(self.latest_operations.get(&client).map(|operation| (token, *operation)));
+        if let Some(operation) = self.latest_operations.get(&client) {
+            self.attempts.insert(token, *operation);
+        }
     }
 
     /// Records a reply just before the client receives it. `answer` is `None` for a refusal.
     pub(super) fn on_reply(&mut self, token: Token, from: NodeId, at: Time, answer: Option<&A::Answer>) {
-        let Some((operation, answer)) = self.attempts.remove(&token).zip(answer) else { return };
+        let Some(operation) = self.attempts.remove(&token) else { return };
+        let Some(answer) = answer else { return };
         self.total += 1;
         let known = &self.operations[operation.0 as usize];
         if !known.has_ended {
@@ -132,12 +136,14 @@ impl<A: Application> LateAnswers<A> {
             return;
         }
         if !self.is_plain_read(&known.command) {
-            self.others += u64::from(known.answers.is_empty());
+            if known.answers.is_empty() {
+                self.others += 1;
+            }
             return;
         }
         let answer = self.as_in_history(&known.command, answer);
         let text = self.specification.text.answer;
-        // An answer that was right earlier is still right with more time.
+        // Skip a repeated answer: if it was right earlier, it is still right with more time.
         if known.answers.iter().any(|earlier| text(earlier) == text(&answer)) {
             return;
         }

@@ -37,15 +37,15 @@ impl<R: Replica> Judge<R> {
         open: usize,
         instruction: Option<Sentence>,
     ) -> Result<(), Violation> {
-        let liveness = |missing: Option<(&'static PropertyRule, Sentence)>| {
+        let check_liveness = |missing: Option<(&'static PropertyRule, Sentence)>| {
             let verdict = missing.map_or(Ok(()), |(rule, missing)| Err(rule.violation(None, missing)));
             run.declaration.unchecked.filter(verdict)
         };
-        liveness(self.missing_for_convergence(open))?;
+        check_liveness(self.missing_for_convergence(open))?;
         self.check_convergence(run)?;
         self.check_custom(run, When::Eventually)?;
         // This comes last, because operators send their instructions only when everything else holds.
-        liveness(instruction.map(|text| (rule::OPERATORS_ARE_OBEYED, text)))
+        check_liveness(instruction.map(|text| (rule::OPERATORS_ARE_OBEYED, text)))
     }
 
     /// Judges a request that the clients gave up on during the final reads or the final node check.
@@ -59,16 +59,16 @@ impl<R: Replica> Judge<R> {
         let declaration = run.declaration;
         let newest = run.hosts.iter().map(|host| &host.view).max_by_key(|view| view.commit);
         let voters = &newest.expect("a cluster has a node").membership.voters;
-        let is_left = |node| !run.hosts.iter().any(|host| host.id == node && host.wiped && host.shut_down);
-        let are_enough_left = if declaration.capabilities.has(Feature::MinorityDown) {
-            declaration.design.quorums.is_reached(Quorum::Both, voters, is_left)
+        let remains = |node| !run.hosts.iter().any(|host| host.id == node && host.wiped && host.shut_down);
+        let enough_remain = if declaration.capabilities.has(Feature::MinorityDown) {
+            declaration.design.quorums.is_reached(Quorum::Both, voters, remains)
         } else {
-            run.hosts.iter().all(|host| is_left(host.id) || !voters.contains(host.id))
+            run.hosts.iter().all(|host| remains(host.id) || !voters.contains(host.id))
         };
-        let suffices = are_enough_left
+        let can_recover = enough_remain
             && !self.is_held_up_by_damage(run)
             && !self.checkers.as_ref().is_some_and(Checkers::has_lost_quorum);
-        self.cannot_recover = !suffices && !run.scenario.expects_violation_of(Property::Liveness);
+        self.cannot_recover = !can_recover && !run.scenario.expects_violation_of(Property::Liveness);
         self.cannot_recover
     }
 

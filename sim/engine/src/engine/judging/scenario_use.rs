@@ -43,14 +43,18 @@ impl ScenarioUse {
         let named = named_kinds(scenario).map(|(kind, _)| kind).chain(of_actions);
         let own_kinds = Vec::from_iter(named.filter(|kind| matches!(kind, MessageKind::Other(_))));
         let names_own_kind = !own_kinds.is_empty();
-        let ignored = scenario.workload.iter().filter(|_| !has_store_commands).flat_map(|workload| {
+        let mut unused = Unused::default();
+        if !has_store_commands && let Some(workload) = &scenario.workload {
             let usual = Workload::default();
-            let fields =
-                [("commands", workload.commands != usual.commands), ("keys", workload.keys != usual.keys)];
-            fields.into_iter().filter_map(|(field, is_set)| is_set.then_some(UnusedPart::OfTheStore(field)))
-        });
+            if workload.commands != usual.commands {
+                unused.parts.push(UnusedPart::OfTheStore("commands"));
+            }
+            if workload.keys != usual.keys {
+                unused.parts.push(UnusedPart::OfTheStore("keys"));
+            }
+        }
         Self {
-            unused: Unused { parts: ignored.collect(), ..Unused::default() },
+            unused,
             watches_kinds: names_own_kind || expects(|that| matches!(that, Predicate::Delivered(_))),
             inner_kinds: names_own_kind.then(|| InnerKinds::for_named(own_kinds)),
             watches_snapshots: expects(|that| matches!(that, Predicate::InstalledSnapshot(_))),
@@ -117,41 +121,33 @@ impl ScenarioUse {
         run: &WorldView<'_, R>,
         that: &Predicate,
     ) -> Option<Result<(), Missed>> {
-        let ScenarioUse { unused, kinds_delivered, installed, .. } = self;
-        let missed = match that {
-            Predicate::Marked(name) => {
-                let reached: Vec<String> = run.effects.marks.names().map(str::to_owned).collect();
-                (!reached.contains(name)).then(|| {
-                    let hint = match nearest(name, run.replica_type.marks.iter().copied()) {
-                        Some(declared) if declared == name => String::new(),
-                        Some(near) => format!("; did you mean {}?", quoted(near)),
-                        None => format!("; {}", instead_of(name, "reached", &reached)),
-                    };
-                    Missed::new(format!("the mark {}", quoted(name)), format!("no node has reached it{hint}"))
-                })
-            }
-            Predicate::Delivered(kind) => (!kinds_delivered.iter().any(|it| kind.covers(*it))).then(|| {
-                let found = match kind {
-                    _ if unused.was_sent(*kind) => "one was sent, but none arrived".to_owned(),
-                    MessageKind::Other(name) => format!("none was sent; {}", unused.instead_of_kind(*name)),
-                    _ => "none was sent".to_owned(),
-                };
-                Missed::new(format!("a message {kind} to be delivered"), found)
-            }),
-            Predicate::InstalledSnapshot(number) => {
-                let node = NodeId::new(*number);
-                (!installed.contains(&node)).then(|| {
-                    let own = run.hosts[position(node)].view.snapshot.is_some_and(|last| 0 < last.index.0);
-                    let found = if own { "it has only taken its own" } else { "it has none" };
-                    Missed::new(
-                        format!("{node} to install a snapshot from another node").about(&[&node]),
-                        found,
-                    )
-                })
-            }
-            _ => return None,
+        match that {
+            Predicate::Marked(name) => Some(check_marked(run, name)),
+            Predicate::Delivered(kind) => Some(self.check_delivered(*kind)),
+            Predicate::InstalledSnapshot(number) => Some(self.check_installed(run, NodeId::new(*number))),
+            _ => None,
+        }
+    }
+
+    fn check_delivered(&self, kind: MessageKind) -> Result<(), Missed> {
+        if self.kinds_delivered.iter().any(|delivered| kind.covers(*delivered)) {
+            return Ok(());
+        }
+        let found = match kind {
+            _ if self.unused.was_sent(kind) => "one was sent, but none arrived".to_owned(),
+            MessageKind::Other(name) => format!("none was sent; {}", self.unused.instead_of_kind(name)),
+            _ => "none was sent".to_owned(),
         };
-        Some(missed.map_or(Ok(()), Err))
+        Err(Missed::new(format!("a message {kind} to be delivered"), found))
+    }
+
+    fn check_installed<R: Replica>(&self, run: &WorldView<'_, R>, node: NodeId) -> Result<(), Missed> {
+        if self.installed.contains(&node) {
+            return Ok(());
+        }
+        let has_own = run.hosts[position(node)].view.snapshot.is_some_and(|last| 0 < last.index.0);
+        let found = if has_own { "it has only taken its own" } else { "it has none" };
+        Err(Missed::new(format!("{node} to install a snapshot from another node").about(&[&node]), found))
     }
 
     /// What the run has not used of its scenario, at its end.
@@ -180,6 +176,7 @@ impl ScenarioUse {
         }
         let silent = triggers.filter(|(_, trigger)| !trigger.fired && trigger.times.start <= run.now);
         unused.parts.extend(silent.map(|(position, _)| UnusedPart::FaultPoint(position)));
+        // Report the faults that were armed and never struck, unless their action has a warning already.
         for (position, event) in run.scenario.timeline.iter().enumerate() {
             use FaultKind::{CrashAt, CrashMidStep, FailRead, FailSync, FillDisk, KillAt};
             if let Some(kind @ (CrashMidStep | CrashAt | KillAt | FailSync | FailRead | FillDisk)) =
@@ -206,12 +203,15 @@ impl<R: Replica> Judge<R> {
     /// Whether the run checked nothing at all. Returns `None` for a system that has clients or shows its Raft state.
     pub(crate) fn has_checked_nothing(&self, run: &WorldView<'_, R>) -> Option<bool> {
         let declaration = run.declaration;
-        (!declaration.has_clients && !declaration.capabilities.shows_raft_state()).then(|| {
-            self.facts.is_empty()
-                && !self.custom.as_ref().is_some_and(|custom| custom.was_checked)
-                && !(declaration.checks(Property::CONVERGENCE) && run.scenario.liveness.check)
-                && run.scenario.expect.iter().all(|expected| run.not_shown(&expected.that).is_some())
-        })
+        if declaration.has_clients || declaration.capabilities.shows_raft_state() {
+            return None;
+        }
+        let checks_facts = !self.facts.is_empty();
+        let checks_custom = self.custom.as_ref().is_some_and(|custom| custom.was_checked);
+        let checks_convergence = declaration.checks(Property::CONVERGENCE) && run.scenario.liveness.check;
+        let checks_expectation =
+            run.scenario.expect.iter().any(|expected| run.not_shown(&expected.that).is_none());
+        Some(!(checks_facts || checks_custom || checks_convergence || checks_expectation))
     }
 }
 
@@ -249,6 +249,19 @@ impl<R: Replica> WorldView<'_, R> {
         };
         is_missing.then_some(help)
     }
+}
+
+fn check_marked<R: Replica>(run: &WorldView<'_, R>, name: &str) -> Result<(), Missed> {
+    let reached: Vec<String> = run.effects.marks.names().map(str::to_owned).collect();
+    if reached.iter().any(|mark| mark == name) {
+        return Ok(());
+    }
+    let hint = match nearest(name, run.replica_type.marks.iter().copied()) {
+        Some(declared) if declared == name => String::new(),
+        Some(near) => format!("; did you mean {}?", quoted(near)),
+        None => format!("; {}", instead_of(name, "reached", &reached)),
+    };
+    Err(Missed::new(format!("the mark {}", quoted(name)), format!("no node has reached it{hint}")))
 }
 
 /// The message kinds that rules and expectations name, each with the warning to give if its name is incomplete.

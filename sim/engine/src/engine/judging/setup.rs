@@ -29,12 +29,18 @@ pub(super) fn operations<A: Application>(
     declaration: &Declaration,
     is_checked: bool,
 ) -> ClientOperations<A> {
-    let is_linearizable = declaration.checks(Property::Linearizability);
-    let linearizability = is_linearizable.then_some(&specification.linearizability);
-    let mistakes = specification.mistakes.iter().filter(|_| checks_application(specification, declaration));
-    let makers = mistakes.chain(linearizability).filter(|_| is_checked);
-    let mut checkers = Vec::from_iter(makers.map(|make| make(scenario, declaration.capabilities.shows)));
-    if let Some(carrier) = specification.carrier_for(declaration).filter(|_| is_checked) {
+    let shows = declaration.capabilities.shows;
+    let mut checkers = Vec::new();
+    if is_checked
+        && checks_application(specification, declaration)
+        && let Some(make_checker) = &specification.mistakes
+    {
+        checkers.push(make_checker(scenario, shows));
+    }
+    if is_checked && declaration.checks(Property::Linearizability) {
+        checkers.push((specification.linearizability)(scenario, shows));
+    }
+    if is_checked && let Some(carrier) = specification.carrier_for(declaration) {
         checkers.push(Box::new(WorkloadChecker::new(
             carrier,
             declaration,
@@ -133,7 +139,9 @@ fn progress_settings(scenario: &Scenario, declaration: &Declaration) -> Progress
     let by_fastest_clock = |span: Span| Span(span.0 / EXACT_RATE.saturating_add_signed(fastest) * EXACT_RATE);
     let clients = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
     // A client has one operation at a time, but may send it twice, and repeat it.
-    let reads = 4 * clients.max(4);
+    const READS_PER_CLIENT: u32 = 4;
+    const CLIENTS_ASSUMED_MIN: u32 = 4;
+    let pending_reads = READS_PER_CLIENT * clients.max(CLIENTS_ASSUMED_MIN);
     ProgressSettings {
         timeout: Span(patience(scenario).answer.0 / TIMEOUTS_PER_ANSWER),
         shortest_timeout: by_fastest_clock(cluster.election_timeout_min),
@@ -141,7 +149,7 @@ fn progress_settings(scenario: &Scenario, declaration: &Declaration) -> Progress
             cluster.election_timeout_max.0 - cluster.election_timeout_min.0,
         )),
         pre_vote: cluster.uses_pre_vote(system),
-        followers_read: system.has(Feature::FollowerReads) && reads <= cluster.max_pending_reads,
+        followers_read: system.has(Feature::FollowerReads) && pending_reads <= cluster.max_pending_reads,
         chunk_bytes: cluster.max_chunk_bytes.into(),
         quorums: declaration.design.quorums,
         clients,

@@ -5,7 +5,7 @@ use crate::base::cluster::quorums::Quorum;
 use crate::base::collections::sorted_map::SortedMap;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::About;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::engine::host::{Host, position};
 use crate::interface::replica::Replica;
 use crate::scenarios::evaluate_expectations::Missed;
@@ -38,16 +38,20 @@ impl Waits {
     }
 
     fn on_leader(&mut self, exists: bool, now: Time) {
-        self.leaderless_since = (!exists).then(|| self.leaderless_since.unwrap_or(now));
+        self.leaderless_since = if exists { None } else { self.leaderless_since.or(Some(now)) };
+    }
+
+    /// If the oldest unanswered operation has waited longer than `limit`, returns it and the time at which it reached the limit.
+    fn oldest_overdue(&self, limit: Span, now: Time) -> Option<(OperationId, Time)> {
+        let (operation, (_, began)) = self.unanswered.iter().next()?;
+        (limit < now - *began).then(|| (*operation, *began + limit))
     }
 
     /// If `predicate` is a time limit that has been exceeded, returns when that happened and what was missed.
     fn exceeded(&self, predicate: &Predicate, now: Time) -> Option<(Time, Missed)> {
         match *predicate {
             Predicate::AnsweredWithin(limit) => {
-                let late = self.unanswered.iter().next().filter(|(_, (_, began))| limit < now - *began);
-                let (operation, at) =
-                    self.given_up.or(late.map(|(operation, (_, began))| (*operation, *began + limit)))?;
+                let (operation, at) = self.given_up.or_else(|| self.oldest_overdue(limit, now))?;
                 let (client, began) = self.unanswered[&operation];
                 let outcome = if self.given_up.is_some() { "ended without one" } else { "has none yet" };
                 let found = format!(
@@ -98,21 +102,21 @@ impl<R: Replica> Judge<R> {
 impl<R: Replica> WorldView<'_, R> {
     /// Whether `leader` leads, and can exchange messages with a commit quorum of nodes that would follow it.
     fn leads_majority(&self, leader: &Host<R>, at: Time) -> bool {
-        let passes = |from, to| from == to || !self.network.is_blocked(at, from, to);
+        let is_link_open = |from, to| from == to || !self.network.is_blocked(at, from, to);
         let follows = |host: &Host<R>| {
             host.replica.is_some()
                 && !host.paused
                 && host.view.term <= leader.view.term
-                && passes(leader.id, host.id)
-                && passes(host.id, leader.id)
+                && is_link_open(leader.id, host.id)
+                && is_link_open(host.id, leader.id)
         };
-        let counts = |node| self.hosts.get(position(node)).is_some_and(follows);
+        let is_follower = |node| self.hosts.get(position(node)).is_some_and(follows);
         leader.view.role == Role::Leader
             && follows(leader)
             && self.declaration.design.quorums.is_reached(
                 Quorum::Commit,
                 &leader.view.membership.voters,
-                counts,
+                is_follower,
             )
     }
 }
