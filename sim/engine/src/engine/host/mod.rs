@@ -131,7 +131,8 @@ impl<R: Replica> Host<R> {
 
     /// Whether a crash would change anything: the host of a server can lose power after its process has ended.
     pub(crate) fn can_crash(&self) -> bool {
-        self.replica.is_some() || self.has_power && self.disk.holds_only_faults
+        let is_server = self.disk.holds_only_faults;
+        self.replica.is_some() || (is_server && self.has_power)
     }
 
     /// Whether the node is down, and isn't meant to stay down.
@@ -141,7 +142,8 @@ impl<R: Replica> Host<R> {
 
     /// Whether the node can no longer be a member under its id. A server loses its disk only if it claims to survive that.
     pub(crate) fn is_unusable(&self) -> bool {
-        self.wiped && !self.disk.holds_only_faults || self.shut_down
+        let is_server = self.disk.holds_only_faults;
+        (self.wiped && !is_server) || self.shut_down
     }
 
     /// The node's log, including the entries that are not durable yet.

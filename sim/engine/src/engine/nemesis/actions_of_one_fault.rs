@@ -11,9 +11,17 @@ use seaworthy_core::types::NodeId;
 pub(super) struct FaultPlan {
     /// The actions that begin it, in order.
     pub(super) actions: Vec<Action>,
-    /// Further actions, and how long after the first ones they follow. The duration of the fault starts after them.
-    pub(super) then: Option<(Span, Vec<Action>)>,
+    /// The duration of the fault starts only after this stage.
+    pub(super) second_stage: Option<SecondStage>,
     undo: Undo,
+}
+
+/// Further actions of a fault.
+#[derive(Clone, Debug)]
+pub(super) struct SecondStage {
+    /// How long after the first actions these follow.
+    pub(super) delay: Span,
+    pub(super) actions: Vec<Action>,
 }
 
 /// The end of a fault.
@@ -28,9 +36,8 @@ pub(super) enum Undo {
 }
 
 impl FaultPlan {
-    /// A fault in two stages, of which the second follows after the given time.
-    pub(super) fn in_two_stages(actions: Vec<Action>, then: (Span, Vec<Action>), undo: Vec<Action>) -> Self {
-        Self { then: Some(then), ..Self::new(actions, Undo::Act(undo)) }
+    pub(super) fn in_two_stages(actions: Vec<Action>, second_stage: SecondStage, undo: Undo) -> Self {
+        Self { actions, second_stage: Some(second_stage), undo }
     }
 
     /// A single action that needs no end.
@@ -44,7 +51,7 @@ impl FaultPlan {
     }
 
     pub(super) fn new(actions: Vec<Action>, undo: Undo) -> Self {
-        Self { actions, then: None, undo }
+        Self { actions, second_stage: None, undo }
     }
 
     /// Whether the fault needs no end.

@@ -4,9 +4,9 @@
 //! decides the election and restarts, has a slow disk or loses the leader, too, within the same election timeout. By
 //! chance alone this happens in one run of thousands.
 
-use super::actions_of_one_fault::FaultPlan;
+use super::actions_of_one_fault::{FaultPlan, SecondStage, Undo};
 use super::normal_settings::Baseline;
-use super::target::{ClusterStatus, sample};
+use super::target::{ClusterStatus, pick_weighted, sample};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
 use crate::scenarios::model::Action;
@@ -17,11 +17,27 @@ use seaworthy_core::types::NodeId;
 const ONE_OTHER_VOTER_PPM: u32 = 500_000;
 /// The chance that the disturbed voters have slow disks.
 const SLOW_DISKS_PPM: u32 = 400_000;
-/// The weights of the second fault: none, restarting the other voters, restarting the leader, pausing the leader,
-/// transferring leadership to the rival, and taking a snapshot.
-const SECOND_FAULT_WEIGHTS: [u32; 6] = [3, 3, 1, 1, 1, 1];
+/// The faults that may accompany the campaign, each with its weight.
+const SECOND_FAULTS: [(SecondFault, u32); 6] = [
+    (SecondFault::Nothing, 3),
+    (SecondFault::RestartOthers, 3),
+    (SecondFault::RestartLeader, 1),
+    (SecondFault::PauseLeader, 1),
+    (SecondFault::TransferToRival, 1),
+    (SecondFault::TakeSnapshot, 1),
+];
 /// The chance that the rival campaigns immediately after its link is cut.
 const IMMEDIATE_CAMPAIGN_PPM: u32 = 500_000;
+
+#[derive(Clone, Copy)]
+enum SecondFault {
+    Nothing,
+    RestartOthers,
+    RestartLeader,
+    PauseLeader,
+    TransferToRival,
+    TakeSnapshot,
+}
 
 /// Cuts the link between the leader and one voter. After a while that voter campaigns, at the same time as another
 /// fault of the leader or of the other voters.
@@ -54,28 +70,28 @@ pub(super) fn rival_campaign(
         }
     }
     // The other voters may lose the leader, too: in one direction, in both, or, in half of the cases, not at all.
-    let mut then = match random.below(stream, 4) {
+    let mut later_actions = match random.below(stream, 4) {
         0 => vec![Action::Cut { from: targets(&[leader]), to: targets(&others) }],
         1 => vec![sever_from_leader(&others)],
         _ => Vec::new(),
     };
-    match random.weighted(stream, &SECOND_FAULT_WEIGHTS) {
-        0 => {}
-        1 => then.extend(restart(&others)),
-        2 => then.extend(restart(&[leader])),
-        3 => {
-            then.push(Action::Pause(Target::from(leader)));
+    match pick_weighted(SECOND_FAULTS, random, stream) {
+        SecondFault::Nothing => {}
+        SecondFault::RestartOthers => later_actions.extend(restart(&others)),
+        SecondFault::RestartLeader => later_actions.extend(restart(&[leader])),
+        SecondFault::PauseLeader => {
+            later_actions.push(Action::Pause(Target::from(leader)));
             undo.push(Action::Resume(Target::from(leader)));
         }
-        4 => then.push(Action::TransferLeadership(Target::from(rival))),
-        _ => then.push(Action::TakeSnapshot(Target::from(others[0]))),
+        SecondFault::TransferToRival => later_actions.push(Action::TransferLeadership(Target::from(rival))),
+        SecondFault::TakeSnapshot => later_actions.push(Action::TakeSnapshot(Target::from(others[0]))),
     }
-    then.push(Action::Campaign(Target::from(rival)));
+    later_actions.push(Action::Campaign(Target::from(rival)));
     // At first the rival still has the whole log. After a while it lacks entries, and would campaign anyway.
-    let longest =
+    let delay_max =
         if random.chance(stream, IMMEDIATE_CAMPAIGN_PPM) { 0 } else { baseline.election_timeout_min.0 * 2 };
-    let wait = Span(random.between(stream, 0, longest));
-    Some(FaultPlan::in_two_stages(actions, (wait, then), undo))
+    let delay = Span(random.between(stream, 0, delay_max));
+    Some(FaultPlan::in_two_stages(actions, SecondStage { delay, actions: later_actions }, Undo::Act(undo)))
 }
 
 /// A crash and an immediate restart.

@@ -1,10 +1,10 @@
 //! The plan of each fault: what it does to the cluster, and how it ends.
 
-use super::actions_of_one_fault::{FaultPlan, Undo};
+use super::actions_of_one_fault::{FaultPlan, SecondStage, Undo};
 use super::campaign_against_leader::rival_campaign;
 use super::normal_settings::Baseline;
 use super::reconfigure;
-use super::target::{ClusterStatus, resolve, sample, without};
+use super::target::{ClusterStatus, pick_weighted, resolve, sample, without};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, CRASH_POINTS, CrashPoint, Distribution, Fault};
@@ -22,18 +22,34 @@ const STRAGGLER_PPM: RangeInclusive<u64> = 10_000..=200_000;
 const STRAGGLER_TIMEOUTS: RangeInclusive<u64> = 1..=10;
 /// How many of a node's restarts `kill_at` interrupts.
 const KILLED_STARTS: RangeInclusive<u64> = 0..=12;
-/// The weights of what follows a kill: no crash, a crash at a random point, and a crash at the point of the kill.
-const CRASH_AFTER_KILL_WEIGHTS: [u32; 3] = [1, 1, 2];
+/// What may follow a kill, with the weights.
+const AFTER_KILL: [(AfterKill, u32); 3] =
+    [(AfterKill::NoCrash, 1), (AfterKill::CrashAnywhere, 1), (AfterKill::CrashAtSamePoint, 2)];
 /// The chance that `crash_at` hits a node while it starts.
 const CRASH_DURING_START_PPM: u32 = 333_333;
-/// The weights of the one-way cuts: all links to a node, all links from a node, and random links.
-const ONE_WAY_WEIGHTS: [u32; 3] = [1, 1, 2];
+/// The kinds of one-way cuts, with their weights.
+const ONE_WAY_CUTS: [(OneWayCut, u32); 3] =
+    [(OneWayCut::ToNode, 1), (OneWayCut::FromNode, 1), (OneWayCut::RandomLinks, 2)];
 /// The chance that each link is among the random ones.
 const RANDOM_CUT_PPM: u32 = 300_000;
 /// The chance that a client is cut off from a single node, rather than from a random set.
 const CUT_CLIENT_FROM_ONE_PPM: u32 = 500_000;
 /// The chance that a fault aims at the leader, rather than at a random node.
 const AIM_AT_LEADER_PPM: u32 = 500_000;
+
+#[derive(Clone, Copy)]
+enum AfterKill {
+    NoCrash,
+    CrashAnywhere,
+    CrashAtSamePoint,
+}
+
+#[derive(Clone, Copy)]
+enum OneWayCut {
+    ToNode,
+    FromNode,
+    RandomLinks,
+}
 
 impl Baseline {
     /// Plans a fault; `None` if no node fits now.
@@ -88,7 +104,7 @@ impl Baseline {
                 let least = self.election_timeout_min.0 / 2;
                 let most = self.election_timeout_max.0 * 4;
                 let by = Span(random.between(stream, least, most));
-                let node = Target::from(self.any(status, random, stream)?);
+                let node = Target::from(*resolve(Target::Any, status, random, stream).first()?);
                 FaultPlan::instant(Action::JumpClock { node, by })
             }
             Fault::Campaign => FaultPlan::instant(Action::Campaign(Target::from(one(Target::Any)?))),
@@ -148,10 +164,6 @@ impl Baseline {
         })
     }
 
-    fn any(&self, status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> Option<NodeId> {
-        resolve(Target::Any, status, random, stream).first().copied()
-    }
-
     /// A network that loses, duplicates or delays many more messages than usual.
     fn burst(&self, fault: Fault, random: &mut Randomness, stream: Stream) -> FaultPlan {
         match fault {
@@ -196,9 +208,8 @@ impl Baseline {
             starts.extend(during_start(node, kill(point)));
             starts.extend(crash_after_kill(node, point, random, stream));
         }
-        let mut plan = FaultPlan::new(kill(first), Undo::RestartAfterCrash(node));
-        plan.then = Some((self.election_timeout_min, starts));
-        plan
+        let second_stage = SecondStage { delay: self.election_timeout_min, actions: starts };
+        FaultPlan::in_two_stages(kill(first), second_stage, Undo::RestartAfterCrash(node))
     }
 
     /// Cuts a client off from the leader, from some nodes, or from all.
@@ -232,31 +243,39 @@ fn partition(status: &ClusterStatus, random: &mut Randomness, stream: Stream) ->
 /// node is often the leader, because CheckQuorum is there for a leader that can send but not receive (thesis §6.2).
 fn one_way(status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> FaultPlan {
     let all = status.all();
-    let style = random.weighted(stream, &ONE_WAY_WEIGHTS);
+    let actions = match pick_weighted(ONE_WAY_CUTS, random, stream) {
+        OneWayCut::ToNode => {
+            let node = [leader_or_any(status, random, stream)];
+            vec![Action::Cut { from: targets(&without(&all, &node)), to: targets(&node) }]
+        }
+        OneWayCut::FromNode => {
+            let node = [leader_or_any(status, random, stream)];
+            vec![Action::Cut { from: targets(&node), to: targets(&without(&all, &node)) }]
+        }
+        OneWayCut::RandomLinks => cut_random_links(&all, random, stream),
+    };
+    FaultPlan::new(actions, Undo::Act(vec![Action::Heal {}]))
+}
+
+/// Cuts each direction of each link by chance. If that cuts none, cuts all links from the first node.
+fn cut_random_links(all: &[NodeId], random: &mut Randomness, stream: Stream) -> Vec<Action> {
     let mut actions = Vec::new();
-    if style < 2 {
-        let node = [leader_or_any(status, random, stream)];
-        let chosen = targets(&node);
-        let others = targets(&without(&all, &node));
-        actions.push(if style == 0 {
-            Action::Cut { from: others, to: chosen }
-        } else {
-            Action::Cut { from: chosen, to: others }
-        });
-    } else {
-        for from in &all {
-            let others = without(&all, &[*from]).into_iter();
-            let to = others.filter(|_| random.chance(stream, RANDOM_CUT_PPM)).collect::<Vec<_>>();
-            if !to.is_empty() {
-                actions.push(Action::Cut { from: targets(&[*from]), to: targets(&to) });
+    for from in all {
+        let mut to = Vec::new();
+        for other in without(all, &[*from]) {
+            if random.chance(stream, RANDOM_CUT_PPM) {
+                to.push(other);
             }
         }
-        if actions.is_empty() {
-            let to = without(&all, &all[..1]);
-            actions.push(Action::Cut { from: targets(&all[..1]), to: targets(&to) });
+        if !to.is_empty() {
+            actions.push(Action::Cut { from: targets(&[*from]), to: targets(&to) });
         }
     }
-    FaultPlan::new(actions, Undo::Act(vec![Action::Heal {}]))
+    if actions.is_empty() {
+        let first = &all[..1];
+        actions.push(Action::Cut { from: targets(first), to: targets(&without(all, first)) });
+    }
+    actions
 }
 
 /// Cuts the link between two nodes that all others still reach. In more than half of the cases one of them is the
@@ -279,8 +298,12 @@ fn bridge(status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> Fa
 
 /// The leader with a probability of one half, otherwise a random node.
 fn leader_or_any(status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> NodeId {
-    let leader = status.leader().filter(|_| random.chance(stream, AIM_AT_LEADER_PPM));
-    leader.unwrap_or_else(|| sample(status.all(), 1, random, stream)[0])
+    if let Some(leader) = status.leader()
+        && random.chance(stream, AIM_AT_LEADER_PPM)
+    {
+        return leader;
+    }
+    sample(status.all(), 1, random, stream)[0]
 }
 
 fn crash(nodes: &[NodeId]) -> FaultPlan {
@@ -308,10 +331,10 @@ fn crash_after_kill(
     random: &mut Randomness,
     stream: Stream,
 ) -> Vec<Action> {
-    let point = match random.weighted(stream, &CRASH_AFTER_KILL_WEIGHTS) {
-        0 => return Vec::new(),
-        1 => crash_point(random, stream),
-        _ => killed_at,
+    let point = match pick_weighted(AFTER_KILL, random, stream) {
+        AfterKill::NoCrash => return Vec::new(),
+        AfterKill::CrashAnywhere => crash_point(random, stream),
+        AfterKill::CrashAtSamePoint => killed_at,
     };
     vec![Action::CrashAt { node: Target::from(node), point }, Action::Restart(targets(&[node]))]
 }
@@ -341,6 +364,7 @@ fn fill_disk(node: NodeId) -> FaultPlan {
     FaultPlan::new(vec![Action::FillDisk(node)], undo)
 }
 
+/// A fault that cuts links by `action`, and ends by healing them.
 fn cut(action: Action) -> FaultPlan {
     FaultPlan::reversible(action, Action::Heal {})
 }

@@ -27,7 +27,7 @@ use target::ClusterStatus;
 #[derive(Clone, Debug)]
 pub struct Nemeses {
     baseline: Baseline,
-    each: Vec<State>,
+    states: Vec<State>,
 }
 
 #[derive(Clone, Debug)]
@@ -53,7 +53,7 @@ impl Nemeses {
             duration: Sampler::from(&nemesis.duration),
             plan: None,
         };
-        Self { baseline: Baseline::new(scenario), each: scenario.nemesis.iter().map(state).collect() }
+        Self { baseline: Baseline::new(scenario), states: scenario.nemesis.iter().map(state).collect() }
     }
 
     /// Lets the nemeses use the operator commands that a server declares.
@@ -65,14 +65,14 @@ impl Nemeses {
     /// Leaves out the fault that a nemesis would begin now. Returns the time of its next wake.
     pub(crate) fn skip(&self, position: usize, now: Time, random: &mut Randomness) -> Time {
         // A nemesis without a pause between its faults would otherwise wake every microsecond.
-        let pause = self.each[position].every.draw(random, Stream::Nemesis(position));
+        let pause = self.states[position].every.draw(random, Stream::Nemesis(position));
         now + pause.max(self.baseline.heartbeat_interval)
     }
 
     /// The time of the first wake of each nemesis. A nemesis whose fault needs more nodes than there are never wakes.
     pub fn start(&mut self, random: &mut Randomness) -> Vec<(usize, Time)> {
         let mut wakes = Vec::new();
-        for (position, state) in self.each.iter().enumerate() {
+        for (position, state) in self.states.iter().enumerate() {
             if state.fault.properties().min_nodes <= self.baseline.nodes {
                 let first = state.every.draw(random, Stream::Nemesis(position));
                 wakes.push((position, Time::ZERO + first.max(MIN_WAIT)));
@@ -95,35 +95,58 @@ impl Nemeses {
         actions: &mut Vec<Action>,
     ) -> Option<Time> {
         let stream = Stream::Nemesis(position);
-        let state = self.each.get_mut(position).expect("the world wakes only nemeses that exist");
-        let wait = match state.plan.take() {
-            Some(mut plan) => match plan.then.take() {
-                Some((_, more)) => {
-                    actions.extend(more);
-                    state.plan = Some(plan);
-                    state.duration.draw(random, stream)
-                }
-                None => {
-                    plan.undo(status, actions);
-                    state.every.draw(random, stream)
-                }
-            },
-            None => match self.baseline.plan(state.fault, status, random, stream) {
-                // No node fits now, for example because there is no leader during an election. Try again soon.
-                None => self.baseline.heartbeat_interval,
-                Some(plan) => {
-                    actions.extend(plan.actions.iter().cloned());
-                    if plan.is_instant() {
-                        state.every.draw(random, stream)
-                    } else {
-                        let wait = plan.then.as_ref().map(|(wait, _)| *wait);
-                        state.plan = Some(plan);
-                        wait.unwrap_or_else(|| state.duration.draw(random, stream))
-                    }
-                }
-            },
+        let state = self.states.get_mut(position).expect("the world wakes only nemeses that exist");
+        let wait = if let Some(plan) = state.plan.take() {
+            state.continue_fault(plan, status, random, stream, actions)
+        } else if let Some(plan) = self.baseline.plan(state.fault, status, random, stream) {
+            state.begin_fault(plan, random, stream, actions)
+        } else {
+            // No node fits now, for example because there is no leader during an election. Try again soon.
+            self.baseline.heartbeat_interval
         };
         Some(now + wait.max(MIN_WAIT))
+    }
+}
+
+impl State {
+    /// Adds the first actions of `plan`. Returns the time until the next wake.
+    fn begin_fault(
+        &mut self,
+        plan: FaultPlan,
+        random: &mut Randomness,
+        stream: Stream,
+        actions: &mut Vec<Action>,
+    ) -> Span {
+        actions.extend(plan.actions.iter().cloned());
+        if plan.is_instant() {
+            return self.every.draw(random, stream);
+        }
+        let wait = match &plan.second_stage {
+            Some(stage) => stage.delay,
+            None => self.duration.draw(random, stream),
+        };
+        self.plan = Some(plan);
+        wait
+    }
+
+    /// Adds the second stage of `plan` if that is still to come, and otherwise ends the fault. Returns the time until the
+    /// next wake.
+    fn continue_fault(
+        &mut self,
+        mut plan: FaultPlan,
+        status: &ClusterStatus,
+        random: &mut Randomness,
+        stream: Stream,
+        actions: &mut Vec<Action>,
+    ) -> Span {
+        if let Some(stage) = plan.second_stage.take() {
+            actions.extend(stage.actions);
+            self.plan = Some(plan);
+            self.duration.draw(random, stream)
+        } else {
+            plan.undo(status, actions);
+            self.every.draw(random, stream)
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 //! A voter with an intact disk always remains, and no server is added that has ever lost its disk: it must come back
 //! under a new id.
 
-use super::target::{ClusterStatus, sample, without};
+use super::target::{ClusterStatus, pick_weighted, sample, without};
 use crate::base::randomness::{Randomness, Stream};
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::{Target, targets};
@@ -12,31 +12,46 @@ use seaworthy_core::types::NodeId;
 /// The largest number of voters after a change. More voters make runs slower and find no more bugs.
 const MOST_VOTERS: usize = 7;
 
-/// The weights of the changes: add a voter, remove a voter, replace voters, demote a voter, add a learner, and remove
-/// several voters.
-const CHANGE_WEIGHTS: [u32; 6] = [3, 3, 4, 2, 2, 1];
+/// The kinds of changes, with their weights.
+const CHANGES: [(ChangeKind, u32); 6] = [
+    (ChangeKind::AddVoter, 3),
+    (ChangeKind::RemoveVoter, 3),
+    (ChangeKind::ReplaceVoters, 4),
+    (ChangeKind::DemoteVoter, 2),
+    (ChangeKind::AddLearner, 2),
+    (ChangeKind::RemoveSeveralVoters, 1),
+];
+
+#[derive(Clone, Copy)]
+enum ChangeKind {
+    AddVoter,
+    RemoveVoter,
+    ReplaceVoters,
+    DemoteVoter,
+    AddLearner,
+    RemoveSeveralVoters,
+}
 
 /// Adds, removes, replaces, promotes or demotes one or several members; `None` if the change that was drawn is not
 /// possible now.
 pub(super) fn change(status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> Option<Action> {
     let roles = Roles::of(status);
-    let style = random.weighted(stream, &CHANGE_WEIGHTS);
     let mut add = Vec::new();
     let mut learn = Vec::new();
     let mut remove = Vec::new();
-    match style {
-        0 => add = sample(roles.eligible(), 1, random, stream),
-        1 => remove = sample(roles.voters.clone(), 1, random, stream),
+    match pick_weighted(CHANGES, random, stream) {
+        ChangeKind::AddVoter => add = sample(roles.eligible(), 1, random, stream),
+        ChangeKind::RemoveVoter => remove = sample(roles.voters.clone(), 1, random, stream),
         // Replaces one server or all at once: joint consensus allows both (thesis §4.3).
-        2 => {
+        ChangeKind::ReplaceVoters => {
             let most = roles.eligible().len().min(roles.voters.len());
             let size = random.between(stream, most.min(1) as u64, most as u64) as usize;
             add = sample(roles.eligible(), size, random, stream);
             remove = sample(roles.voters.clone(), size, random, stream);
         }
-        3 => learn = sample(roles.voters.clone(), 1, random, stream),
-        4 => learn = sample(roles.non_members.clone(), 1, random, stream),
-        _ => {
+        ChangeKind::DemoteVoter => learn = sample(roles.voters.clone(), 1, random, stream),
+        ChangeKind::AddLearner => learn = sample(roles.non_members.clone(), 1, random, stream),
+        ChangeKind::RemoveSeveralVoters => {
             let size = random.between(stream, 1, roles.voters.len() as u64) as usize;
             remove = sample(roles.voters.clone(), size, random, stream);
         }
@@ -60,17 +75,22 @@ pub(super) fn change_and_isolate(
     let roles = Roles::of(status);
     let add = sample(roles.learners.clone(), 1, random, stream);
     let remove = sample(roles.voters.clone(), 1, random, stream);
+    const PROMOTE_LEARNER: u64 = 0;
+    const REPLACE_VOTER: u64 = 1;
+    const REMOVE_LEADER: u64 = 2;
+    // The fourth choice removes a random voter, and so does any choice that is not possible now.
     let change = match random.below(stream, 4) {
-        0 if !add.is_empty() => membership_change(&add, &[], &[], Some(leader)),
-        1 if !add.is_empty() => membership_change(&add, &[], &remove, Some(leader)),
-        2 if 2 < roles.voters.len() => membership_change(&[], &[], &[leader], Some(leader)),
+        PROMOTE_LEARNER if !add.is_empty() => membership_change(&add, &[], &[], Some(leader)),
+        REPLACE_VOTER if !add.is_empty() => membership_change(&add, &[], &remove, Some(leader)),
+        REMOVE_LEADER if 2 < roles.voters.len() => membership_change(&[], &[], &[leader], Some(leader)),
         _ if 1 < roles.voters.len() => membership_change(&[], &[], &remove, Some(leader)),
         _ => return None,
     };
-    let mut others = without(&status.all(), &[leader]);
-    let spared = sample(others.clone(), random.below(stream, 2) as usize, random, stream);
-    others = without(&others, &spared);
-    Some(vec![change, Action::Sever { between: targets(&[leader]), and: targets(&others) }])
+    let others = without(&status.all(), &[leader]);
+    let spared_count = random.below(stream, 2) as usize;
+    let spared = sample(others.clone(), spared_count, random, stream);
+    let severed = without(&others, &spared);
+    Some(vec![change, Action::Sever { between: targets(&[leader]), and: targets(&severed) }])
 }
 
 /// Makes a voter lose its disk, and replaces it by another server. This hits only one voter at a time, because a second
@@ -82,7 +102,9 @@ pub(super) fn lose_disk_and_replace(
     stream: Stream,
 ) -> Option<Vec<Action>> {
     let roles = Roles::of(status);
-    if roles.voters.len() < 3 || !status.settled || status.membership.is_joint() || roles.has_lost_members {
+    let can_spare_disk = 3 <= roles.voters.len() && !roles.has_lost_members;
+    let is_stable = status.settled && !status.membership.is_joint();
+    if !can_spare_disk || !is_stable {
         return None;
     }
     let lost = sample(roles.voters.clone(), 1, random, stream);

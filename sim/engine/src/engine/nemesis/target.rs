@@ -100,6 +100,17 @@ pub fn sample(mut nodes: Vec<NodeId>, size: usize, random: &mut Randomness, stre
     nodes
 }
 
+/// Draws one of the `options`, each of which is given with its weight.
+pub(super) fn pick_weighted<T: Copy, const N: usize>(
+    options: [(T, u32); N],
+    random: &mut Randomness,
+    stream: Stream,
+) -> T {
+    let weights = options.map(|(_, weight)| weight);
+    let (option, _) = options[random.weighted(stream, &weights)];
+    option
+}
+
 /// The `nodes` that are not `excluded`.
 pub(super) fn without(nodes: &[NodeId], excluded: &[NodeId]) -> Vec<NodeId> {
     nodes.iter().copied().filter(|node| !excluded.contains(node)).collect()

@@ -22,17 +22,17 @@ impl Holds {
     }
 
     pub(crate) fn hold(&mut self, messages: &Messages) {
-        self.decide(messages, true);
+        self.add(Decision { messages: messages.clone(), is_hold: true });
     }
 
     pub(crate) fn release(&mut self, messages: &Messages) {
-        self.decide(messages, false);
+        self.add(Decision { messages: messages.clone(), is_hold: false });
     }
 
-    fn decide(&mut self, messages: &Messages, is_hold: bool) {
-        self.0.retain(|earlier| !messages.covers(&earlier.messages));
-        self.0.push(Decision { messages: messages.clone(), is_hold });
-        // A release matters only after a hold.
+    fn add(&mut self, decision: Decision) {
+        self.0.retain(|earlier| !decision.messages.covers(&earlier.messages));
+        self.0.push(decision);
+        // Drop the releases at the front, because a release matters only after a hold.
         let releases = self.0.iter().take_while(|decision| !decision.is_hold).count();
         self.0.drain(..releases);
     }

@@ -10,11 +10,17 @@ use std::collections::VecDeque;
 /// The rules, with the number of messages that each has matched.
 #[derive(Clone, Debug)]
 pub struct Rules {
-    rules: Vec<(Rule, u64)>,
-    /// What became of the messages that each rule has delayed.
-    delays: Vec<DelayedMessages>,
+    rules: Vec<TrackedRule>,
     /// `None` unless a rule selects nodes by role or name.
     pub(crate) roles: Option<Roles>,
+}
+
+#[derive(Clone, Debug)]
+struct TrackedRule {
+    rule: Rule,
+    /// How many messages it has matched, ignoring its `nth`.
+    matched: u64,
+    delayed: DelayedMessages,
 }
 
 /// What the roles, names and times in rules stand for at the moment.
@@ -41,21 +47,29 @@ impl Roles {
 /// Tells whether a rule has delayed only messages that were then lost.
 #[derive(Clone, Debug, Default)]
 struct DelayedMessages {
-    /// The arrival, sender and receiver of each message that isn't known to be lost, in order of arrival.
-    not_lost: VecDeque<(Time, NodeId, NodeId)>,
+    /// The messages that aren't known to be lost, in order of arrival.
+    not_lost: VecDeque<DelayedMessage>,
     is_any_lost: bool,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct DelayedMessage {
+    arrival: Time,
+    from: NodeId,
+    to: NodeId,
+}
+
 impl DelayedMessages {
-    fn add(&mut self, now: Time, message: (Time, NodeId, NodeId)) {
-        // Once a message has arrived, the later ones no longer matter.
-        if self.not_lost.front().is_none_or(|(arrival, ..)| now <= *arrival) {
+    fn add(&mut self, now: Time, message: DelayedMessage) {
+        // Stop collecting once a message has arrived, because the rule can then no longer be futile.
+        let has_any_arrived = self.not_lost.front().is_some_and(|first| first.arrival < now);
+        if !has_any_arrived {
             self.not_lost.push_back(message);
         }
     }
 
-    fn lose(&mut self, message: (Time, NodeId, NodeId)) {
-        let mut due = self.not_lost.iter().take_while(|(arrival, ..)| *arrival <= message.0);
+    fn lose(&mut self, message: DelayedMessage) {
+        let mut due = self.not_lost.iter().take_while(|other| other.arrival <= message.arrival);
         if let Some(position) = due.position(|other| *other == message) {
             self.not_lost.remove(position);
             self.is_any_lost = true;
@@ -66,9 +80,10 @@ impl DelayedMessages {
 impl Rules {
     /// Rules that have matched no message yet.
     pub fn new(rules: &[Rule]) -> Self {
-        let delays = vec![DelayedMessages::default(); rules.len()];
+        let track =
+            |rule: &Rule| TrackedRule { rule: rule.clone(), matched: 0, delayed: DelayedMessages::default() };
         let roles = rules.iter().any(Rule::has_role).then(Roles::default);
-        Self { rules: rules.iter().map(|rule| (rule.clone(), 0)).collect(), delays, roles }
+        Self { rules: rules.iter().map(track).collect(), roles }
     }
 
     /// The verdict of the first rule that matches a message sent now; `None` if none does.
@@ -77,15 +92,18 @@ impl Rules {
     /// decides.
     pub fn decide(&mut self, now: Time, message: &MessageFacts) -> Option<Verdict> {
         let mut verdict = None;
-        for ((rule, seen), delays) in self.rules.iter_mut().zip(&mut self.delays) {
+        for TrackedRule { rule, matched, delayed } in &mut self.rules {
             if !matches_with_roles(rule, self.roles.as_ref(), now, message) {
                 continue;
             }
-            *seen += 1;
-            if verdict.is_none() && rule.nth.is_none_or(|nth| nth == *seen) {
+            *matched += 1;
+            if verdict.is_none() && rule.nth.is_none_or(|nth| nth == *matched) {
                 verdict = Some(rule.verdict.clone());
                 if let Verdict::Delay(delay) = rule.verdict {
-                    delays.add(now, (now + delay, message.from, message.to));
+                    delayed.add(
+                        now,
+                        DelayedMessage { arrival: now + delay, from: message.from, to: message.to },
+                    );
                 }
             }
         }
@@ -94,13 +112,15 @@ impl Rules {
 
     /// Notes the loss of a message that was due at `arrival`.
     pub(super) fn note_loss(&mut self, arrival: Time, from: NodeId, to: NodeId) {
-        self.delays.iter_mut().for_each(|delays| delays.lose((arrival, from, to)));
+        for tracked in &mut self.rules {
+            tracked.delayed.lose(DelayedMessage { arrival, from, to });
+        }
     }
 
     /// The positions of the rules that have delayed messages, all of which were lost.
     pub(super) fn futile_delays(&self) -> impl Iterator<Item = usize> {
         let is_futile = |delays: &DelayedMessages| delays.is_any_lost && delays.not_lost.is_empty();
-        (0..self.delays.len()).filter(move |position| is_futile(&self.delays[*position]))
+        (0..self.rules.len()).filter(move |position| is_futile(&self.rules[*position].delayed))
     }
 
     /// The verdicts of the rules that apply to any number of messages, or to one that was not sent yet.
@@ -134,37 +154,36 @@ impl Rules {
         let delays = |rule: &Rule| {
             matches!(rule.verdict, Verdict::Delay(_)) && self.applies_to_link(rule, now, from, to)
         };
-        self.rules.iter().any(|(rule, _)| delays(rule))
+        self.rules.iter().any(|tracked| delays(&tracked.rule))
     }
 
+    /// The rules that can still apply. A rule with an `nth` is spent once it has had that message.
     fn unspent(&self) -> impl Iterator<Item = &Rule> {
-        self.rules.iter().filter(|(rule, seen)| rule.nth.is_none_or(|nth| *seen < nth)).map(|(rule, _)| rule)
+        let is_unspent = |tracked: &&TrackedRule| tracked.rule.nth.is_none_or(|nth| tracked.matched < nth);
+        self.rules.iter().filter(is_unspent).map(|tracked| &tracked.rule)
     }
 
     /// Whether the first rule for this link and time drops every message.
     pub fn drop_all(&self, now: Time, from: NodeId, to: NodeId) -> bool {
-        let first = self.rules.iter().find(|(rule, _)| self.applies_to_link(rule, now, from, to));
+        let mut rules = self.rules.iter().map(|tracked| &tracked.rule);
+        let first = rules.find(|rule| self.applies_to_link(rule, now, from, to));
         matches!(
             first,
-            Some((
-                Rule { kind: None, term: None, with_entries: None, nth: None, verdict: Verdict::Drop, .. },
-                _
-            ))
+            Some(Rule { kind: None, term: None, with_entries: None, nth: None, verdict: Verdict::Drop, .. })
         )
     }
 
     /// The positions of the rules that have not matched a message yet.
     pub(crate) fn unmatched(&self) -> impl Iterator<Item = usize> {
         (0..self.rules.len()).filter(|position| {
-            let (rule, seen) = &self.rules[*position];
-            *seen < rule.nth.unwrap_or(1)
+            let TrackedRule { rule, matched, .. } = &self.rules[*position];
+            *matched < rule.nth.unwrap_or(1)
         })
     }
 
     /// Removes all rules.
     pub fn clear(&mut self) {
         self.rules.clear();
-        self.delays.clear();
         self.roles = None;
     }
 
@@ -192,7 +211,11 @@ fn applies_to_link(rule: &Rule, roles: Option<&Roles>, now: Time, from: NodeId, 
         Some(Target::Node(number)) => number == node.get(),
         Some(role) => roles.is_some_and(|roles| roles.includes(role, node)),
     };
-    let waited = roles.filter(|_| rule.has_role()).map_or(Span::ZERO, |roles| roles.waited);
+    // The times of a rule with a role or a name move with the timeline's waits.
+    let waited = match roles {
+        Some(roles) if rule.has_role() => roles.waited,
+        _ => Span::ZERO,
+    };
     let since_start = Span(now.0.saturating_sub(waited.0));
     includes(rule.from, from)
         && includes(rule.to, to)

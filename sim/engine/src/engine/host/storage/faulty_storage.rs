@@ -157,23 +157,28 @@ impl<R: Replica> FaultyStorage<R> {
         faults: &mut DiskFaults,
         draw: Draw<'_>,
     ) -> CrashLosses {
-        let odds = |operation: &DiskOperation| match operation {
-            DiskOperation::Sync(_) | DiskOperation::SyncDirectory => SYNC_COMPLETES_ODDS,
-            _ => OTHER_COMPLETES_ODDS,
-        };
         for operations in std::mem::take(&mut self.background_operations).into_values() {
             for operation in operations {
-                if odds(&operation) <= draw(ODDS_TOTAL) || self.perform(operation, faults).is_err() {
+                if !self.race_with_crash(operation, faults, draw) {
                     break;
                 }
             }
         }
         while is_syncing && let Some(operation) = self.format.next_operation() {
-            if odds(&operation) <= draw(ODDS_TOTAL) || self.perform(operation, faults).is_err() {
+            if !self.race_with_crash(operation, faults, draw) {
                 break;
             }
         }
         self.files.crash(torn_sectors, draw)
+    }
+
+    /// Draws whether the operation comes before the crash, and if so performs it. Returns whether it has completed.
+    fn race_with_crash(&mut self, operation: DiskOperation, faults: &mut DiskFaults, draw: Draw<'_>) -> bool {
+        let odds = match operation {
+            DiskOperation::Sync(_) | DiskOperation::SyncDirectory => SYNC_COMPLETES_ODDS,
+            _ => OTHER_COMPLETES_ODDS,
+        };
+        draw(ODDS_TOTAL) < odds && self.perform(operation, faults).is_ok()
     }
 
     /// Damages durable data while the node is down. Returns `None` if there is none to damage.
@@ -197,12 +202,14 @@ impl<R: Replica> FaultyStorage<R> {
     fn perform(&mut self, operation: DiskOperation, faults: &mut DiskFaults) -> Result<(), DiskFailure> {
         let points = Points::of(&operation);
         faults.reach(points.before)?;
-        let full =
+        let lacks_space =
             faults.is_full && matches!(operation, DiskOperation::Create(_) | DiskOperation::Write { .. });
-        if full || points.middle.is_some_and(|point| faults.waits_for(point)) {
+        let stops_in_middle = points.middle.is_some_and(|point| faults.waits_for(point));
+        if lacks_space || stops_in_middle {
             if let DiskOperation::Write { file, offset, bytes } = operation {
                 self.files.write_half(file, offset, bytes);
             }
+            // If a crash or a kill waits here, that is the failure. Otherwise it is the lack of space.
             faults.reach(points.middle)?;
             return Err(DiskFailure::Full);
         }

@@ -60,8 +60,8 @@ struct Inode {
     /// Bytes that were appended since the file was last read, without padding. A log is written often and hardly ever
     /// read.
     appended: Vec<u8>,
-    /// The appended writes: how many bytes of `appended` each has, and how many zeros follow them.
-    pieces: Vec<(usize, usize)>,
+    /// The writes that make up `appended`, in order.
+    pieces: Vec<Piece>,
     length: usize,
     /// The highest `length` that a write has had or aimed at. Zeros can take the place of the end of an interrupted one.
     longest: usize,
@@ -77,6 +77,15 @@ struct Inode {
     last_write: usize,
     /// The offset of the last write that was synced.
     last_synced: usize,
+}
+
+/// One appended write.
+#[derive(Debug)]
+struct Piece {
+    /// How many bytes of `Inode::appended` it has.
+    length: usize,
+    /// How many zeros follow them.
+    zeros: usize,
 }
 
 /// One atomic change of the directory: a name that is removed, a name that is added, a file that loses its name.
@@ -178,7 +187,8 @@ impl FileSystem {
             inode.crash(self.sector_size, torn_sectors, draw, &mut losses);
         }
         for change in std::mem::take(&mut self.changes) {
-            if draw(2) == 0 {
+            let survives = draw(2) == 0;
+            if survives {
                 change.apply(&mut self.durable_names);
             } else {
                 losses.names = true;
@@ -195,27 +205,26 @@ impl FileSystem {
     /// follows it; a file's first write is included, because its header covers it. Returns the damage; `None` if
     /// there are no such bytes.
     pub(super) fn corrupt(&mut self, draw: Draw<'_>) -> Option<Damage> {
-        let detectable =
-            |inode: &Inode| if inode.last_synced == 0 { inode.durable } else { inode.last_synced };
         let has_data = |file: &File| matches!(file, File::Segment(_) | File::Snapshot { .. });
         let files = self.names.iter().filter(|(file, _)| has_data(file));
         let damageable: Vec<(File, u64, usize)> = files
-            .map(|(file, number)| (*file, *number, detectable(&self.inodes[number])))
+            .map(|(file, number)| (*file, *number, self.inodes[number].damageable_length()))
             .filter(|(.., length)| 0 < *length)
             .collect();
-        let (file, number, length) = *damageable.get(draw(damageable.len().max(1) as u64) as usize)?;
+        let chosen = draw(damageable.len().max(1) as u64) as usize;
+        let (file, number, length) = *damageable.get(chosen)?;
         let at = draw(length as u64) as usize;
         let inode = self.inodes.get_mut(&number).expect("every name belongs to a file");
         let kind = match draw(4) {
             0 => {
                 let bit = draw(8);
-                inode.contiguous()[at] ^= 1 << bit;
+                inode.join_pieces()[at] ^= 1 << bit;
                 DamageKind::Flipped { byte: at, bit }
             }
             1 => {
                 let start = at / self.sector_size * self.sector_size;
                 let end = length.min(start + self.sector_size);
-                inode.contiguous()[start..end].fill(0);
+                inode.join_pieces()[start..end].fill(0);
                 DamageKind::Zeroed { start, end }
             }
             2 => {
@@ -240,7 +249,7 @@ impl FileSystem {
             let length = inode.size().min(inode.longest + SparseFile::ZEROS_KEPT);
             if !inode.pieces.is_empty() {
                 inode.bytes.reserve_exact(length.saturating_sub(inode.bytes.len()));
-                inode.contiguous();
+                inode.join_pieces();
             }
             inode.bytes.resize(length, 0);
         }
@@ -275,25 +284,33 @@ impl Change {
 }
 
 impl Inode {
-    /// The length of the file, with the zeros ahead.
+    /// How many bytes at the start of the file can be damaged without it looking like an interrupted write.
+    fn damageable_length(&self) -> usize {
+        let is_first_write = self.last_synced == 0;
+        if is_first_write { self.durable } else { self.last_synced }
+    }
+
+    /// The length of the file, with the preallocated zeros.
     fn size(&self) -> usize {
         self.length.max(self.extended)
     }
 
     fn write(&mut self, offset: usize, bytes: PaddedBytes, sector_size: usize) {
         let end = offset + bytes.len();
-        if bytes.bytes.is_empty() && self.length <= offset {
+        let only_preallocates = bytes.bytes.is_empty() && self.length <= offset;
+        if only_preallocates {
             self.extended = self.extended.max(end);
             return;
         }
-        self.remove_zeros_ahead();
+        self.remove_preallocated_zeros();
         self.last_write = offset;
         self.longest = self.longest.max(end);
         let durable = self.durable;
-        let overwrites = offset / sector_size..durable.min(end).div_ceil(sector_size);
-        if overwrites.is_empty() && offset == self.length {
+        let overwritten_sectors = offset / sector_size..durable.min(end).div_ceil(sector_size);
+        let only_appends = overwritten_sectors.is_empty() && offset == self.length;
+        if only_appends {
             self.length = end;
-            self.pieces.push((bytes.bytes.len(), bytes.zeros));
+            self.pieces.push(Piece { length: bytes.bytes.len(), zeros: bytes.zeros });
             if self.appended.capacity() == 0 {
                 self.appended = bytes.bytes;
             } else {
@@ -301,8 +318,8 @@ impl Inode {
             }
             return;
         }
-        self.contiguous();
-        for sector in overwrites {
+        self.join_pieces();
+        for sector in overwritten_sectors {
             let range = sector * sector_size..durable.min((sector + 1) * sector_size);
             self.overwritten.get_or_insert_with(sector, || self.bytes[range].to_vec());
         }
@@ -314,7 +331,7 @@ impl Inode {
     }
 
     /// Removes the zeros that were added when the file was read.
-    fn remove_zeros_ahead(&mut self) {
+    fn remove_preallocated_zeros(&mut self) {
         if self.pieces.is_empty() {
             self.bytes.truncate(self.length);
         }
@@ -322,7 +339,7 @@ impl Inode {
 
     /// Cuts the file to this length, which is below its durable length.
     fn cut(&mut self, length: usize) {
-        self.contiguous().truncate(length);
+        self.join_pieces().truncate(length);
         self.overwritten.clear();
         self.length = length;
         self.durable = length;
@@ -332,12 +349,12 @@ impl Inode {
         self.last_synced = 0;
     }
 
-    /// Moves the pieces into `bytes`, which then is the whole content, without the zeros ahead.
-    fn contiguous(&mut self) -> &mut Vec<u8> {
-        self.remove_zeros_ahead();
+    /// Moves the pieces into `bytes`, which then is the whole content, without the preallocated zeros.
+    fn join_pieces(&mut self) -> &mut Vec<u8> {
+        self.remove_preallocated_zeros();
         self.bytes.reserve_exact(self.length - self.bytes.len());
         let mut rest = &self.appended[..];
-        for (length, zeros) in self.pieces.drain(..) {
+        for Piece { length, zeros } in self.pieces.drain(..) {
             let (piece, others) = rest.split_at(length);
             self.bytes.extend_from_slice(piece);
             self.bytes.resize(self.bytes.len() + zeros, 0);
@@ -363,12 +380,12 @@ impl Inode {
         const KEEP_ALL: u64 = 0;
         const DECIDE_BY_SECTOR: u64 = 1;
         let style = draw(3);
-        self.contiguous();
-        let new = self.durable.div_ceil(sector_size)..self.bytes.len().div_ceil(sector_size);
-        let old = std::mem::take(&mut self.overwritten);
-        let sectors = old.into_iter().chain(new.map(|sector| (sector, Vec::new())));
-        let mut length = self.durable;
-        for (sector, old) in sectors {
+        self.join_pieces();
+        let new_sectors = self.durable.div_ceil(sector_size)..self.bytes.len().div_ceil(sector_size);
+        let overwritten = std::mem::take(&mut self.overwritten);
+        let unsynced = overwritten.into_iter().chain(new_sectors.map(|sector| (sector, Vec::new())));
+        let mut surviving_length = self.durable;
+        for (sector, old_content) in unsynced {
             let start = sector * sector_size;
             let end = self.bytes.len().min(start + sector_size);
             let outcome = match style {
@@ -384,7 +401,7 @@ impl Inode {
             let bytes = &mut self.bytes[start..end];
             let mut restore = |from: usize| {
                 bytes[from..].fill(0);
-                bytes.iter_mut().zip(&old).skip(from).for_each(|(byte, old)| *byte = *old);
+                bytes.iter_mut().zip(&old_content).skip(from).for_each(|(byte, old)| *byte = *old);
             };
             match outcome {
                 SectorOutcome::Kept => {}
@@ -395,12 +412,13 @@ impl Inode {
             if matches!(outcome, SectorOutcome::Lost) {
                 losses.writes = true;
             } else {
-                length = length.max(end);
+                surviving_length = surviving_length.max(end);
             }
             losses.torn |= matches!(outcome, SectorOutcome::Torn(_) | SectorOutcome::Junk);
         }
-        if length < self.bytes.len() && draw(2) == 0 {
-            self.bytes.truncate(length);
+        // If the last sectors are lost, the file either ends before them or keeps its new length.
+        if surviving_length < self.bytes.len() && draw(2) == 0 {
+            self.bytes.truncate(surviving_length);
         }
         self.length = self.bytes.len();
         self.durable = self.length;

@@ -183,8 +183,13 @@ impl<R: Replica> Disk<R> {
     /// # Panics
     /// If sequence numbers do not increase, except within one atomic write to a disk of whole records.
     pub fn write(&mut self, seq: WriteSeq, write: R::Write) {
-        let is_part = self.written == seq && self.syncing < self.pending.len() && self.storage.is_none();
-        assert!(self.written < seq || is_part, "write {seq} comes after write {}", self.written);
+        let continues_atomic_write =
+            self.written == seq && self.syncing < self.pending.len() && self.storage.is_none();
+        assert!(
+            self.written < seq || continues_atomic_write,
+            "write {seq} comes after write {}",
+            self.written
+        );
         self.written = seq;
         if let Some(storage) = &mut self.storage {
             storage.append(write.clone());
@@ -226,7 +231,8 @@ impl<R: Replica> Disk<R> {
         let covered = std::mem::take(&mut self.syncing);
         if let Some(storage) = &mut self.storage {
             let durable = storage.carry_out(&mut self.faults)?;
-            let expected = self.pending.get(covered.wrapping_sub(1)).map_or(self.synced, |(seq, _)| *seq);
+            let last_covered = covered.checked_sub(1).and_then(|last| self.pending.get(last));
+            let expected = last_covered.map_or(self.synced, |(seq, _)| *seq);
             assert_eq!(durable, expected, "a sync makes exactly its batch durable");
         }
         Ok(covered)
@@ -234,7 +240,9 @@ impl<R: Replica> Disk<R> {
 
     /// Begins the file operations of the background task with this id.
     pub fn begin_work(&mut self, id: u64, operations: Vec<DiskOperation>) {
-        if let Some(storage) = self.storage.as_mut().filter(|_| !operations.is_empty()) {
+        if let Some(storage) = &mut self.storage
+            && !operations.is_empty()
+        {
             storage.background_operations.insert(id, operations);
         }
     }
@@ -255,7 +263,8 @@ impl<R: Replica> Disk<R> {
         let (seq, write) = self.pending.pop_front().expect("the caller knows the number of pending writes");
         let shown = show(&write);
         R::persist(&mut self.durable, write);
-        if self.pending.front().is_none_or(|(next, _)| *next != seq) {
+        let completes_atomic_write = self.pending.front().is_none_or(|(next, _)| *next != seq);
+        if completes_atomic_write {
             self.synced = seq;
         }
         shown
@@ -282,7 +291,8 @@ impl<R: Replica> Disk<R> {
                 let draw = &mut |bound| random.below(stream, bound);
                 let losses =
                     storage.crash(0 < self.syncing, self.settings.torn_sectors, &mut self.faults, draw);
-                CrashLosses { writes: losses.writes || self.syncing < self.pending.len(), ..losses }
+                let has_queued_writes = self.syncing < self.pending.len();
+                CrashLosses { writes: losses.writes || has_queued_writes, ..losses }
             }
             None => CrashLosses { writes: !self.pending.is_empty(), ..CrashLosses::default() },
         };
@@ -364,19 +374,20 @@ impl<R: Replica> Disk<R> {
     /// Makes the host crash when it reaches this point. Returns whether this changed anything.
     pub fn crash_at(&mut self, point: CrashPoint) -> bool {
         // On a server's disk, a crash point and a kill point replace each other.
-        let kill_at = self.faults.kill_at.filter(|_| !self.holds_only_faults);
+        let kill_at = if self.holds_only_faults { None } else { self.faults.kill_at };
         self.arm(DiskFaults { crash_at: Some(point), kill_at, ..self.faults })
     }
 
     /// Kills the process when it reaches this point. Returns whether this changed anything.
     pub fn kill_at(&mut self, point: CrashPoint) -> bool {
-        let crash_at = self.faults.crash_at.filter(|_| !self.holds_only_faults);
+        let crash_at = if self.holds_only_faults { None } else { self.faults.crash_at };
         self.arm(DiskFaults { crash_at, kill_at: Some(point), ..self.faults })
     }
 
     /// Sets the disk's faults, and returns whether that counts as an injected fault. On a server's disk it always counts.
     fn arm(&mut self, faults: DiskFaults) -> bool {
-        let counts = self.holds_only_faults || self.storage.is_some() && self.faults != faults;
+        let affects_files = self.storage.is_some() && self.faults != faults;
+        let counts = self.holds_only_faults || affects_files;
         if counts {
             self.faults = faults;
         }
