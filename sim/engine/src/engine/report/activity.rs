@@ -4,6 +4,7 @@
 use super::exchange_counts::ExchangeCounts;
 use super::late_answer_counts::LateAnswerCounts;
 use super::not_judged::Gap;
+use super::suite_counts::counted;
 use super::test_counts::TestCounts;
 use super::tried_settings::TriedSettings;
 use super::unclear_checks::UnclearChecks;
@@ -83,12 +84,15 @@ pub struct Activity {
 
 impl Activity {
     pub fn note_final_answers(&mut self, final_answers: &FinalAnswers) {
-        for node in final_answers.absent.iter().filter(|_| final_answers.is_complete) {
-            self.silent_nodes.insert(node.to_string(), 1);
+        if final_answers.is_complete {
+            for node in &final_answers.absent {
+                self.silent_nodes.insert(node.to_string(), 1);
+            }
         }
         let tried = final_answers.later_requests;
         let succeeded = final_answers.later_answers;
-        if UNANSWERED_MIN.max(UNANSWERED_PER_ANSWER * succeeded) < tried - succeeded {
+        let unanswered = tried - succeeded;
+        if UNANSWERED_MIN.max(UNANSWERED_PER_ANSWER * succeeded) < unanswered {
             self.unreliable_runs = 1;
             self.unreliable_requests = Tries { tried, succeeded };
         }
@@ -130,6 +134,7 @@ impl Activity {
         self.unreliable_requests.add(other.unreliable_requests);
         self.late_starts += other.late_starts;
         self.runs_with_assertions.add(other.runs_with_assertions);
+        // The last two fields hold what is true of every run, so only what both sides have is kept.
         self.unready_nodes.retain(|node, failure| {
             let Some(other) = other.unready_nodes.get(node) else { return false };
             *failure = other.min(failure).clone();
@@ -159,7 +164,10 @@ impl Activity {
     /// Lists what never worked in a search of `runs` runs.
     pub(super) fn unexercised(&self, runs: u64) -> Vec<Gap> {
         let mut gaps = self.failing_requests(TRIES_FOR_VERDICT, TRIES_FOR_VERDICT);
-        gaps.extend(self.gap_of_late_starts(runs).filter(|_| runs <= self.late_starts));
+        let has_every_run_started_late = runs <= self.late_starts;
+        if has_every_run_started_late {
+            gaps.extend(self.gap_of_late_starts(runs));
+        }
         gaps
     }
 
@@ -174,25 +182,24 @@ impl Activity {
 
     /// The operations and operator commands that were tried at least the given number of times, and never succeeded.
     pub fn failing_requests(&self, operations_min: u64, commands_min: u64) -> Vec<Gap> {
-        // If nothing at all was answered, another gap says so.
+        let mut gaps = Vec::new();
+        // List no operations if nothing at all was answered, because another gap says so.
         let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);
-        let operations = never_succeeded(&self.operations, operations_min).filter(|_| has_answer);
-        let operations = operations.map(|(name, tried)| {
-            Gap::new(
-                format!("no `{name}` was answered in {tried}"),
-                "Run `process check` to see why it fails.",
-            )
-        });
-        let commands = never_succeeded(&self.operator_commands, commands_min).map(|(name, tried)| {
-            Gap::new(
-                format!("the operator's command `{name}` never succeeded in {tried}"),
-                "Replay a run with --trace to see what it prints.",
-            )
-        });
-        operations.chain(commands).collect()
+        if has_answer {
+            for (name, tried) in never_succeeded(&self.operations, operations_min) {
+                let what = format!("no `{name}` was answered in {tried}");
+                gaps.push(Gap::new(what, "Run `process check` to see why it fails."));
+            }
+        }
+        for (name, tried) in never_succeeded(&self.operator_commands, commands_min) {
+            let what = format!("the operator's command `{name}` never succeeded in {tried}");
+            gaps.push(Gap::new(what, "Replay a run with --trace to see what it prints."));
+        }
+        gaps
     }
 }
 
+/// The phrase ` in 3 of 10 runs`, or nothing if there was only one run.
 pub fn of_runs(count: u64, runs: u64) -> String {
     match runs {
         1 => String::new(),
@@ -203,10 +210,5 @@ pub fn of_runs(count: u64, runs: u64) -> String {
 /// The names that were tried at least `least` times without success, each with its number of tries in words.
 fn never_succeeded(all: &BTreeMap<String, Tries>, least: u64) -> impl Iterator<Item = (String, String)> {
     let failed = all.iter().filter(move |(_, tries)| least <= tries.tried && tries.succeeded == 0);
-    failed.map(|(name, Tries { tried, .. })| {
-        (
-            printable(name, NAME_MAX),
-            format!("{} {}", grouped(*tried), if *tried == 1 { "try" } else { "tries" }),
-        )
-    })
+    failed.map(|(name, tries)| (printable(name, NAME_MAX), counted(tries.tried, "try", "tries")))
 }

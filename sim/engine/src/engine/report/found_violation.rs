@@ -78,9 +78,9 @@ impl FoundViolation {
 
     /// Like `cause`, but if there is no source location, uses what the program printed instead, when that is known.
     pub fn printed_cause(&self) -> String {
-        match self.evidence.printed().filter(|_| self.evidence.place.is_none()) {
-            Some(printed) => format!("{}: {printed}", self.rule()),
-            None => self.cause(),
+        match self.evidence.printed() {
+            Some(printed) if self.evidence.place.is_none() => format!("{}: {printed}", self.rule()),
+            _ => self.cause(),
         }
     }
 }
@@ -89,9 +89,11 @@ impl fmt::Display for FoundViolation {
     /// Writes, for example, `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { property, at, step, detail, evidence, .. } = self;
-        let first = detail.lines().next().unwrap_or_default();
-        let place = evidence.place.as_ref().filter(|place| !first.contains(*place));
-        let place = place.map_or(String::new(), |place| format!(" in {place}"));
+        let first_line = detail.lines().next().unwrap_or_default();
+        let place = match &evidence.place {
+            Some(place) if !first_line.contains(place) => format!(" in {place}"),
+            _ => String::new(),
+        };
         write!(f, "{property} at {} (step {step}){place}: {}", at.since_start(), self.text())
     }
 }

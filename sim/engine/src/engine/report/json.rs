@@ -103,7 +103,8 @@ impl Serialize for FoundViolation {
     /// Serializes the fields, along with the results of `rule` and `is_harm`, and the location of a panic.
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let place = &self.evidence.place;
-        let mut object = serializer.serialize_struct("FoundViolation", 7 + usize::from(place.is_some()))?;
+        let field_count = if place.is_some() { 8 } else { 7 };
+        let mut object = serializer.serialize_struct("FoundViolation", field_count)?;
         object.serialize_field("property", &self.property)?;
         object.serialize_field("at", &self.at)?;
         object.serialize_field("step", &self.step)?;

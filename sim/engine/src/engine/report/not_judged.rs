@@ -88,6 +88,7 @@ impl NotJudged {
                 }
             }
         }
+        // A check stays never judged only if the other runs have not judged it either.
         if let Some(others) = &other.never {
             self.never.get_or_insert_with(|| others.clone()).retain(|name| others.contains(name));
         }
@@ -110,15 +111,17 @@ impl NotJudged {
     /// The excuses worth showing. This omits properties that don't apply, and rules that are already covered by their
     /// property.
     fn listed(&self) -> impl Iterator<Item = (&str, Excuse)> {
-        // A property stands for its rules, unless they are switched off by their own names.
-        let is_implied = |name: &str, excuse| {
-            let mut names = self.never.iter().flatten();
-            excuse != Excuse::SwitchedOff
-                && name.split_once('.').is_some_and(|(property, _)| names.any(|other| other == property))
-                && PropertyRule::named(name).is_ok()
-        };
-        self.never()
-            .filter(move |(name, excuse)| *excuse != Excuse::NotApplicable && !is_implied(name, *excuse))
+        self.never().filter(|(name, excuse)| match excuse {
+            Excuse::NotApplicable => false,
+            // A rule that is switched off by its own name is listed even beside its property.
+            Excuse::SwitchedOff => true,
+            _ => !self.is_rule_of_unjudged_property(name),
+        })
+    }
+
+    fn is_rule_of_unjudged_property(&self, name: &str) -> bool {
+        let Some((property, _)) = name.split_once('.') else { return false };
+        self.never.iter().flatten().any(|other| other == property) && PropertyRule::named(name).is_ok()
     }
 
     /// Formats the listed excuses, for example
@@ -129,6 +132,7 @@ impl NotJudged {
     }
 }
 
+/// Lists the checks in one group per excuse. Returns `None` if there are none.
 fn by_excuse<'a>(checks: impl Iterator<Item = (&'a str, Excuse)>) -> Option<String> {
     let mut groups = SortedMap::<Excuse, Vec<&str>>::new();
     for (name, excuse) in checks {

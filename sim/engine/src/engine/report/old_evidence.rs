@@ -64,7 +64,7 @@ fn evidence_in_violation(property: Property, detail: &str) -> Evidence {
     let rule =
         PropertyRule::all_of(property).find(|rule| rule.is_whole_property() || Some(rule.name) == name);
     let text = without_rule(detail, rule);
-    let place = place_in_violation(&text).filter(|_| property == Property::NoPanic);
+    let place = if property == Property::NoPanic { place_in_violation(&text) } else { None };
     let violation = Violation { rule, ..Violation::new(property, Sentence::quoted(text.clone())) };
     let mut evidence = *FoundViolation::new(violation.at_place(place), Time::ZERO, 0).evidence;
     if property == Property::FACTS_AGREE {
@@ -78,7 +78,7 @@ fn evidence_in_violation(property: Property, detail: &str) -> Evidence {
     evidence
 }
 
-/// Files store the detail as it is printed, with the name of the rule.
+/// Removes the name of the rule from a detail. Files store the detail as it is printed, which includes that name.
 fn without_rule(detail: &str, rule: Option<&PropertyRule>) -> String {
     let rule = rule.filter(|rule| !rule.is_whole_property());
     let parts = rule.and_then(|rule| detail.rsplit_once(&format!(" [{}]", rule.name)));

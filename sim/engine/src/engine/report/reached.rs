@@ -165,8 +165,8 @@ impl Reached {
         gaps.extend(self.not_judged.unexercised(extent));
         if let Extent::Search { runs } = extent {
             gaps.extend(self.activity.iter().flat_map(|activity| activity.unexercised(runs)));
-            // Only servers have an activity.
-            if gaps.is_empty() && self.activity.is_some() {
+            let is_server = self.activity.is_some();
+            if gaps.is_empty() && is_server {
                 gaps.extend(self.not_judged.idle_guarantees());
             }
             gaps.extend(self.sdk.iter().flat_map(|sdk| sdk.unexercised(runs)));
@@ -187,12 +187,19 @@ impl Reached {
 
     /// Says in words why a run that ended with `cutoff` is undecided.
     pub fn why_undecided(&self, cutoff: Cutoff) -> &str {
-        self.unsupported.as_deref().filter(|_| cutoff == Cutoff::Unsupported).unwrap_or(cutoff.words())
+        match (cutoff, &self.unsupported) {
+            (Cutoff::Unsupported, Some(what)) => what,
+            _ => cutoff.words(),
+        }
     }
 
     /// Adds the counts of `other`.
     pub fn add(&mut self, other: &Self) {
-        self.nothing_checked = self.nothing_checked.into_iter().chain(other.nothing_checked).min();
+        self.nothing_checked = match (self.nothing_checked, other.nothing_checked) {
+            (Some(own), Some(others)) => Some(own && others),
+            (own, others) => own.or(others),
+        };
+        // Keep the greater text, so that the example doesn't depend on the order of the runs.
         self.cutoff_detail = self.cutoff_detail.take().max(other.cutoff_detail.clone());
         self.unsupported = self.unsupported.take().max(other.unsupported.clone());
         self.not_judged.add(&other.not_judged);

@@ -86,9 +86,10 @@ impl SdkUse {
         self.gap_of_unreached().into_iter().chain(self.gap_of_unfinished())
     }
 
-    /// An SDK declares every assertion in the code, and a short sweep is unlikely to reach those on rare paths.
+    /// Reports the unreached assertions, but only after a long sweep. An SDK declares every assertion in the code, and a
+    /// short sweep is unlikely to reach those on rare paths.
     pub(super) fn unexercised(&self, runs: u64) -> Option<Gap> {
-        self.gap_of_unreached().filter(|_| RUNS_TO_REACH_ALL <= runs)
+        if RUNS_TO_REACH_ALL <= runs { self.gap_of_unreached() } else { None }
     }
 
     fn gap_of_unfinished(&self) -> Option<Gap> {

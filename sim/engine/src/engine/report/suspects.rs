@@ -69,7 +69,7 @@ impl Suspect {
     /// The id in the file of known causes that its own id should replace.
     #[doc(hidden)]
     pub fn outdated_id(&self) -> Option<&String> {
-        self.former_id.as_ref().filter(|_| self.is_known_by_former_id)
+        if self.is_known_by_former_id { self.former_id.as_ref() } else { None }
     }
 
     /// Advises the user to replace its outdated id, if it has one.
@@ -82,8 +82,21 @@ impl Suspect {
         ))
     }
 
+    /// Adds the runs of an equal suspect, and keeps the earlier of the two examples.
+    fn merge(&mut self, other: &Self) {
+        let runs = self.runs.saturating_add(other.runs);
+        let reason = self.known.take().max(other.known.clone());
+        let is_known_by_former_id = self.is_known_by_former_id || other.is_known_by_former_id;
+        if other.example_order() < self.example_order() {
+            self.clone_from(other);
+        }
+        self.is_known_by_former_id = is_known_by_former_id;
+        self.runs = runs;
+        self.known = reason;
+    }
+
     /// Orders two examples of one suspect, whatever the order in which their runs were counted.
-    fn example(&self) -> (u64, &Option<String>, Option<u64>) {
+    fn example_order(&self) -> (u64, &Option<String>, Option<u64>) {
         (self.step, &self.argument, self.seed)
     }
 
@@ -110,17 +123,7 @@ impl Suspects {
         }
         for suspect in &other.ranked {
             match self.ranked.iter_mut().find(|other| other.id == suspect.id) {
-                Some(sum) => {
-                    let runs = sum.runs.saturating_add(suspect.runs);
-                    let reason = sum.known.take().max(suspect.known.clone());
-                    let is_known_by_former_id = sum.is_known_by_former_id || suspect.is_known_by_former_id;
-                    if suspect.example() < sum.example() {
-                        sum.clone_from(suspect);
-                    }
-                    sum.is_known_by_former_id = is_known_by_former_id;
-                    sum.runs = runs;
-                    sum.known = reason;
-                }
+                Some(sum) => sum.merge(suspect),
                 None => self.ranked.push(suspect.clone()),
             }
         }

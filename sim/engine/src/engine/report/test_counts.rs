@@ -107,8 +107,8 @@ impl TestCounts {
         let is_unstarted = |name: &String| self.commands.get(name).is_some_and(|tries| tries.tried == 0);
         if self.commands.is_empty() {
             None
-        } else if let Some(gap) =
-            self.gaps_of_empty_passes().next().filter(|_| self.suite_after_faults.tried == 0)
+        } else if self.suite_after_faults.tried == 0
+            && let Some(gap) = self.gaps_of_empty_passes().next()
         {
             Some(gap)
         } else if self.ended == 0 && self.commands.contains_key(SUITE) {
@@ -117,13 +117,13 @@ impl TestCounts {
             Some(Gap::new("no test command finished, apart from any `first_`", SEE_TRACE))
         } else if self.due_checks.iter().any(is_unstarted) {
             Some(Gap::new("an `eventually_` or `finally_` command never started", NEEDS_DRIVER))
+        } else if 0 < self.runs_for_faults && self.after_fault == 0 {
+            Some(Gap::new(
+                "no test command was exposed to a fault",
+                "Make more runs, or let a command run during or after the scenario's faults.",
+            ))
         } else {
-            (0 < self.runs_for_faults && self.after_fault == 0).then(|| {
-                Gap::new(
-                    "no test command was exposed to a fault",
-                    "Make more runs, or let a command run during or after the scenario's faults.",
-                )
-            })
+            None
         }
     }
 
@@ -167,6 +167,7 @@ fn is_unused(tries: &Tries) -> bool {
     tries.tried == 0
 }
 
+/// Lists the first of these names in backticks. Returns `None` if there are none.
 pub fn names<'a>(all: impl Iterator<Item = &'a String>) -> Option<String> {
     let names = Vec::from_iter(all.map(|name| format!("`{}`", printable(name, NAME_MAX))));
     (!names.is_empty()).then(|| first_items(&names, NAMES_WIDTH, ""))

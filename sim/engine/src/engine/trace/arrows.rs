@@ -9,6 +9,9 @@ use crate::engine::network::LossCause;
 use crate::interface::replica::{MessageFacts, MessageKind};
 use serde::Serialize;
 
+/// A time of arrival that orders a message before all equal ones in transit.
+const AHEAD_OF_ALL: Time = Time::ZERO;
+
 /// The outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -60,10 +63,10 @@ impl Arrow {
         use MessageKind::{AppendEntries, AppendReply, RequestVote, VoteReply};
         let Self { message, sent, arrival, line, end, outcome } = *self;
         let kind = message.kind.to_string();
-        // The colour of the arrow shows the most common kinds.
+        // The caption skips the most common kinds, because the colour of the arrow shows them.
         let is_common = matches!(message.kind, AppendEntries | AppendReply | RequestVote | VoteReply);
-        let caption = route(&message, '→', has_system_text).to_string().encode_utf16().count()
-            + if is_common { kind.len() } else { 0 };
+        let route_length = route(&message, '→', has_system_text).to_string().encode_utf16().count();
+        let caption = if is_common { route_length + kind.len() } else { route_length };
         DrawnArrow(message.from.get(), message.to.get(), sent.0, arrival.0, line, end, outcome, kind, caption)
     }
 }
@@ -74,7 +77,7 @@ pub fn arrows(trace: &[TraceLine]) -> Vec<Arrow> {
     for (line, TraceLine { at, record, .. }) in trace.iter().enumerate() {
         match *record {
             Some(Record::Sent { message, arrival } | Record::Duplicated { message, arrival }) => {
-                all.sent(line, *at, message, arrival)
+                all.add_in_transit(line, *at, message, arrival)
             }
             Some(Record::Selected { message, sent }) => all.selected(message, sent),
             Some(Record::Copied { message, sent }) => all.copied(message, sent),
@@ -107,7 +110,7 @@ struct Arrows {
 
 impl Arrows {
     /// Adds a message that was sent and will arrive.
-    fn sent(&mut self, line: usize, at: Time, message: MessageFacts, arrival: Time) {
+    fn add_in_transit(&mut self, line: usize, at: Time, message: MessageFacts, arrival: Time) {
         self.in_transit.insert(&message, (arrival.0, self.arrows.len()));
         self.arrows.push(Arrow {
             message,
@@ -123,17 +126,18 @@ impl Arrows {
     fn selected(&mut self, message: MessageFacts, sent: Time) {
         if let Some(order @ (_, position)) = self.find(&message, sent) {
             self.in_transit.remove(&message, order);
-            self.in_transit.insert(&message, (0, position));
+            self.in_transit.insert(&message, (AHEAD_OF_ALL.0, position));
         }
     }
 
     /// Adds a second arrow for the message that was `sent` at this time, ahead of all equal messages.
     fn copied(&mut self, message: MessageFacts, sent: Time) {
         if let Some((_, position)) = self.find(&message, sent) {
-            self.sent(self.arrows[position].line, sent, message, Time::ZERO);
+            self.add_in_transit(self.arrows[position].line, sent, message, AHEAD_OF_ALL);
         }
     }
 
+    /// The arrival and the arrow's position of the equal message in transit that was `sent` at this time.
     fn find(&self, message: &MessageFacts, sent: Time) -> Option<(u64, usize)> {
         self.in_transit.equal_to(message).find(|(_, position)| self.arrows[*position].sent == sent)
     }

@@ -12,17 +12,19 @@ const REQUEST: &str = "Request { session: ";
 #[derive(Clone, Debug)]
 pub(super) struct Outline {
     text: String,
-    marks: Vec<Mark>,
+    delimiters: Vec<Delimiter>,
 }
 
 /// A bracket or a comma outside of quotes.
 #[derive(Clone, Copy, Debug)]
-struct Mark {
+struct Delimiter {
     position: usize,
     byte: u8,
-    /// For an opening bracket, how many marks later it is closed; `usize::MAX` if never. For other marks, 0.
-    length: usize,
+    /// For an opening bracket, how many delimiters later it is closed, or [`UNCLOSED`]. For other delimiters, 0.
+    distance_to_close: usize,
 }
+
+const UNCLOSED: usize = usize::MAX;
 
 /// A part of an [`Outline`].
 #[derive(Clone, Copy)]
@@ -30,7 +32,7 @@ pub(super) struct Part<'a> {
     pub(super) text: &'a str,
     /// The position of its first byte in the whole text.
     start: usize,
-    marks: &'a [Mark],
+    delimiters: &'a [Delimiter],
 }
 
 /// The first pair of brackets in a text.
@@ -48,7 +50,7 @@ pub(super) struct Group<'a> {
 impl Outline {
     pub(super) fn of(text: &str) -> Self {
         let bytes = text.as_bytes();
-        let mut marks = Vec::<Mark>::new();
+        let mut delimiters = Vec::<Delimiter>::new();
         let mut open = Vec::new();
         let mut position = 0;
         let mut is_quoted = false;
@@ -59,38 +61,39 @@ impl Outline {
                 b'"' => is_quoted = !is_quoted,
                 b'\\' => position += 1,
                 _ if is_quoted => {}
+                // Skip a character literal, such as `'('`.
                 b'\'' if bytes.get(position + 2) == Some(&b'\'') => position += 2,
                 b'(' | b'[' | b'{' => {
-                    open.push(marks.len());
-                    marks.push(Mark { position, byte, length: usize::MAX });
+                    open.push(delimiters.len());
+                    delimiters.push(Delimiter { position, byte, distance_to_close: UNCLOSED });
                 }
                 b')' | b']' | b'}' => {
                     if let Some(opening) = open.pop() {
-                        marks[opening].length = marks.len() - opening;
-                        marks.push(Mark { position, byte, length: 0 });
+                        delimiters[opening].distance_to_close = delimiters.len() - opening;
+                        delimiters.push(Delimiter { position, byte, distance_to_close: 0 });
                     }
                 }
-                b',' => marks.push(Mark { position, byte, length: 0 }),
+                b',' => delimiters.push(Delimiter { position, byte, distance_to_close: 0 }),
                 _ => {}
             }
             position += 1;
         }
-        Self { text: text.to_owned(), marks }
+        Self { text: text.to_owned(), delimiters }
     }
 
     pub(super) fn whole(&self) -> Part<'_> {
-        Part { text: &self.text, start: 0, marks: &self.marks }
+        Part { text: &self.text, start: 0, delimiters: &self.delimiters }
     }
 }
 
 impl<'a> Part<'a> {
     pub(super) fn first_group(self) -> Option<Group<'a>> {
-        let first = self.marks.iter().position(|mark| 0 < mark.length)?;
+        let first = self.delimiters.iter().position(|delimiter| 0 < delimiter.distance_to_close)?;
         let (before, opening, rest) = self.split_at(first);
-        let (inside, close, after) = match opening.length {
-            usize::MAX => (rest, None, Self { text: "", start: 0, marks: &[] }),
-            length => {
-                let (inside, closing, after) = rest.split_at(length - 1);
+        let (inside, close, after) = match opening.distance_to_close {
+            UNCLOSED => (rest, None, Self { text: "", start: 0, delimiters: &[] }),
+            distance_to_close => {
+                let (inside, closing, after) = rest.split_at(distance_to_close - 1);
                 (inside, Some(closing.byte.into()), after)
             }
         };
@@ -102,14 +105,15 @@ impl<'a> Part<'a> {
         let mut items = Vec::new();
         let mut rest = self;
         let mut next = 0;
-        while next < rest.marks.len() {
-            if rest.marks[next].byte == b',' {
+        while next < rest.delimiters.len() {
+            if rest.delimiters[next].byte == b',' {
                 let (item, _, after) = rest.split_at(next);
                 items.push(item.trimmed());
                 rest = after;
                 next = 0;
             } else {
-                next = (next + 1).saturating_add(rest.marks[next].length);
+                // Jump past the closing bracket, so that the commas inside are skipped.
+                next = (next + 1).saturating_add(rest.delimiters[next].distance_to_close);
             }
         }
         let last = rest.trimmed();
@@ -121,17 +125,21 @@ impl<'a> Part<'a> {
 
     /// The number of its brackets and commas, which unlike its length does not depend on names.
     pub(super) fn size(self) -> usize {
-        self.marks.len()
+        self.delimiters.len()
     }
 
-    /// The part before one of its marks, that mark, and the part after it.
-    fn split_at(self, number: usize) -> (Self, Mark, Self) {
-        let mark = self.marks[number];
-        let (before, after) = self.text.split_at(mark.position - self.start);
+    /// The part before one of its delimiters, that delimiter, and the part after it.
+    fn split_at(self, number: usize) -> (Self, Delimiter, Self) {
+        let delimiter = self.delimiters[number];
+        let (before, after) = self.text.split_at(delimiter.position - self.start);
         (
-            Self { text: before, start: self.start, marks: &self.marks[..number] },
-            mark,
-            Self { text: &after[1..], start: mark.position + 1, marks: &self.marks[number + 1..] },
+            Self { text: before, start: self.start, delimiters: &self.delimiters[..number] },
+            delimiter,
+            Self {
+                text: &after[1..],
+                start: delimiter.position + 1,
+                delimiters: &self.delimiters[number + 1..],
+            },
         )
     }
 
@@ -145,7 +153,8 @@ impl<'a> Group<'a> {
     /// Whether the group is a list, a set or a map, as opposed to a struct or a tuple.
     pub(super) fn is_collection(&self) -> bool {
         let name = self.before.trim_end().rsplit(|c: char| !c.is_alphanumeric() && c != '_').next();
-        self.open == '[' || self.open == '{' && !name.is_some_and(|name| name.starts_with(char::is_uppercase))
+        let follows_type_name = name.is_some_and(|name| name.starts_with(char::is_uppercase));
+        self.open == '[' || (self.open == '{' && !follows_type_name)
     }
 
     /// If the group is a client's request, returns the text before it, its id, and its operation.

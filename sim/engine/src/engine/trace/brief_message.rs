@@ -36,9 +36,9 @@ pub fn brief_message(message: &MessageFacts, text: &str) -> Option<String> {
     let flat = Outline::of(&format!("Flat{content}"));
     let line = WIDTHS.into_iter().find_map(|width| fitted(flat.whole(), &[], width))?;
     let kind = message.kind.to_string();
-    let described = if kind == outer { String::new() } else { kind + " " };
+    let kind_prefix = if kind == outer { String::new() } else { kind + " " };
     let inner = inner.map(|inner| format!("({inner})")).unwrap_or_default();
-    Some(printable(&format!("{described}{outer}{inner}{}", line.strip_prefix("Flat")?), usize::MAX))
+    Some(printable(&format!("{kind_prefix}{outer}{inner}{}", line.strip_prefix("Flat")?), usize::MAX))
 }
 
 /// Adds the items of an envelope, with the fields of the `inner` kind in place of that message. Addresses are left out.
@@ -47,13 +47,16 @@ fn add_fields(fields: &mut Vec<String>, message: &MessageFacts, items: Part<'_>,
     for item in items.items().into_iter().filter(|item| !is_address(item.text, message, is_envelope)) {
         let group = item.first_group();
         let (before, name) = split_type(group.map_or(item.text, |group| group.before));
-        let is_wrapped = (before.is_empty() || is_body(before))
-            && inner
-                .is_some_and(|inner| name == inner || name.ends_with("Message") && item.text.contains(inner));
-        if !is_wrapped {
+        let may_be_body = before.is_empty() || is_body(before);
+        let holds_kind = |kind: &str| name == kind || (name.ends_with("Message") && item.text.contains(kind));
+        if !(may_be_body && inner.is_some_and(holds_kind)) {
             fields.push(item.text.to_owned());
-        } else if let (Some(group), wanted) = (group, inner.take()) {
-            add_fields(fields, message, group.inside, wanted.filter(|wanted| *wanted != name));
+            continue;
+        }
+        // Only one item is unwrapped. If it is a further envelope, the search goes on inside it.
+        let still_wanted = inner.take().filter(|kind| *kind != name);
+        if let Some(group) = group {
+            add_fields(fields, message, group.inside, still_wanted);
         }
     }
 }
@@ -63,7 +66,8 @@ fn is_address(item: &str, message: &MessageFacts, is_in_envelope: bool) -> bool 
     let Some((name, value)) = field(item) else { return false };
     let number = value.trim_matches(|c: char| !c.is_ascii_digit());
     let repeats = |names: &[&str], node: NodeId| names.contains(&name) && number.parse() == Ok(node.get());
-    (is_in_envelope || number != value.trim())
+    let is_bare_number = number == value.trim();
+    (is_in_envelope || !is_bare_number)
         && (repeats(&SENDER_FIELDS, message.from) || repeats(&RECEIVER_FIELDS, message.to))
 }
 

@@ -136,7 +136,9 @@ impl NodeSoFar {
             Detail::WriteText { node, .. } => nodes.get_or_default(node).pending_texts += 1,
             Detail::Disk { node, is_write, text, .. } => {
                 let node = nodes.get_or_default(node);
-                node.pending_texts = node.pending_texts.saturating_sub(is_write.into());
+                if is_write {
+                    node.pending_texts = node.pending_texts.saturating_sub(1);
+                }
                 node.disk_text = text;
             }
             Detail::StateText(node, text) => nodes.get_or_default(node).state_text = Some(text),

@@ -68,18 +68,21 @@ impl InnerKinds {
         lookup.found.unwrap_or_else(|| self.learn(kind, &beginning_of(message)))
     }
 
+    /// Finds the whole kind of a message that begins with `text`, and remembers the shortest beginning that shows it.
     #[cold]
     fn learn(&mut self, kind: MessageKind, text: &str) -> MessageKind {
         let Some(inner) = inner_kind(kind, text) else {
-            if !self.named.iter().any(|named| *named != kind && kind.covers(*named)) {
+            let names_kind_inside = self.named.iter().any(|named| *named != kind && kind.covers(*named));
+            if !names_kind_inside {
                 self.plain.push(kind);
             }
             return kind;
         };
         let name = inner.as_str();
         let whole = kind.wrapping(inner);
-        // Another message with the same beginning may have a further kind inside this one.
-        if !name.ends_with("Message") && self.known.len() < KNOWN_MAX {
+        // Don't cache an inner envelope: another message with the same beginning may have a further kind inside it.
+        let is_envelope = name.ends_with("Message");
+        if !is_envelope && self.known.len() < KNOWN_MAX {
             let mut prefixes =
                 text.match_indices(name).filter_map(|(start, _)| text.get(..=start + name.len()));
             if let Some(prefix) = prefixes.find(|prefix| inner_kind(kind, prefix) == Some(inner)) {
@@ -112,6 +115,7 @@ impl Write for Lookup<'_> {
             return Ok(());
         }
         self.found = Some(known.whole);
+        // The error stops the formatting.
         Err(fmt::Error)
     }
 }

@@ -47,23 +47,25 @@ impl RecordingLimit {
 
 impl Recording {
     /// Replaces the details before the line `start`. An action stays with the lines of its time that are `carried` over.
+    /// Returns the number of details that it has replaced.
     fn omit_details(&mut self, start: usize, carried: &[usize]) -> usize {
         let count = self.details.partition_point(|placed| placed.lines_before <= start);
         let mut nodes = SortedMap::new();
         let mut kept = Vec::new();
-        let mut actions = Vec::new();
+        let mut action_stays = Vec::new();
         for placed in self.details.drain(..count) {
             if !matches!(placed.detail, Detail::Action) {
                 NodeSoFar::add(&mut nodes, placed.detail);
                 continue;
             }
             let lines_before = carried.partition_point(|line| *line < placed.lines_before);
-            let is_fault = !matches!(self.applied[actions.len()].action, Action::Invoke { .. });
+            let is_fault = !matches!(self.applied[action_stays.len()].action, Action::Invoke { .. });
             let stays = carried.get(lines_before).is_some_and(|line| self.trace[*line].at == placed.at);
-            self.omitted.faults += usize::from(is_fault && !stays);
-            actions.push(stays);
+            action_stays.push(stays);
             if stays {
                 kept.push(PlacedDetail { lines_before, ..placed });
+            } else if is_fault {
+                self.omitted.faults += 1;
             }
         }
         for line in carried {
@@ -80,7 +82,7 @@ impl Recording {
             step,
             detail: Detail::SoFar(node, Box::new(state)),
         }));
-        retain(&mut self.applied, &actions);
+        retain_flagged(&mut self.applied, &action_stays);
         self.details.iter_mut().for_each(|placed| placed.lines_before -= start - carried.len());
         self.details.splice(..0, kept);
         count
@@ -105,30 +107,41 @@ impl Recording {
         let is_of_client = |line: &usize| old[*line].record.is_none() && old[*line].node.is_none();
         let client_lines = Vec::from_iter((0..start).filter(is_of_client).take(self.history.len()));
         let old_events = &self.history[..client_lines.len()];
-        self.omitted.history.extend(pack_history.map(|pack| pack(old_events, self.omitted.carried_events)));
-        let mut lines = lasting_lines(old);
-        let events = lasting_events(old_events);
-        for (line, is_carried) in client_lines.iter().zip(&events) {
-            lines[*line] = *is_carried;
+        if let Some(pack) = pack_history {
+            self.omitted.history.push(pack(old_events, self.omitted.carried_events));
         }
-        let carried = Vec::from_iter((0..start).filter(|line| lines[*line]));
+        let mut line_stays = lasting_lines(old);
+        let event_stays = lasting_events(old_events);
+        for (line, stays) in client_lines.iter().zip(&event_stays) {
+            line_stays[*line] = *stays;
+        }
+        let carried = Vec::from_iter((0..start).filter(|line| line_stays[*line]));
         let first_detail = self.omit_details(start, &carried);
-        retain(&mut self.trace, &lines);
-        let omitted_events = retain(&mut self.history, &events);
+        retain_flagged(&mut self.trace, &line_stays);
+        let omitted_events = retain_flagged(&mut self.history, &event_stays);
         self.omitted.faults += self.firings.extract_if(.., |firing| firing.at < until).count();
+        // Each omitted operation had two events: its start and its end.
         self.omitted.operations += omitted_events / 2;
-        self.omitted.carried_events = events.len() - omitted_events;
+        self.omitted.carried_events = event_stays.len() - omitted_events;
         self.omitted.carried_lines = carried.len();
         self.omitted.until = Some(until);
         first_detail
     }
 }
 
+/// A cut that has not been healed.
+struct OpenCut {
+    line: usize,
+    record: Record,
+    owner: Owner,
+}
+
 /// For each line, whether it is the last start, role or fault of its kind at its node, or a cut that is not healed.
 fn lasting_lines(lines: &[TraceLine]) -> Vec<bool> {
     let mut latest = Vec::new();
-    let mut cuts = Vec::new();
-    for (line, record) in lines.iter().enumerate().filter_map(|(line, traced)| Some((line, traced.record?))) {
+    let mut cuts = Vec::<OpenCut>::new();
+    for (line, traced) in lines.iter().enumerate() {
+        let Some(record) = traced.record else { continue };
         match record {
             Record::Sent { .. }
             | Record::Duplicated { .. }
@@ -142,13 +155,13 @@ fn lasting_lines(lines: &[TraceLine]) -> Vec<bool> {
             | Record::ReplyDelivered { .. }
             | Record::CallLost { .. } => continue,
             Record::Cut { owner, .. } => {
-                if !cuts.iter().any(|(_, cut, _)| *cut == record) {
-                    cuts.push((line, record, owner));
+                if !cuts.iter().any(|cut| cut.record == record) {
+                    cuts.push(OpenCut { line, record, owner });
                 }
                 continue;
             }
             Record::Healed | Record::LinksHealed { owner: Owner::Timeline, .. } => cuts.clear(),
-            Record::LinksHealed { owner, .. } => cuts.retain(|(_, _, other)| *other != owner),
+            Record::LinksHealed { owner, .. } => cuts.retain(|cut| cut.owner != owner),
             _ => {}
         }
         let kind = (record.node(), discriminant(&record));
@@ -159,8 +172,8 @@ fn lasting_lines(lines: &[TraceLine]) -> Vec<bool> {
     for (line, _) in latest {
         lasting[line] = true;
     }
-    for (line, ..) in cuts {
-        lasting[line] = true;
+    for cut in cuts {
+        lasting[cut.line] = true;
     }
     lasting
 }
@@ -184,7 +197,7 @@ fn lasting_events(events: &[RecordedEvent]) -> Vec<bool> {
 }
 
 /// Removes each item whose entry in `stays` is false, and returns how many it removed. Items beyond `stays` are kept.
-fn retain<T>(items: &mut Vec<T>, stays: &[bool]) -> usize {
+fn retain_flagged<T>(items: &mut Vec<T>, stays: &[bool]) -> usize {
     let before = items.len();
     let mut stays = stays.iter();
     items.retain(|_| stays.next() != Some(&false));

@@ -279,10 +279,16 @@ fn message_words(message: &MessageFacts, extra: u64) -> [u64; 5] {
         Promise::Acknowledge { matched } => matched.0,
         Promise::Campaign { .. } | Promise::Vote | Promise::Lead | Promise::Nothing => 0,
     };
-    let small =
+    let small_fields =
         message.to.get() << 56 | u64::from(message.kind.number()) << 48 | u64::from(message.granted) << 40;
     let about = message.about;
-    [small | u64::from(message.entries), message.term.0, about.term.0 << 48 ^ about.index.0, promised, extra]
+    [
+        small_fields | u64::from(message.entries),
+        message.term.0,
+        about.term.0 << 48 ^ about.index.0,
+        promised,
+        extra,
+    ]
 }
 
 impl fmt::Display for Record {
@@ -397,23 +403,29 @@ fn sender(message: &MessageFacts, has_system_text: bool) -> impl fmt::Display {
 /// Writes a message's kind and its most important numbers, as in `AppendEntries prev 7@2 +3`.
 pub fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) -> fmt::Result {
     let about = message.about;
-    // The facts have zeros for the numbers that a message does not carry.
-    let optional = |f: &mut fmt::Formatter<'_>, kind: &str, label: &str| match (about.index.0, about.term.0) {
-        (0, 0) => f.write_str(kind),
-        (0, term) => write!(f, "{kind}{label} term {term}"),
-        (index, 0) => write!(f, "{kind}{label} {index}"),
-        _ => write!(f, "{kind}{label} {about}"),
-    };
+    // Writes the kind, and after `label` the entry that the message is about. It leaves out a zero, which stands for a
+    // number that the message does not carry.
+    let write_with_entry =
+        |f: &mut fmt::Formatter<'_>, kind: &str, label: &str| match (about.index.0, about.term.0) {
+            (0, 0) => f.write_str(kind),
+            (0, term) => write!(f, "{kind}{label} term {term}"),
+            (index, 0) => write!(f, "{kind}{label} {index}"),
+            _ => write!(f, "{kind}{label} {about}"),
+        };
     match (message.kind, message.promise) {
         (MessageKind::PreVote, _) => write!(f, "PreVote last {about}"),
         (MessageKind::RequestVote, _) => write!(f, "RequestVote last {about}"),
         (MessageKind::PreVoteReply, _) => {
-            optional(f, &format!("PreVoteReply {}", yes(message.granted)), ", at")
+            write_with_entry(f, &format!("PreVoteReply {}", yes_or_no(message.granted)), ", at")
         }
-        (MessageKind::VoteReply, _) => optional(f, &format!("VoteReply {}", yes(message.granted)), ", at"),
-        (MessageKind::AppendEntries, _) if message.entries == 0 => optional(f, "AppendEntries", " prev"),
+        (MessageKind::VoteReply, _) => {
+            write_with_entry(f, &format!("VoteReply {}", yes_or_no(message.granted)), ", at")
+        }
+        (MessageKind::AppendEntries, _) if message.entries == 0 => {
+            write_with_entry(f, "AppendEntries", " prev")
+        }
         (MessageKind::AppendEntries, _) => {
-            optional(f, "AppendEntries", " prev")?;
+            write_with_entry(f, "AppendEntries", " prev")?;
             write!(f, " +{}", message.entries)
         }
         (MessageKind::AppendReply, Promise::Acknowledge { matched }) if about.index == matched => {
@@ -421,22 +433,22 @@ pub fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) -> fmt:
             if about.term == Term::ZERO { Ok(()) } else { write!(f, "@{}", about.term) }
         }
         (MessageKind::AppendReply, Promise::Acknowledge { matched }) => {
-            optional(f, &format!("AppendReply matched {matched}"), ", at")
+            write_with_entry(f, &format!("AppendReply matched {matched}"), ", at")
         }
-        (MessageKind::AppendReply, _) if message.granted => optional(f, "AppendReply yes", ", at"),
-        (MessageKind::AppendReply, _) => optional(f, "AppendReply no", ", try"),
-        (MessageKind::InstallSnapshot, _) => optional(f, "InstallSnapshot", " last"),
-        (MessageKind::SnapshotReply, _) => optional(f, "SnapshotReply", " last"),
-        (MessageKind::TimeoutNow, _) => optional(f, "TimeoutNow", ", at"),
-        (MessageKind::ReadIndex, _) => optional(f, "ReadIndex", ", at"),
-        (MessageKind::ReadIndexReply, _) => optional(f, "ReadIndexReply", ""),
-        (MessageKind::Stale, _) => optional(f, "Stale", ", at"),
-        (MessageKind::Blank, _) => optional(f, "Blank", ", at"),
+        (MessageKind::AppendReply, _) if message.granted => write_with_entry(f, "AppendReply yes", ", at"),
+        (MessageKind::AppendReply, _) => write_with_entry(f, "AppendReply no", ", try"),
+        (MessageKind::InstallSnapshot, _) => write_with_entry(f, "InstallSnapshot", " last"),
+        (MessageKind::SnapshotReply, _) => write_with_entry(f, "SnapshotReply", " last"),
+        (MessageKind::TimeoutNow, _) => write_with_entry(f, "TimeoutNow", ", at"),
+        (MessageKind::ReadIndex, _) => write_with_entry(f, "ReadIndex", ", at"),
+        (MessageKind::ReadIndexReply, _) => write_with_entry(f, "ReadIndexReply", ""),
+        (MessageKind::Stale, _) => write_with_entry(f, "Stale", ", at"),
+        (MessageKind::Blank, _) => write_with_entry(f, "Blank", ", at"),
         (MessageKind::Other(name), _) => f.write_str(name.as_str()),
     }
 }
 
-fn yes(granted: bool) -> &'static str {
+fn yes_or_no(granted: bool) -> &'static str {
     if granted { "yes" } else { "no" }
 }
 

@@ -9,7 +9,8 @@ use seaworthy_log_parsers::printable;
 /// How much of a value is left out.
 struct Level {
     /// The numbers of items that stay at the beginning and at the end of a collection.
-    ends: (usize, usize),
+    first: usize,
+    last: usize,
     /// The most items that stay because they differ.
     differences: usize,
     /// The most characters of a string.
@@ -20,18 +21,18 @@ struct Level {
 
 /// The levels, from the most detailed to the least. The first one at which the value fits without its names is used.
 const LEVELS: [Level; 12] = [
-    Level { ends: (100, 100), differences: 0, string_max: 1_000, item_max: ANY },
-    Level { ends: (100, 100), differences: 0, string_max: 60, item_max: ANY },
-    Level { ends: (1, 4), differences: 3, string_max: 60, item_max: ANY },
-    Level { ends: (1, 2), differences: 2, string_max: 40, item_max: ANY },
-    Level { ends: (1, 2), differences: 2, string_max: 24, item_max: ANY },
-    Level { ends: (0, 2), differences: 2, string_max: 24, item_max: ANY },
-    Level { ends: (0, 1), differences: 1, string_max: 24, item_max: ANY },
-    Level { ends: (1, 4), differences: 3, string_max: 24, item_max: SMALL },
-    Level { ends: (1, 2), differences: 2, string_max: 24, item_max: SMALL },
-    Level { ends: (0, 1), differences: 1, string_max: 24, item_max: SMALL },
-    Level { ends: (0, 0), differences: 1, string_max: 24, item_max: ANY },
-    Level { ends: (0, 0), differences: 0, string_max: 24, item_max: ANY },
+    Level { first: 100, last: 100, differences: 0, string_max: 1_000, item_max: ANY },
+    Level { first: 100, last: 100, differences: 0, string_max: 60, item_max: ANY },
+    Level { first: 1, last: 4, differences: 3, string_max: 60, item_max: ANY },
+    Level { first: 1, last: 2, differences: 2, string_max: 40, item_max: ANY },
+    Level { first: 1, last: 2, differences: 2, string_max: 24, item_max: ANY },
+    Level { first: 0, last: 2, differences: 2, string_max: 24, item_max: ANY },
+    Level { first: 0, last: 1, differences: 1, string_max: 24, item_max: ANY },
+    Level { first: 1, last: 4, differences: 3, string_max: 24, item_max: SMALL },
+    Level { first: 1, last: 2, differences: 2, string_max: 24, item_max: SMALL },
+    Level { first: 0, last: 1, differences: 1, string_max: 24, item_max: SMALL },
+    Level { first: 0, last: 0, differences: 1, string_max: 24, item_max: ANY },
+    Level { first: 0, last: 0, differences: 0, string_max: 24, item_max: ANY },
 ];
 const ANY: usize = usize::MAX;
 const SMALL: usize = 48;
@@ -79,29 +80,32 @@ pub(super) fn shortened_outline(outline: &Outline, others: &[Outline], width: Wi
     if is_short(text.text, width) {
         return printable(text.text, usize::MAX);
     }
-    let line = fitted(text, &others, width).unwrap_or_else(|| {
-        let least = |text: Part<'_>| written(&LEVELS[LEVELS.len() - 1], Names::OuterTypes, text, &[]);
-        let others: Vec<String> = others.iter().map(|other| least(*other)).collect();
-        cut(&least(text), &others.iter().map(String::as_str).collect::<Vec<_>>(), width.bare)
-    });
+    let line = fitted(text, &others, width).unwrap_or_else(|| cut_to_fit(text, &others, width));
     printable(&line, usize::MAX)
+}
+
+/// The last resort for a value with too many fields: writes it with the least detail, and cuts pieces out of that text.
+fn cut_to_fit(text: Part<'_>, others: &[Part<'_>], width: Width) -> String {
+    let shortest = |text: Part<'_>| written(&LEVELS[LEVELS.len() - 1], Names::OuterTypes, text, &[]);
+    let others: Vec<String> = others.iter().map(|other| shortest(*other)).collect();
+    cut(&shortest(text), &others.iter().map(String::as_str).collect::<Vec<_>>(), width.bare)
 }
 
 /// Shortens a value but keeps all of its fields. Returns `None` if the fields alone are too wide.
 pub(super) fn fitted(text: Part<'_>, others: &[Part<'_>], width: Width) -> Option<String> {
-    let named = |level| {
-        let fitting =
-            |(names, width)| Some(written(level, names, text, others)).filter(|line| fits(line, width));
-        let bare = fitting((Names::OuterTypes, width.bare))?;
-        let choices = [
-            (Names::All, width.bare),
-            (Names::WithoutWrappers, width.named),
-            (Names::OuterFields, width.named),
-        ];
-        Some(choices.into_iter().find_map(fitting).unwrap_or(bare))
-    };
     let is_far_too_wide = NAMES_FACTOR_MAX * width.bare < text.text.len();
-    LEVELS.iter().skip(if is_far_too_wide { FULL_LEVELS } else { 0 }).find_map(named)
+    let levels = if is_far_too_wide { &LEVELS[FULL_LEVELS..] } else { &LEVELS[..] };
+    levels.iter().find_map(|level| fitted_at_level(level, text, others, width))
+}
+
+/// Writes a value at `level`, with as many names as fit. Returns `None` if it is too wide even without them.
+fn fitted_at_level(level: &Level, text: Part<'_>, others: &[Part<'_>], width: Width) -> Option<String> {
+    let try_names = |names, limit| Some(written(level, names, text, others)).filter(|line| fits(line, limit));
+    let bare = try_names(Names::OuterTypes, width.bare)?;
+    let named = try_names(Names::All, width.bare)
+        .or_else(|| try_names(Names::WithoutWrappers, width.named))
+        .or_else(|| try_names(Names::OuterFields, width.named));
+    Some(named.unwrap_or(bare))
 }
 
 fn written(level: &Level, names: Names, text: Part<'_>, others: &[Part<'_>]) -> String {
@@ -110,6 +114,7 @@ fn written(level: &Level, names: Names, text: Part<'_>, others: &[Part<'_>]) -> 
     line
 }
 
+/// Whether a text can stay as it is. One with a client's request cannot, because requests are always abbreviated.
 fn is_short(text: &str, width: Width) -> bool {
     fits(text, width.bare) && requests(text).is_empty()
 }
@@ -137,7 +142,7 @@ impl Writer<'_> {
             others = similar.iter().map(|other| other.after).collect();
             match group.request() {
                 Some((before, id, operation)) => {
-                    *line += &format!("{}{} ", self.plain(before), request_text(id));
+                    *line += &format!("{}{} ", self.without_dropped_names(before), request_text(id));
                     let inner = Self { names: Names::All, depth: self.depth + 1, ..self };
                     inner.write(line, Outline::of(&without_field_names(operation)).whole(), &[]);
                 }
@@ -145,64 +150,76 @@ impl Writer<'_> {
             }
             text = group.after;
         }
-        let text = self.plain(text.text);
-        // Without quotes, a text with spaces is a row of values.
-        if self.depth == 0
-            || text.len() <= self.level.string_max
-            || !text.contains('"') && text.split(' ').all(|word| word.len() <= self.level.string_max)
-        {
+        let text = self.without_dropped_names(text.text);
+        let is_short_enough = |piece: &str| piece.len() <= self.level.string_max;
+        // Without quotes, a text with spaces is a row of values, and the limit applies to each of them.
+        let is_row_of_short_values = !text.contains('"') && text.split(' ').all(is_short_enough);
+        if self.depth == 0 || is_short_enough(&text) || is_row_of_short_values {
             *line += &text;
         } else {
-            let others = Vec::from_iter(others.iter().map(|other| self.plain(other.text)));
+            let others = Vec::from_iter(others.iter().map(|other| self.without_dropped_names(other.text)));
             *line += &cut(&text, &Vec::from_iter(others.iter().map(String::as_str)), self.level.string_max);
         }
     }
 
-    fn plain(self, text: &str) -> String {
-        self.names.of_fields(text, 1 < self.nesting)
+    fn without_dropped_names(self, text: &str) -> String {
+        let is_nested = 1 < self.nesting;
+        self.names.of_fields(text, is_nested)
     }
 
     fn write_group(self, line: &mut String, group: &Group<'_>, similar: &[Group<'_>]) {
         // The message in an envelope counts as the outermost struct.
-        let around = if self.nesting == 1 && is_body(group.before) { 0 } else { self.nesting };
-        let nesting = around + usize::from(group.open != '(');
+        let outer_nesting = if self.nesting == 1 && is_body(group.before) { 0 } else { self.nesting };
+        let nesting = if group.open == '(' { outer_nesting } else { outer_nesting + 1 };
         let inner = Self { depth: self.depth + 1, nesting, ..self };
-        let own = group.inside.items();
-        let others: Vec<Vec<Part<'_>>> = similar
-            .iter()
-            .filter(|other| other.open == group.open)
-            .map(|other| other.inside.items())
-            .collect();
-        let mut parts = Vec::new();
-        if DEPTH_MAX <= self.depth && !own.is_empty() {
-            parts.push(if group.is_collection() { format!("… {}", own.len()) } else { "…".to_owned() });
-        } else {
-            let mut next = 0;
-            for position in self.level.kept(group, &own, &others) {
-                if next < position {
-                    parts.push(format!("… {} more", position - next));
-                }
-                let at_position: Vec<Part<'_>> =
-                    others.iter().filter_map(|other| other.get(position).copied()).collect();
-                let mut part = String::new();
-                inner.write(&mut part, own[position], &at_position);
-                parts.push(part);
-                next = position + 1;
-            }
-            let at_least = if group.close.is_none() { "at least " } else { "" };
-            if next < own.len() {
-                parts.push(format!("… {at_least}{} more", own.len() - next));
-            }
-        }
-        let drops_type = self.names.drops_type(group, 0 < around);
-        *line += &self.plain(if drops_type { split_type(group.before).0 } else { group.before });
-        if let ([only], '(', true) = (&parts[..], group.open, drops_type) {
+        let parts = inner.item_texts(group, similar);
+
+        let drops_type = self.names.drops_type(group, 0 < outer_nesting);
+        let (before_type, _) = split_type(group.before);
+        *line += &self.without_dropped_names(if drops_type { before_type } else { group.before });
+        if drops_type
+            && group.open == '('
+            && let [only] = &parts[..]
+        {
+            // A wrapper loses its parentheses together with its name.
             *line += only;
         } else {
             let space = if group.inside.text.starts_with(' ') && !drops_type { " " } else { "" };
             *line += &format!("{}{space}{}{space}", group.open, parts.join(", "));
             line.extend(group.close);
         }
+    }
+
+    /// The texts of the items of `group` that stay, and a count for each stretch that is left out. `self` is the writer
+    /// for the inside of the group.
+    fn item_texts(self, group: &Group<'_>, similar: &[Group<'_>]) -> Vec<String> {
+        let own = group.inside.items();
+        let others: Vec<Vec<Part<'_>>> = similar
+            .iter()
+            .filter(|other| other.open == group.open)
+            .map(|other| other.inside.items())
+            .collect();
+        if DEPTH_MAX < self.depth && !own.is_empty() {
+            return vec![if group.is_collection() { format!("… {}", own.len()) } else { "…".to_owned() }];
+        }
+        let mut parts = Vec::new();
+        let mut next = 0;
+        for position in self.level.kept(group, &own, &others) {
+            if next < position {
+                parts.push(format!("… {} more", position - next));
+            }
+            let at_position: Vec<Part<'_>> =
+                others.iter().filter_map(|other| other.get(position).copied()).collect();
+            let mut part = String::new();
+            self.write(&mut part, own[position], &at_position);
+            parts.push(part);
+            next = position + 1;
+        }
+        let at_least = if group.close.is_none() { "at least " } else { "" };
+        if next < own.len() {
+            parts.push(format!("… {at_least}{} more", own.len() - next));
+        }
+        parts
     }
 }
 
@@ -223,16 +240,14 @@ impl Level {
         own: &[Part<'_>],
         others: &[Vec<Part<'_>>],
     ) -> Vec<usize> {
-        let (first, last) = self.ends;
+        let Self { first, last, .. } = *self;
         if own.len() <= first + last {
             return (0..own.len()).collect();
         }
         // The end of a value that was too long to format is unknown.
         let last = if list.close.is_some() { last } else { 0 };
-        let differences = others.iter().filter(|other| !other.is_empty()).filter_map(|other| {
-            (0..own.len()).find(|at| other.get(*at).is_none_or(|it| it.text != own[*at].text))
-        });
-        let mut kept: Vec<usize> = differences.collect();
+        let comparable = others.iter().filter(|other| !other.is_empty());
+        let mut kept: Vec<usize> = comparable.filter_map(|other| first_difference(own, other)).collect();
         // If the list starts with equal items, such as zeros, keep the first one that stands out.
         if own.len() > 2 && own[0].text == own[1].text {
             kept.extend(own.iter().position(|item| item.text != own[0].text));
@@ -247,6 +262,11 @@ impl Level {
     }
 }
 
+/// The position of the first item of `own` that `other` lacks, or has with another text.
+fn first_difference(own: &[Part<'_>], other: &[Part<'_>]) -> Option<usize> {
+    (0..own.len()).find(|at| other.get(*at).is_none_or(|item| item.text != own[*at].text))
+}
+
 /// Turns `Command(Set { key: "a", value: "1" })` into `Set("a", "1")`. The client's line shows the command in full.
 fn without_field_names(operation: &str) -> String {
     let command =
@@ -256,7 +276,7 @@ fn without_field_names(operation: &str) -> String {
         Some(group) => {
             let fields = group.inside.items().into_iter().map(|field| field.text);
             let values: Vec<&str> =
-                fields.map(|field| field.split_once(": ").map_or(field, |it| it.1)).collect();
+                fields.map(|field| field.split_once(": ").map_or(field, |(_, value)| value)).collect();
             format!("{}({}){}", group.before.trim_end(), values.join(", "), group.after.text)
         }
         None => command.to_owned(),
@@ -272,12 +292,15 @@ fn cut(text: &str, others: &[&str], length_max: usize) -> String {
     let characters: Vec<char> = text.chars().collect();
     let third = length_max / 3;
     let length = characters.len();
-    let common =
+    let common_prefix_length =
         |other: &&str| characters.iter().zip(other.chars()).take_while(|(own, other)| *own == other).count();
-    let difference = others.iter().map(common).filter(|at| (third..length - third).contains(at)).min();
-    let middle = difference.map_or(third, |at| (at - third / 2).max(third));
+    let difference =
+        others.iter().map(common_prefix_length).filter(|at| (third..length - third).contains(at)).min();
+    // Three windows of equal length stay. The middle one is centred on the difference, or else follows the first.
+    let middle_start = difference.map_or(third, |at| (at - third / 2).max(third));
+    let windows = [0..third, middle_start..middle_start + third, length - third..length];
+    let stays = |at: usize| windows.iter().any(|window| window.contains(&at));
     let mut line = String::new();
-    let stays = |at: usize| at < third || (middle..middle + third).contains(&at) || length - third <= at;
     let mut end = 0;
     for token in characters.chunk_by(|one, next| one.is_ascii_digit() && next.is_ascii_digit()) {
         end += token.len();

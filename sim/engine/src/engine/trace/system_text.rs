@@ -57,7 +57,8 @@ impl Values {
             return self.shorten_beside(text, &[]);
         }
         let position = self.previous.iter().position(|(other, _)| *other == place);
-        let previous = position.map(|position| self.previous.swap_remove(position).1);
+        let previous =
+            position.map(|position| self.previous.swap_remove(position)).map(|(_, outline)| outline);
         let outline = Outline::of(text);
         let line = shortened_outline(&outline, previous.as_slice(), Width::of(VALUE_WIDTH));
         self.previous.push((place, outline));

@@ -30,7 +30,7 @@ impl Names {
         if self == Self::All {
             return text.to_owned();
         }
-        let stays = self == Self::WithoutWrappers || self == Self::OuterFields && !is_nested;
+        let stays = self == Self::WithoutWrappers || (self == Self::OuterFields && !is_nested);
         let mut kept = String::new();
         let mut rest = text;
         loop {
@@ -59,12 +59,12 @@ impl Names {
             return false;
         }
         let last_word = name[name.rfind(char::is_uppercase).unwrap_or(0)..].to_lowercase();
-        let says_nothing =
+        let is_redundant =
             ["id", "index", "term"].contains(&&*last_word) || before.to_lowercase().contains(&last_word);
         let holds_number = group.inside.text.parse::<i128>().is_ok();
-        name == "Some"
-            || says_nothing && (holds_number || self == Self::OuterFields)
-            || is_nested && self == Self::OuterTypes
+        let drops_redundant_name = is_redundant && (holds_number || self == Self::OuterFields);
+        let drops_inner_name = is_nested && self == Self::OuterTypes;
+        name == "Some" || drops_redundant_name || drops_inner_name
     }
 }
 
@@ -77,7 +77,12 @@ pub(super) fn split_type(before: &str) -> (&str, &str) {
 
 /// Whether these items are the fields of an object, not those of a list or a map.
 pub(super) fn are_fields(items: &[Part<'_>]) -> bool {
-    items.len() <= FIELDS_MAX && items.len() < 2 * items.iter().filter_map(|item| field(item.text)).count()
+    if FIELDS_MAX < items.len() {
+        return false;
+    }
+    // More than half of the items must look like fields.
+    let named = items.iter().filter_map(|item| field(item.text)).count();
+    items.len() < 2 * named
 }
 
 /// Whether a text begins with the field in which an envelope holds its message.
@@ -91,7 +96,8 @@ pub(super) fn field(item: &str) -> Option<(&str, &str)> {
     let item = &item[quote.len()..];
     let (name, rest) = item.split_at(item.find(|c: char| !c.is_ascii_alphabetic() && c != '_')?);
     let value = rest.strip_prefix(quote)?.strip_prefix([':', '='])?;
-    (1 < name.len() && !value.starts_with(':')).then(|| (name, value.trim_start()))
+    let is_path = value.starts_with(':');
+    (1 < name.len() && !is_path).then(|| (name, value.trim_start()))
 }
 
 fn is_in_name(character: char) -> bool {
@@ -104,18 +110,32 @@ pub(super) fn wrapped_kind(kind: &str, message: &str) -> Option<String> {
     let outline = Outline::of(message);
     let outer = outline.whole().first_group().filter(|outer| outer.before.trim_end() == kind)?;
     let is_tuple = outer.open == '(';
-    outer.inside.items().into_iter().find_map(|Part { text: item, .. }| {
-        let body = if is_tuple { item } else { field(item).filter(|_| is_body(item))?.1 };
-        let outline = Outline::of(body);
-        let group = outline.whole().first_group();
-        let (before, name) = split_type(group.map_or(body, |group| group.before));
-        let is_data = group.is_some_and(|group| {
-            group.request().is_some() || Names::WithoutWrappers.drops_type(&group, false)
-        });
-        let is_kind = before.is_empty() && !["", "None", kind].contains(&name) && !is_data;
-        let inner = || wrapped_kind(name, body).filter(|_| name.ends_with("Message"));
-        is_kind.then(|| inner().unwrap_or_else(|| name.to_owned()))
+    outer.inside.items().into_iter().find_map(|item| {
+        if is_tuple {
+            return kind_of_body(kind, item.text);
+        }
+        let (name, value) = field(item.text)?;
+        if BODY_FIELDS.contains(&name) { kind_of_body(kind, value) } else { None }
     })
+}
+
+/// The kind that `body` names inside a message of the `outer_kind`. Returns `None` if it is only data.
+fn kind_of_body(outer_kind: &str, body: &str) -> Option<String> {
+    let outline = Outline::of(body);
+    let group = outline.whole().first_group();
+    let (before, name) = split_type(group.map_or(body, |group| group.before));
+    let is_nested = false;
+    let is_data = group.is_some_and(|group| {
+        group.request().is_some() || Names::WithoutWrappers.drops_type(&group, is_nested)
+    });
+    if is_data || !before.is_empty() || ["", "None", outer_kind].contains(&name) {
+        return None;
+    }
+    // If the body is itself an envelope, the kind inside it counts.
+    match wrapped_kind(name, body) {
+        Some(inner) if name.ends_with("Message") => Some(inner),
+        _ => Some(name.to_owned()),
+    }
 }
 
 /// The number by which a message of a Raft says which reads it confirms. `None` if several fields could be that number, because

@@ -47,9 +47,10 @@ impl WrittenLog {
             }
             Write::Snapshot(last) => {
                 let covered = self.entries.partition_point(|id| id.index <= last.index);
-                let continues = self.snapshot == *last || self.entries[..covered].last() == Some(last);
+                let log_continues_snapshot =
+                    self.snapshot == *last || self.entries[..covered].last() == Some(last);
                 self.snapshot = *last;
-                if !continues {
+                if !log_continues_snapshot {
                     return std::mem::take(&mut self.entries);
                 }
                 self.entries.drain(..covered);
@@ -80,6 +81,7 @@ pub fn entries_text(entries: &[EntryId]) -> String {
     };
     let runs = entries.chunk_by(|one, next| one.term == next.term && one.index.next() == next.index);
     let mut runs: Vec<String> = runs.map(text).collect();
+    // The `…` must stand for at least two terms after the first.
     if LAST_TERMS + 2 < runs.len() {
         runs.splice(1..runs.len() - LAST_TERMS, ["…".to_owned()]);
     }

@@ -10,7 +10,7 @@ use crate::engine::report::Extent;
 use seaworthy_log_parsers::printable;
 
 /// The properties that check the answers that clients receive. A system has one of them, or one per workload.
-const OF_ANSWERS: [Property; 8] = [
+const ANSWER_PROPERTIES: [Property; 8] = [
     Property::Linearizability,
     Property::NO_LOST_UPDATES,
     Property::REGISTER,
@@ -75,10 +75,11 @@ impl NotJudged {
                 remedy: Excuse::NoAnswer.advice().to_owned(),
             });
         }
-        // Without answers, the line about recovery would only repeat the reason.
-        groups.retain(|(missing, excuse), _| {
-            !(lacks_answers && *missing == Missing::Recovery && is_about_clients(*excuse))
-        });
+        if lacks_answers {
+            // Leave out a line about recovery that would only repeat why there are no answers.
+            groups
+                .retain(|(missing, excuse), _| !(*missing == Missing::Recovery && is_about_clients(*excuse)));
+        }
         gaps.extend(groups.iter().map(|((missing, excuse), names)| gap(*missing, *excuse, names)));
         gaps.extend(self.seldom_judged(runs));
         gaps
@@ -99,9 +100,10 @@ impl NotJudged {
 
     /// The guarantees and workloads of a server for which a whole search has found nothing to judge.
     pub(crate) fn idle_guarantees(&self) -> Vec<Gap> {
-        // Every convergent system gets `no_lost_updates`, without asking for it.
-        let of_answers = OF_ANSWERS.into_iter().filter(|property| *property != Property::NO_LOST_UPDATES);
-        let gap = |property: Property| {
+        // Leave out `no_lost_updates`, which every convergent system gets without asking for it.
+        let of_answers =
+            ANSWER_PROPERTIES.into_iter().filter(|property| *property != Property::NO_LOST_UPDATES);
+        let gap_of_property = |property: Property| {
             let (name, excuse) = self.never().find(|(name, _)| *name == property.name())?;
             let remedy = match excuse {
                 Excuse::NoOccasion if property == Property::CONVERGENCE => "Run at least two nodes.",
@@ -116,7 +118,7 @@ impl NotJudged {
         };
         of_answers
             .chain([Property::CONVERGENCE, Property::READ_YOUR_WRITES, Property::MONOTONIC_READS])
-            .filter_map(gap)
+            .filter_map(gap_of_property)
             .collect()
     }
 
@@ -134,8 +136,11 @@ impl NotJudged {
 
     /// The checks of answers, losses and recovery that some run judged, but that over three quarters of the runs excused.
     fn seldom_judged(&self, runs: u64) -> Vec<Gap> {
+        if runs < RUNS_MIN {
+            return Vec::new();
+        }
         let mut groups = SortedMap::<(Excuse, u64), Vec<String>>::new();
-        for (name, counts) in self.excuses.iter().filter(|_| RUNS_MIN <= runs) {
+        for (name, counts) in &self.excuses {
             // Scenarios without clients are meant for other checks, and runs without answers have a gap of their own.
             let matters = |excuse: Excuse| {
                 !is_about_clients(excuse)
@@ -144,14 +149,14 @@ impl NotJudged {
             };
             let counts = Vec::from_iter(counts.iter().filter(|(excuse, _)| matters(**excuse)));
             let excused = counts.iter().map(|(_, count)| **count).fold(0, u64::saturating_add);
-            if let Some((excuse, _)) = counts.iter().max_by_key(|(_, count)| **count)
-                && runs.saturating_sub(excused).saturating_mul(4) < runs
-                && self.never().all(|(other, _)| other != name)
-            {
-                groups.get_or_default((**excuse, excused)).push(printable(name, NAMES_WIDTH));
+            let Some((main_excuse, _)) = counts.iter().max_by_key(|(_, count)| **count) else { continue };
+            let is_seldom_judged = runs.saturating_sub(excused).saturating_mul(4) < runs;
+            let was_ever_judged = self.never().all(|(other, _)| other != name);
+            if is_seldom_judged && was_ever_judged {
+                groups.get_or_default((**main_excuse, excused)).push(printable(name, NAMES_WIDTH));
             }
         }
-        let gap = |((excuse, excused), names): (&(Excuse, u64), &Vec<String>)| Gap {
+        let gap_of_group = |((excuse, excused), names): (&(Excuse, u64), &Vec<String>)| Gap {
             what: format!(
                 "{} of {} runs did not judge {}: {}",
                 grouped(*excused),
@@ -161,7 +166,7 @@ impl NotJudged {
             ),
             remedy: excuse.advice().to_owned(),
         };
-        groups.iter().map(gap).collect()
+        groups.iter().map(gap_of_group).collect()
     }
 
     /// Lists the unjudged checks that no gap covers, in about `width` characters. `hint` says where to find the full list.
@@ -185,21 +190,22 @@ impl NotJudged {
         let property = TABLE.iter().find(|row| row.name == name).map(|row| row.property);
         let is_never_judged = |property: Property| self.never().any(|(name, _)| name == property.name());
         match (property, excuse) {
-            // The verdict shows a limit, or the violation that has ended a run.
+            // These need no gap, because the verdict already shows the limit or the violation that has ended a run.
             (_, Excuse::Undecided | Excuse::ShortRun) => None,
             (_, Excuse::NotForServers) => Some(Missing::OwnCheck),
             (Some(Property::Linearizability), _) if is_never_judged(Property::StaleReads) => {
                 Some(Missing::AllAnswers)
             }
-            (Some(property), _) if OF_ANSWERS.contains(&property) => {
-                let is_in_each_run = self.excuses[name].keys().all(|excuse| is_about_clients(*excuse));
-                Some(if is_in_each_run { Missing::AllAnswers } else { Missing::SomeAnswers })
+            (Some(property), _) if ANSWER_PROPERTIES.contains(&property) => {
+                let always_lacked_answers = self.excuses[name].keys().all(|excuse| is_about_clients(*excuse));
+                Some(if always_lacked_answers { Missing::AllAnswers } else { Missing::SomeAnswers })
             }
             (None, Excuse::UnknownTake | Excuse::NoReadBack) => Some(Missing::Losses),
             // The user has chosen that.
             (_, Excuse::SwitchedOff | Excuse::Settings | Excuse::NeedsLiveness) => None,
             (Some(Property::Liveness | Property::CONVERGENCE), _) => Some(Missing::Recovery),
             (Some(Property::NoPanic), _) => Some(Missing::Exits),
+            // A name that is neither a built-in property nor a rule is the user's own.
             (None, _) if PropertyRule::all().all(|rule| rule.name != name) => Some(Missing::OwnCheck),
             _ => None,
         }
