@@ -53,7 +53,12 @@ impl<A: Application> CommandSource<A> for ApplicationCommands<A> {
             let Ok(command) = (self.generate)(&mut Unstructured::new(&bytes), &self.answers) else {
                 continue;
             };
-            if wanted == Wanted::Any || A::is_read(&command) == (wanted != Wanted::LastWrite) {
+            let is_wanted = match wanted {
+                Wanted::Any => true,
+                Wanted::Read | Wanted::LastRead => A::is_read(&command),
+                Wanted::LastWrite => !A::is_read(&command),
+            };
+            if is_wanted {
                 return command;
             }
             last = Some(command);
@@ -62,24 +67,24 @@ impl<A: Application> CommandSource<A> for ApplicationCommands<A> {
     }
 
     fn ended(&mut self, _: ClientId, command: &A::Command, completion: &mut Completion<A::Answer>) {
-        if let Completion::Ok(answer) = completion {
-            if self.answers.len() == ANSWERS_KEPT {
-                self.answers.remove(0);
-            }
-            self.answers.push(answer.clone());
-            if self.reads.len() < READS_KEPT && A::is_read(command) {
-                let bytes = command.to_bytes();
-                let is_new = self.reads.iter().all(|(_, other)| *other != bytes);
-                if is_new {
-                    self.reads.push((command.clone(), bytes));
-                }
+        let Completion::Ok(answer) = completion else { return };
+        if self.answers.len() == ANSWERS_KEPT {
+            self.answers.remove(0);
+        }
+        self.answers.push(answer.clone());
+        if self.reads.len() < READS_KEPT && A::is_read(command) {
+            let bytes = command.to_bytes();
+            let is_new = self.reads.iter().all(|(_, other)| *other != bytes);
+            if is_new {
+                self.reads.push((command.clone(), bytes));
             }
         }
     }
 
     fn begin_final_reads(&mut self, _: Time, nodes: &[NodeId]) {
-        let at = |node: &NodeId| Vec::from_iter(self.reads.iter().map(|(read, _)| (read.clone(), *node)));
-        self.final_reads = nodes.iter().rev().flat_map(at).collect();
+        let reads_at =
+            |node: &NodeId| Vec::from_iter(self.reads.iter().map(|(read, _)| (read.clone(), *node)));
+        self.final_reads = nodes.iter().rev().flat_map(reads_at).collect();
     }
 
     fn next_final_read(&mut self, _: Time, _: ClientId) -> NextFinalRead<A::Command> {
@@ -95,6 +100,16 @@ fn random_bytes(seed: u64, attempt: u64) -> [u8; BYTES_PER_COMMAND] {
     bytes
 }
 
+/// How the random bytes of one value are skewed.
+#[derive(Clone, Copy)]
+enum ByteStyle {
+    Uniform,
+    Extreme,
+    Small,
+    /// Mostly zeros, because a wide number is only small if its higher bytes are zero.
+    Sparse,
+}
+
 /// Generates a value whose numbers are mostly small. With uniform bytes, two commands would hardly ever name the same
 /// account or key, and so could not conflict.
 pub(crate) fn mostly_small<T: for<'a> Arbitrary<'a>>(random: &mut Unstructured<'_>) -> arbitrary::Result<T> {
@@ -106,20 +121,21 @@ pub(crate) fn mostly_small<T: for<'a> Arbitrary<'a>>(random: &mut Unstructured<'
     const EXTREME_ZERO_ODDS: u8 = 32;
     /// Small bytes are below this.
     const SMALL: u8 = 4;
-    let style = random.int_in_range(0..=15_u8)?;
+    let style = match random.int_in_range(0..=15_u8)? {
+        0 | 1 => ByteStyle::Uniform,
+        2 => ByteStyle::Extreme,
+        3..10 => ByteStyle::Small,
+        _ => ByteStyle::Sparse,
+    };
     let mut bytes = random.bytes(random.len())?.to_vec();
     for (place, byte) in bytes.iter_mut().skip(VARIANT).enumerate() {
         *byte = match style {
-            // Uniform bytes.
-            0 | 1 => *byte,
-            // Extreme bytes.
-            2 if *byte < EXTREME_ZERO_ODDS => 0,
-            2 => u8::MAX,
-            // Small bytes.
-            3..10 => *byte % SMALL,
-            // Sparse bytes, because a wide number is only small if its higher bytes are zero.
-            _ if place == 0 || *byte < SPARSE_ODDS => *byte % SMALL,
-            _ => 0,
+            ByteStyle::Uniform => *byte,
+            ByteStyle::Extreme if *byte < EXTREME_ZERO_ODDS => 0,
+            ByteStyle::Extreme => u8::MAX,
+            ByteStyle::Small => *byte % SMALL,
+            ByteStyle::Sparse if place == 0 || *byte < SPARSE_ODDS => *byte % SMALL,
+            ByteStyle::Sparse => 0,
         };
     }
     Unstructured::new(&bytes).arbitrary()

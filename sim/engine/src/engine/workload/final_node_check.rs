@@ -28,7 +28,7 @@ const KEY_MAX: usize = 60;
 pub(super) struct FinalNodeCheck {
     stages: VecDeque<Stage>,
     /// The kinds of request that every node answers in a fault-free run. Empty while that is not known.
-    demanded: Vec<Service>,
+    required_services: Vec<Service>,
     checks_members: bool,
     checks_old_keys: bool,
     time_limit: Span,
@@ -36,14 +36,16 @@ pub(super) struct FinalNodeCheck {
     deadline: Time,
     /// The living nodes that take requests.
     nodes: Vec<NodeId>,
-    records: SortedMap<(NodeId, Service), RequestCounts>,
+    requests: SortedMap<(NodeId, Service), RequestCounts>,
+    /// The calls that no client has taken yet.
     waiting: VecDeque<Call>,
+    /// The call that each client is working on.
     current: SortedMap<ClientId, Call>,
-    given_up: Vec<Call>,
-    /// The nodes that have been given up.
-    lost: NodeSet,
+    given_up_calls: Vec<Call>,
+    given_up_nodes: NodeSet,
     /// Whether a node has answered a read only after the final reads.
     has_late_reader: bool,
+    /// The services for which a node that must serve has left its last request unanswered.
     doubted: SortedSet<Service>,
     /// Whether a stage was left out, or has ended before its calls.
     is_cut_short: bool,
@@ -109,17 +111,20 @@ impl FinalNodeCheck {
         }
         Some(Box::new(Self {
             stages: stages.into(),
-            demanded: declaration.fault_free_services.of(&scenario.fault_free_cluster()).unwrap_or_default(),
+            required_services: declaration
+                .fault_free_services
+                .of(&scenario.fault_free_cluster())
+                .unwrap_or_default(),
             checks_members: !declaration.unchecked.excuses(rule::MEMBERS_SERVE),
             checks_old_keys: !declaration.unchecked.excuses(rule::OLD_KEYS_CHANGE),
             time_limit: declaration.final_reads_time_limit(scenario.time_to_recover()),
             deadline: Time::ZERO,
             nodes: Vec::new(),
-            records: SortedMap::new(),
+            requests: SortedMap::new(),
             waiting: VecDeque::new(),
             current: SortedMap::new(),
-            given_up: Vec::new(),
-            lost: 0,
+            given_up_calls: Vec::new(),
+            given_up_nodes: 0,
             has_late_reader: false,
             doubted: SortedSet::new(),
             is_cut_short: false,
@@ -128,19 +133,25 @@ impl FinalNodeCheck {
 
     /// Notes that a node is sent a request after the last fault.
     pub(super) fn on_request(&mut self, node: NodeId, service: Service) {
-        let record = self.records.get_or_default((node, service));
-        record.is_last_answered = false;
-        record.later_requests += u64::from(0 < record.answers);
+        let counts = self.requests.get_or_default((node, service));
+        counts.is_last_answered = false;
+        if 0 < counts.answers {
+            counts.later_requests += 1;
+        }
     }
 
     pub(super) fn on_answer(&mut self, node: NodeId, service: Service) {
-        let record = self.records.get_or_default((node, service));
-        record.is_last_answered = true;
-        record.answers += 1;
+        let counts = self.requests.get_or_default((node, service));
+        counts.is_last_answered = true;
+        counts.answers += 1;
     }
 
     pub(super) fn has_stages(&self) -> bool {
         !self.stages.is_empty()
+    }
+
+    fn has_calls(&self) -> bool {
+        !self.waiting.is_empty() || !self.current.is_empty()
     }
 
     /// Skips the remaining stages.
@@ -153,11 +164,12 @@ impl FinalNodeCheck {
     pub(super) fn begin_stage(
         &mut self,
         now: Time,
-        (nodes, excused): (&[NodeId], NodeSet),
+        nodes: &[NodeId],
+        excused: NodeSet,
         services: &[Service],
         old_keys: &[OldKey],
     ) -> Option<Stage> {
-        self.is_cut_short |= !self.waiting.is_empty() || !self.current.is_empty();
+        self.is_cut_short |= self.has_calls();
         self.waiting.clear();
         self.current.clear();
         self.nodes = nodes.to_vec();
@@ -181,19 +193,21 @@ impl FinalNodeCheck {
         self.checks_members && 1 < self.nodes.len()
     }
 
+    /// The living nodes that have left their last request for a service unanswered, each with that service.
     fn silent(&self) -> Vec<(NodeId, Service)> {
-        let silent = self.records.iter().filter(|(_, record)| !record.is_last_answered);
-        silent
-            .map(|(pair, _)| *pair)
-            .filter(|(node, _)| self.compares_nodes() && self.nodes.contains(node))
-            .collect()
+        if !self.compares_nodes() {
+            return Vec::new();
+        }
+        let unanswered = self.requests.iter().filter(|(_, counts)| !counts.is_last_answered);
+        unanswered.map(|(pair, _)| *pair).filter(|(node, _)| self.nodes.contains(node)).collect()
     }
 
     fn call_silent_nodes(&mut self, excused: NodeSet) {
         for (node, service) in self.silent() {
-            if only(node) & (excused | self.lost) == 0 {
+            let must_serve = only(node) & (excused | self.given_up_nodes) == 0;
+            if must_serve {
                 self.doubted.insert(service);
-                if self.demanded.contains(&service) {
+                if self.required_services.contains(&service) {
                     self.waiting.push_back(Call::new(node, service, Purpose::SilentNode));
                 }
             }
@@ -201,9 +215,9 @@ impl FinalNodeCheck {
     }
 
     fn plan_last_updates(&mut self, services: &[Service], old_keys: &[OldKey]) {
-        for (key, node) in old_keys.iter().zip(self.nodes.iter().cycle()) {
-            let service = Service { workload: Some(key.kind), is_update: true };
-            if self.checks_old_keys {
+        if self.checks_old_keys {
+            for (key, node) in old_keys.iter().zip(self.nodes.iter().cycle()) {
+                let service = Service { workload: Some(key.kind), is_update: true };
                 self.waiting.push_back(Call::new(*node, service, Purpose::OldKey(key.clone())));
             }
         }
@@ -214,7 +228,7 @@ impl FinalNodeCheck {
             for service in services {
                 let is_planned =
                     self.waiting.iter().any(|call| (call.node, call.service) == (node, *service));
-                if !is_planned && !self.records.contains_key(&(node, *service)) {
+                if !is_planned && !self.requests.contains_key(&(node, *service)) {
                     self.waiting.push_back(Call::new(node, *service, Purpose::FirstRequest));
                 }
             }
@@ -246,9 +260,9 @@ impl FinalNodeCheck {
             // The next stage repeats it.
         } else if self.deadline <= call.began {
             if call.purpose == Purpose::SilentNode {
-                self.lost |= only(call.node);
+                self.given_up_nodes |= only(call.node);
             }
-            self.given_up.push(call);
+            self.given_up_calls.push(call);
         } else {
             call.pause = Some(call.backoff.next_pause());
             if call.purpose != Purpose::SilentNode {
@@ -260,14 +274,15 @@ impl FinalNodeCheck {
 
     /// Once a stage is over, returns a violation for the calls that it gave up. Calling this again returns `None`.
     pub(super) fn take_standstill(&mut self, name_of: &dyn Fn(NodeId) -> String) -> Option<Violation> {
-        if !self.waiting.is_empty() || !self.current.is_empty() {
+        if self.has_calls() {
             return None;
         }
-        let calls = std::mem::take(&mut self.given_up);
+        let calls = std::mem::take(&mut self.given_up_calls);
         let Call { node, service, purpose, last_operation, .. } = calls.first()?;
         let time_limit = self.time_limit;
         if let Purpose::OldKey(OldKey { key, operation, .. }) = purpose {
-            let operation = operation.map_or_else(|| service.to_string(), |it| it.row().name.to_owned());
+            let operation =
+                operation.map_or_else(|| service.to_string(), |operation| operation.row().name.to_owned());
             let detail = format!(
                 "after the last fault, no node answered a `{operation}` of the old key {} for {time_limit}, although updates of new keys \
                  were answered",
@@ -289,22 +304,25 @@ impl FinalNodeCheck {
     pub(super) fn final_answers(&self) -> FinalAnswers {
         let silent = self.silent();
         let has_answered =
-            |node| self.records.iter().any(|((other, _), it)| *other == node && 0 < it.answers);
+            |node| self.requests.iter().any(|((other, _), counts)| *other == node && 0 < counts.answers);
         let absent =
             SortedSet::from_iter(silent.iter().map(|(node, _)| *node).filter(|node| !has_answered(*node)));
-        let is_over = self.stages.is_empty() && self.waiting.is_empty() && self.current.is_empty();
+        let is_over = !self.has_stages() && !self.has_calls();
         FinalAnswers {
             is_complete: is_over && !self.is_cut_short,
             doubted: self.doubted.iter().copied().collect(),
             absent: absent.into_iter().collect(),
             silent,
-            later_requests: self.records.values().map(|record| record.later_requests).sum(),
-            later_answers: self
-                .records
-                .values()
-                .map(|it| it.answers.saturating_sub(1).min(it.later_requests))
-                .sum(),
+            later_requests: self.requests.values().map(|counts| counts.later_requests).sum(),
+            later_answers: self.requests.values().map(RequestCounts::later_answers).sum(),
         }
+    }
+}
+
+impl RequestCounts {
+    /// How many of the `later_requests` were answered.
+    fn later_answers(&self) -> u64 {
+        self.answers.saturating_sub(1).min(self.later_requests)
     }
 }
 

@@ -52,7 +52,7 @@ pub(super) struct Generator {
     totals: Totals,
     slots: Vec<Slot>,
     /// Keys that no slot uses any more, with the number of their open operations.
-    left: SortedMap<Bytes, usize>,
+    former_keys: SortedMap<Bytes, usize>,
     /// Keys that are retired and not yet reported.
     retired: Vec<Bytes>,
 }
@@ -132,14 +132,20 @@ impl Generator {
         let weights = workload.commands.iter().filter(|(_, weight)| 0 < **weight);
         let weights: Vec<_> = weights.map(|(name, weight)| (*name, *weight)).collect();
         let slots = (0..workload.keys.max(1) as usize).map(|slot| Slot::new(slot, 0)).collect();
-        Self { totals: Totals::of(&weights), weights, slots, left: SortedMap::new(), retired: Vec::new() }
+        Self {
+            totals: Totals::of(&weights),
+            weights,
+            slots,
+            former_keys: SortedMap::new(),
+            retired: Vec::new(),
+        }
     }
 
-    /// The next command of `issuer`; a read if `reads` is true.
+    /// The next command of `issuer`; a read if `only_reads` is true.
     pub(super) fn command(
         &mut self,
         issuer: Issuer,
-        reads: bool,
+        only_reads: bool,
         random: &mut Randomness,
     ) -> (Command, KeyUse) {
         let stream = issuer.stream();
@@ -147,15 +153,15 @@ impl Generator {
         let key_use = self.reserve_key(slot);
         let kind = self.kind(key_use);
         let allows_wrong_type = random.chance(stream, WRONG_TYPE_PPM);
-        let Totals { general, .. } = self.totals;
-        let total = general + self.totals.typed();
-        let wanted = if allows_wrong_type || random.below(stream, total.max(1)) < general {
-            // Pick a command that works on any type or, if `allows_wrong_type`, any command at all.
-            self.pick(issuer, random, |name| {
-                (allows_wrong_type || kind_of(name).is_none()) && (!reads || is_read(name))
-            })
+        let total = self.totals.general + self.totals.typed();
+        let is_allowed = |name| !only_reads || is_read(name);
+        let wanted = if allows_wrong_type {
+            self.pick(issuer, random, is_allowed)
         } else {
-            self.pick(issuer, random, |name| kind_of(name) == Some(kind) && (!reads || is_read(name)))
+            // Decide by weight between the commands for any type and those for the key's own type.
+            let is_general = random.below(stream, total.max(1)) < self.totals.general;
+            let needed_kind = if is_general { None } else { Some(kind) };
+            self.pick(issuer, random, |name| kind_of(name) == needed_kind && is_allowed(name))
         };
         let name = wanted.unwrap_or(read_of(kind));
         (self.build(name, key_use, issuer, random), key_use)
@@ -178,7 +184,7 @@ impl Generator {
     /// Records the end of an operation.
     pub(super) fn ended(&mut self, key_use: KeyUse, command: &Command, completion: &Completion) {
         let Some(slot) = self.current_slot(key_use) else {
-            return self.ended_on_retired_key(key_use);
+            return self.ended_on_former_key(key_use);
         };
         slot.open.remove(&key_use.number);
         match (command, completion) {
@@ -196,12 +202,12 @@ impl Generator {
     }
 
     /// Records the end of an operation on a key that no slot uses any more.
-    fn ended_on_retired_key(&mut self, key_use: KeyUse) {
-        let key = name_of(key_use.slot, key_use.generation);
-        let open = self.left.get_mut(&key).expect("a key with open operations is not retired");
+    fn ended_on_former_key(&mut self, key_use: KeyUse) {
+        let key = key_name(key_use.slot, key_use.generation);
+        let open = self.former_keys.get_mut(&key).expect("a key with open operations is not retired");
         *open -= 1;
         if *open == 0 {
-            self.left.remove(&key);
+            self.former_keys.remove(&key);
             self.retired.push(key);
         }
     }
@@ -215,12 +221,16 @@ impl Generator {
     fn reserve_key(&mut self, slot: usize) -> KeyUse {
         let state = &mut self.slots[slot];
         let overlap = state.open.first().map_or(0, |oldest| state.operations - oldest);
-        if OPERATIONS_MAX <= state.operations || UNKNOWN_MAX <= state.unknown || OVERLAP_MAX <= overlap {
+        let is_used_up =
+            OPERATIONS_MAX <= state.operations || UNKNOWN_MAX <= state.unknown || OVERLAP_MAX <= overlap;
+        if is_used_up {
             let next = Slot::new(slot, state.generation + 1);
             let Slot { key, open, .. } = std::mem::replace(state, next);
-            match open.len() {
-                0 => self.retired.push(key),
-                open => assert!(self.left.insert(key, open).is_none(), "a slot leaves each key once"),
+            if open.is_empty() {
+                self.retired.push(key);
+            } else {
+                let replaced = self.former_keys.insert(key, open.len());
+                assert!(replaced.is_none(), "a slot leaves each key once");
             }
         }
         state.operations += 1;
@@ -234,8 +244,9 @@ impl Generator {
         // Multiples of the golden ratio are spread evenly over the interval.
         const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
         let total = self.totals.typed();
-        let turn = key_use.slot as u64 + self.slots.len() as u64 * key_use.generation;
-        let mut point = ((u128::from(turn.wrapping_mul(GOLDEN)) * u128::from(total)) >> 64) as u64;
+        let key_number = key_use.slot as u64 + self.slots.len() as u64 * key_use.generation;
+        // Scale the key's place in that interval to a point below `total`, and find the type whose share contains it.
+        let mut point = ((u128::from(key_number.wrapping_mul(GOLDEN)) * u128::from(total)) >> 64) as u64;
         for (kind, share) in KINDS.into_iter().zip(self.totals.of_kinds) {
             match point.checked_sub(share) {
                 None => return kind,
@@ -254,8 +265,11 @@ impl Generator {
         which: impl Fn(CommandName) -> bool,
     ) -> Option<CommandName> {
         let candidates = self.weights.iter().filter(|(name, _)| which(*name));
-        let total = candidates.clone().map(|(_, weight)| u64::from(*weight)).sum();
-        let mut point = (0 < total).then(|| random.below(issuer.stream(), total))?;
+        let total = candidates.clone().map(|(_, weight)| u64::from(*weight)).sum::<u64>();
+        if total == 0 {
+            return None;
+        }
+        let mut point = random.below(issuer.stream(), total);
         for (name, weight) in candidates {
             match point.checked_sub(u64::from(*weight)) {
                 None => return Some(*name),
@@ -282,21 +296,24 @@ impl Generator {
                 let expected = match random.weighted(stream, &CAS_EXPECTATION_WEIGHTS) {
                     0 => self.slots[key_use.slot].value.clone(),
                     1 => None,
-                    _ => Some(value(issuer, random)),
+                    _ => Some(random_value(issuer, random)),
                 };
                 Command::Cas { key, expected, new: self.new_value(key_use, issuer, random) }
             }
-            CommandName::Append => Command::Append { key, value: value(issuer, random) },
+            CommandName::Append => Command::Append { key, value: random_value(issuer, random) },
             CommandName::HSet => {
-                let fields = few(&FIELDS, stream, random).into_iter();
-                Command::HSet { key, pairs: fields.map(|field| (field, value(issuer, random))).collect() }
+                let fields = one_or_two_of(&FIELDS, stream, random).into_iter();
+                Command::HSet {
+                    key,
+                    pairs: fields.map(|field| (field, random_value(issuer, random))).collect(),
+                }
             }
-            CommandName::HGet => Command::HGet { key, field: one(&FIELDS, stream, random) },
-            CommandName::HDel => Command::HDel { key, fields: few(&FIELDS, stream, random) },
+            CommandName::HGet => Command::HGet { key, field: one_of(&FIELDS, stream, random) },
+            CommandName::HDel => Command::HDel { key, fields: one_or_two_of(&FIELDS, stream, random) },
             CommandName::HGetAll => Command::HGetAll { key },
-            CommandName::SSet => Command::SSet { key, members: few(&MEMBERS, stream, random) },
-            CommandName::SHas => Command::SHas { key, member: one(&MEMBERS, stream, random) },
-            CommandName::SDel => Command::SDel { key, members: few(&MEMBERS, stream, random) },
+            CommandName::SSet => Command::SSet { key, members: one_or_two_of(&MEMBERS, stream, random) },
+            CommandName::SHas => Command::SHas { key, member: one_of(&MEMBERS, stream, random) },
+            CommandName::SDel => Command::SDel { key, members: one_or_two_of(&MEMBERS, stream, random) },
             CommandName::SMembers => Command::SMembers { key },
             CommandName::Exists => Command::Exists { key },
             CommandName::Type => Command::Type { key },
@@ -304,9 +321,9 @@ impl Generator {
         }
     }
 
-    /// A value to write to the key.
+    /// Draws a value to write to the key, and remembers it as the guess for the next CAS.
     fn new_value(&mut self, key_use: KeyUse, issuer: Issuer, random: &mut Randomness) -> Bytes {
-        let value = value(issuer, random);
+        let value = random_value(issuer, random);
         self.slots[key_use.slot].value = Some(value.clone());
         value
     }
@@ -316,7 +333,7 @@ impl Slot {
     fn new(slot: usize, generation: u64) -> Self {
         Self {
             generation,
-            key: name_of(slot, generation),
+            key: key_name(slot, generation),
             operations: 0,
             unknown: 0,
             open: SortedSet::new(),
@@ -325,39 +342,41 @@ impl Slot {
     }
 }
 
-fn name_of(slot: usize, generation: u64) -> Bytes {
+fn key_name(slot: usize, generation: u64) -> Bytes {
     Bytes::from(format!("k{slot}.{generation}").as_str())
 }
 
-fn value(issuer: Issuer, random: &mut Randomness) -> Bytes {
+fn random_value(issuer: Issuer, random: &mut Randomness) -> Bytes {
     if random.chance(issuer.stream(), COMMON_VALUE_PPM) {
-        one(&COMMON, issuer.stream(), random)
+        one_of(&COMMON, issuer.stream(), random)
     } else {
         issuer.unique()
     }
 }
 
-fn one(names: &[&str; 3], stream: Stream, random: &mut Randomness) -> Bytes {
+fn one_of(names: &[&str; 3], stream: Stream, random: &mut Randomness) -> Bytes {
     Bytes::from(names[random.below(stream, 3) as usize])
 }
 
 /// Mostly one of three names, sometimes two.
-fn few(names: &[&str; 3], stream: Stream, random: &mut Randomness) -> Vec<Bytes> {
+fn one_or_two_of(names: &[&str; 3], stream: Stream, random: &mut Randomness) -> Vec<Bytes> {
     let first = random.below(stream, 3) as usize;
-    let mut few = vec![Bytes::from(names[first])];
+    let mut chosen = vec![Bytes::from(names[first])];
     if random.chance(stream, SECOND_NAME_PPM) {
-        few.push(Bytes::from(names[(first + 1) % 3]));
+        chosen.push(Bytes::from(names[(first + 1) % 3]));
     }
-    few
+    chosen
 }
 
 /// Lists one key with those that begin with its name, all keys of its slot, or all keys; in some cases without the first
 /// ones.
 fn listing(key: &Bytes, stream: Stream, random: &mut Randomness) -> Command {
-    let slot = key.iter().position(|byte| *byte == b'.').expect("a key has a slot and a generation") + 1;
-    let length = [key.len(), slot, 0][random.below(stream, 3) as usize];
-    let after = random.chance(stream, LISTING_AFTER_PPM).then(|| Bytes::new(&key[..slot]));
-    Command::Keys { prefix: Bytes::new(&key[..length]), after }
+    let dot = key.iter().position(|byte| *byte == b'.').expect("a key has a slot and a generation");
+    let slot_prefix = &key[..=dot];
+    let prefixes: [&[u8]; 3] = [&key[..], slot_prefix, b""];
+    let prefix = prefixes[random.below(stream, 3) as usize];
+    let after = random.chance(stream, LISTING_AFTER_PPM).then(|| Bytes::new(slot_prefix));
+    Command::Keys { prefix: Bytes::new(prefix), after }
 }
 
 /// The type of value that a command needs; `None` if it works on any.

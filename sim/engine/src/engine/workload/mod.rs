@@ -94,7 +94,8 @@ struct Shared<A: Application> {
     /// Whether a write is sent again only after a refusal.
     at_most_once: bool,
     /// Whether the clients of the workload end with probes, which check that the cluster answers.
-    probes: bool,
+    sends_probes: bool,
+    /// Whether a client drops the operations of the timeline that a slow one has held up.
     skips_backlog: bool,
     /// Whether the scenario sets `max_entry_bytes` below its default.
     has_small_entries: bool,
@@ -154,7 +155,7 @@ impl<A: Application> Clients<A> {
             rests_until: Time::ZERO,
             has_sessions: true,
             at_most_once: false,
-            probes: true,
+            sends_probes: true,
             skips_backlog: scenario.operations.skips_backlog,
             think: Sampler::from(&workload.think_time),
             attempt_timeout: workload.attempt_timeout.max(MIN_PAUSE),
@@ -196,15 +197,17 @@ impl<A: Application> Clients<A> {
     /// Adapts how the clients send their requests to what the system declares.
     pub(crate) fn for_system(mut self, declaration: &Declaration, scenario: &Scenario) -> Self {
         // The clients' default timeouts suit a default cluster, so they are scaled to the system's own timeouts.
-        if let Some(own) = declaration.design.timeouts.filter(|_| scenario.workload.is_none()) {
+        if let Some(own) = declaration.design.timeouts
+            && scenario.workload.is_none()
+        {
             for timeout in [&mut self.shared.attempt_timeout, &mut self.shared.operation_timeout] {
                 *timeout = timeout.scaled(Cluster::default().election_timeout_min, own.election_min);
             }
         }
         if let Some(timeout) = declaration.server.as_ref().and_then(|server| server.client_timeout) {
-            // A host may have to finish one earlier request first.
+            // Wait for two timeouts, because a host may have to finish one earlier request first.
             self.shared.overtime = Span(timeout.0.min(CLIENT_TIMEOUT_MAX.0) * 2);
-            // The time to recover must be enough to try each node.
+            // Wait for at most an eighth of the time to recover, which must be enough to try each node.
             self.shared.overtime_after_faults =
                 self.shared.overtime.min(Span(scenario.time_to_recover().0 / 8));
         }
@@ -235,7 +238,7 @@ impl<A: Application> Clients<A> {
 
     /// Begins the workload. Each client waits for a random time before its first operation.
     pub(crate) fn start(&mut self, random: &mut Randomness, effects: &mut Vec<ClientEffect<A>>) {
-        self.shared.probes = !self.converges || random.chance(Stream::Client(1), CONVERGENT_PROBES_PPM);
+        self.shared.sends_probes = !self.converges || random.chance(Stream::Client(1), CONVERGENT_PROBES_PPM);
         for client in self.clients.values_mut() {
             let think = self.shared.think.draw(random, client.stream());
             client.sleep(self.start + think.max(MIN_PAUSE), effects);
@@ -299,25 +302,26 @@ impl<A: Application> Clients<A> {
 
     /// The longest time for which a client may wait for late answers, until it has done the operations that it has now.
     pub(crate) fn overtime_ahead(&self) -> Span {
-        let most = self.clients.values().map(Client::open_before_probes).max().unwrap_or(0) as u64;
-        // A client that skips its backlog keeps only the newest operation.
-        Span(self.shared.overtime.0 * if self.shared.skips_backlog { most.min(2) } else { most })
+        let most = self.clients.values().map(Client::unfinished_without_probes).max().unwrap_or(0) as u64;
+        // A client that skips its backlog does at most two: its open operation and the newest one.
+        let operations = if self.shared.skips_backlog { most.min(2) } else { most };
+        Span(self.shared.overtime.0 * operations)
     }
 
     /// Whether [`Clients::stop`] gives any client probes to send.
     pub(crate) fn have_probed(&self) -> bool {
-        self.shared.probes && self.clients.values().any(Client::is_of_workload)
+        self.shared.sends_probes && self.clients.values().any(Client::is_of_workload)
     }
 
     /// The number of operations that are not completed. This includes those of the timeline that wait for their client,
     /// and the last ones of each client after [`Clients::stop`].
     pub fn open(&self) -> usize {
-        self.clients.values().map(Client::open).sum()
+        self.clients.values().map(Client::unfinished).sum()
     }
 
     /// Whether `client` has an operation that is not completed.
     pub(crate) fn is_busy(&self, client: ClientId) -> bool {
-        self.clients.get(&client).is_some_and(|client| 0 < client.open())
+        self.clients.get(&client).is_some_and(|client| 0 < client.unfinished())
     }
 
     /// Whether the last operation of `client` was refused as too large.
@@ -336,13 +340,13 @@ impl<A: Application> Context<'_, A> {
 
 impl<A: Application> Shared<A> {
     #[inline]
-    fn token(&mut self) -> Token {
+    fn new_token(&mut self) -> Token {
         let token = self.next_token;
         self.next_token = token.next();
         token
     }
 
-    fn operation(&mut self) -> OperationId {
+    fn new_operation_id(&mut self) -> OperationId {
         let operation = self.next_operation;
         self.next_operation = OperationId(operation.0 + 1);
         operation

@@ -20,11 +20,13 @@ impl<A: Application> Clients<A> {
         text: fn(&A::Command) -> String,
         name_of: &dyn Fn(NodeId) -> String,
     ) -> Option<(OperationId, Sentence)> {
-        let client = self.clients.values().find(|client| 0 < client.open())?;
-        let open = client.open.as_ref().map(|open| (open.operation, &open.command));
+        let client = self.clients.values().find(|client| 0 < client.unfinished())?;
         let node = client.last_asked?;
-        let (operation, command) =
-            open.or(client.unanswered_probe.as_ref().map(|(operation, command)| (*operation, command)))?;
+        let (operation, command) = match (&client.open, &client.last_unanswered_probe) {
+            (Some(open), _) => (open.operation, &open.command),
+            (None, Some((operation, command))) => (*operation, command),
+            (None, None) => return None,
+        };
         let words = self.shared.commands.words(command).unwrap_or_else(|| text(command));
         let sentence = format!(
             "Client {} last asked {} for `{}`",

@@ -17,9 +17,12 @@ impl<A: Application> Clients<A> {
     /// From now on, clients ask no node that stays down. Returns the longest time that a client with an open operation has
     /// waited at such nodes since [`Clients::stop`]; `None` if none has, or if no other node takes requests.
     pub(crate) fn leave_dead_nodes(&mut self, now: Time, effects: &mut Vec<ClientEffect<A>>) -> Option<Span> {
-        self.clients.values_mut().for_each(|client| client.count_wait(now, &self.shared));
-        let waiting = self.clients.values().filter(|client| 0 < client.open());
-        let lost = waiting.map(|client| client.time_at_dead_nodes).max().filter(|lost| Span::ZERO < *lost)?;
+        self.clients.values_mut().for_each(|client| client.count_time_at_dead_nodes(now, &self.shared));
+        let waiting = self.clients.values().filter(|client| 0 < client.unfinished());
+        let lost_time = waiting
+            .map(|client| client.time_at_dead_nodes)
+            .max()
+            .filter(|lost_time| Span::ZERO < *lost_time)?;
         let living = self.shared.living_nodes();
         if living.is_empty() {
             return None;
@@ -28,18 +31,19 @@ impl<A: Application> Clients<A> {
         for client in self.clients.values_mut() {
             client.leave_dead_nodes(now, &self.shared, effects);
         }
-        Some(lost)
+        Some(lost_time)
     }
 }
 
 impl<A: Application> Client<A> {
     /// Adds the time since the last call to `time_at_dead_nodes`, if the client was waiting for a dead node.
-    pub(super) fn count_wait(&mut self, now: Time, shared: &Shared<A>) {
+    pub(super) fn count_time_at_dead_nodes(&mut self, now: Time, shared: &Shared<A>) {
         let asks_dead_node =
             self.stopped && self.open.as_ref().is_some_and(|open| shared.is_dead(open.target));
-        if let Some(since) = std::mem::replace(&mut self.at_dead_node_since, asks_dead_node.then_some(now)) {
+        if let Some(since) = self.at_dead_node_since {
             self.time_at_dead_nodes = Span(self.time_at_dead_nodes.0 + (now - since).0);
         }
+        self.at_dead_node_since = asks_dead_node.then_some(now);
     }
 
     /// Switches to another node at once if the client is asking a dead one. `shared.nodes` must contain only living nodes.

@@ -59,12 +59,12 @@ impl<A: Application> Clients<A> {
         let living = self.shared.living_nodes();
         let Shared { final_node_check, commands, .. } = &mut self.shared;
         let Some(final_node_check) = final_node_check else { return };
-        // An update would hide whether a wrong answer was stale, or has shown a loss.
+        // Cancel the check after a doubtful answer, because an update would hide whether that was stale or has shown a loss.
         if commands.has_doubt() || living.is_empty() {
             return final_node_check.cancel();
         }
         let stage =
-            final_node_check.begin_stage(now, (&living, excused), &commands.services(), &commands.old_keys());
+            final_node_check.begin_stage(now, &living, excused, &commands.services(), &commands.old_keys());
         match stage {
             Some(Stage::FinalReads) => self.begin_final_reads(now, end, effects),
             Some(Stage::SilentNodes | Stage::LastUpdates) => self.wake_all_until(now, end, effects),
@@ -167,13 +167,6 @@ impl<A: Application> Client<A> {
 
 impl<A: Application> Task<A> {
     fn at(node: NodeId, command: A::Command) -> Self {
-        Self {
-            command,
-            mode: ReadMode::Leader,
-            node: Some(node),
-            stay: false,
-            probe: None,
-            is_node_check: false,
-        }
+        Self { node: Some(node), ..Self::new(command, ReadMode::Leader) }
     }
 }

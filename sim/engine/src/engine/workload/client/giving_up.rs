@@ -1,6 +1,6 @@
 //! What a client does when an operation takes too long.
 
-use super::{Client, ClientKind};
+use super::Client;
 use crate::engine::workload::Context;
 use seaworthy_core::Application;
 
@@ -10,13 +10,15 @@ impl<A: Application> Client<A> {
         self.skip_backlog(context);
         let open = self.open.as_ref().expect("there is an open operation");
         let completion = open.without_answer();
-        self.contact = match self.kind {
-            _ if open.probe.is_some() => Some(context.shared.next_node(open.target)),
-            ClientKind::StickyWriter | ClientKind::StickyReader if open.heard => self.contact,
-            ClientKind::StickyWriter | ClientKind::StickyReader => {
-                Some(context.shared.next_node(open.target))
-            }
-            ClientKind::Workload | ClientKind::Timeline => None,
+        self.contact = if open.probe.is_some() {
+            Some(context.shared.next_node(open.target))
+        } else if !self.kind.is_sticky() {
+            None
+        } else if open.has_had_reply {
+            // A sticky client stays for as long as it gets any reply.
+            self.contact
+        } else {
+            Some(context.shared.next_node(open.target))
         };
         self.complete(completion, context);
     }

@@ -40,11 +40,11 @@ pub(super) struct Client<A: Application> {
     /// Whether the workload has ended, so that it begins no more random operations.
     stopped: bool,
     /// An answered request that the client will send again later, to test duplicate detection.
-    late_duplicate: Option<(NodeId, Request<A::Command>, ReadMode)>,
+    late_duplicate: Option<LateDuplicate<A>>,
     /// How many probes have ended without an answer.
     unanswered_probes: u64,
     /// The latest probe that ended without an answer.
-    unanswered_probe: Option<(OperationId, A::Command)>,
+    last_unanswered_probe: Option<(OperationId, A::Command)>,
     /// The node of its last attempt. Between two attempts, the target of an operation is already the next one.
     last_asked: Option<NodeId>,
     /// For how long it has waited for nodes that stay down, since the end of the workload.
@@ -54,6 +54,12 @@ pub(super) struct Client<A: Application> {
     final_reads_until: Option<Time>,
     /// Whether its last operation was refused as too large.
     pub(super) was_too_large: bool,
+}
+
+struct LateDuplicate<A: Application> {
+    to: NodeId,
+    request: Request<A::Command>,
+    mode: ReadMode,
 }
 
 /// The source of a client's operations.
@@ -105,6 +111,13 @@ struct Task<A: Application> {
     is_node_check: bool,
 }
 
+impl<A: Application> Task<A> {
+    /// An ordinary operation, which may go to any node.
+    fn new(command: A::Command, mode: ReadMode) -> Self {
+        Self { command, mode, node: None, stay: false, probe: None, is_node_check: false }
+    }
+}
+
 impl<A: Application> Client<A> {
     pub(super) fn new(id: ClientId, kind: ClientKind) -> Self {
         Self {
@@ -121,7 +134,7 @@ impl<A: Application> Client<A> {
             stopped: false,
             late_duplicate: None,
             unanswered_probes: 0,
-            unanswered_probe: None,
+            last_unanswered_probe: None,
             last_asked: None,
             time_at_dead_nodes: Span::ZERO,
             at_dead_node_since: None,
@@ -139,12 +152,12 @@ impl<A: Application> Client<A> {
     }
 
     /// The number of operations that are open or still to be invoked.
-    pub(super) fn open(&self) -> usize {
-        self.open_before_probes() + self.probes.len()
+    pub(super) fn unfinished(&self) -> usize {
+        self.unfinished_without_probes() + self.probes.len()
     }
 
-    /// Like `open`, but doesn't count the final probes that are still to be invoked.
-    pub(super) fn open_before_probes(&self) -> usize {
+    /// Like `unfinished`, but doesn't count the final probes that are still to be invoked.
+    pub(super) fn unfinished_without_probes(&self) -> usize {
         usize::from(self.open.is_some()) + self.scripts.len()
     }
 
@@ -169,17 +182,13 @@ impl<A: Application> Client<A> {
         self.wake_at = None;
         match &mut self.open {
             None => self.begin_next(context),
-            Some(open)
-                if open.deadline <= context.now || open.waiting.is_some() && open.is_sent_once(context) =>
-            {
-                match open.wait_longer(context) {
-                    Some(end) => self.sleep(end, context.effects),
-                    None => self.give_up(context),
-                }
-            }
+            Some(open) if open.is_out_of_attempts(context) => match open.wait_longer(context) {
+                Some(end) => self.sleep(end, context.effects),
+                None => self.give_up(context),
+            },
             Some(open) => {
                 // No reply: the node may be down or cut off. A sticky client asks it again.
-                if open.waiting.is_some() && !open.stay && !open.sticky {
+                if open.awaited_token.is_some() && !open.stay && !open.sticky {
                     self.try_next_node(context);
                 }
                 self.attempt(context);
@@ -196,9 +205,9 @@ impl<A: Application> Client<A> {
 
     pub(super) fn stop(&mut self, now: Time, shared: &Shared<A>, effects: &mut Vec<ClientEffect<A>>) {
         self.stopped = true;
-        self.count_wait(now, shared);
+        self.count_time_at_dead_nodes(now, shared);
         self.probes = match self.kind {
-            _ if !shared.probes => VecDeque::new(),
+            _ if !shared.sends_probes => VecDeque::new(),
             // A read comes first. It needs a committed entry from the leader's term, and the leader must not depend on
             // a client's write to get one.
             ClientKind::Workload | ClientKind::StickyWriter => {
@@ -222,7 +231,7 @@ impl<A: Application> Client<A> {
         let Some(open) = self.open.as_mut().filter(|open| open.first_token <= token) else {
             return;
         };
-        open.heard = true;
+        open.has_had_reply = true;
         match (result, &open.stage) {
             (Ok(Outcome::Registered(session)), Stage::Registering) => {
                 self.session = Some(*session);
@@ -253,35 +262,7 @@ impl<A: Application> Client<A> {
             }
             // This reply doesn't fit the request, so no correct server sends it. The client waits for its timeout.
             (Ok(_), _) => {}
-            (Err(refusal), _) if open.has_single_attempt => {
-                if !matches!(refusal, Refusal::Unknown { .. }) {
-                    open.undecided.clear();
-                }
-                self.give_up(context);
-            }
-            (Err(Refusal::TooLarge), _) => {
-                // Every retry would be refused too.
-                open.undecided.retain(|undecided| *undecided != token);
-                open.is_too_large = true;
-                let completion = open.without_answer();
-                self.complete(completion, context);
-            }
-            (Err(Refusal::Unknown { .. }), _) if open.is_sent_once(context) => self.give_up(context),
-            (Err(refusal), _) => {
-                if !matches!(refusal, Refusal::Unknown { .. }) {
-                    open.undecided.retain(|undecided| *undecided != token);
-                }
-                if open.overtime_ends.is_some() && open.undecided.is_empty() && open.deadline <= context.now {
-                    self.give_up(context);
-                } else if open.waiting.is_some_and(|newest| newest <= token) {
-                    let leader = match *refusal {
-                        Refusal::NotLeader { leader } | Refusal::Unknown { leader } => leader,
-                        // The node is overloaded.
-                        _ => None,
-                    };
-                    self.on_refusal(leader, context);
-                }
-            }
+            (Err(refusal), _) => self.on_refusal(token, refusal, context),
         }
     }
 
@@ -293,21 +274,13 @@ impl<A: Application> Client<A> {
             return;
         };
         self.begun += 1;
-        let stream = self.stream();
-        let misdirects =
-            self.kind == ClientKind::Workload && context.random.chance(stream, context.shared.misdirected);
-        // Any node may answer these reads.
-        let any_node = matches!(task.mode, ReadMode::Follower | ReadMode::Stale);
-        // A write that is sent only once would be lost at a node that stays down.
-        let misdirects = misdirects && !(context.shared.at_most_once && task.probe.is_some());
         let named = task.node.filter(|node| context.shared.nodes.contains(node));
-        let known = named.or(self.contact.filter(|_| !misdirects && !any_node));
-        let target = known.unwrap_or_else(|| context.shared.any_node(context.random, stream));
-        if let Some((node, request, mode)) = self.late_duplicate.take() {
-            let token = context.shared.token();
-            context.effects.push(ClientEffect::Send { client: self.id, to: node, token, request, mode });
+        let target = self.first_target(&task, named, context);
+        if let Some(LateDuplicate { to, request, mode }) = self.late_duplicate.take() {
+            let token = context.shared.new_token();
+            context.effects.push(ClientEffect::Send { client: self.id, to, token, request, mode });
         }
-        let operation = context.shared.operation();
+        let operation = context.shared.new_operation_id();
         context.effects.push(ClientEffect::History(HistoryEvent::Invoked {
             operation,
             client: self.id,
@@ -328,17 +301,21 @@ impl<A: Application> Client<A> {
             stay: task.stay,
             sticky: self.kind.is_sticky() && task.probe.is_none(),
             // The client never gives up a probe. The liveness checker sets the deadline for those.
-            deadline: task.probe.map_or(context.now + context.shared.operation_timeout, |_| Time(u64::MAX)),
+            deadline: if task.probe.is_some() {
+                Time(u64::MAX)
+            } else {
+                context.now + context.shared.operation_timeout
+            },
             tests_recovery,
             overtime_ends: None,
             stage: Stage::Registering,
             target,
             last_scanned: *context.shared.nodes.last().expect("a node takes requests"),
             first_token: context.shared.next_token,
-            waiting: None,
+            awaited_token: None,
             undecided: Vec::new(),
             refusals: 0,
-            heard: false,
+            has_had_reply: false,
             is_too_large: false,
         });
         match sending.map_or(Ok(()), |sending| open.adopt(*sending, context)) {
@@ -347,28 +324,33 @@ impl<A: Application> Client<A> {
         }
     }
 
+    /// The node to ask first: the one that the task has `named`, or else the contact, or else a random one.
+    fn first_target(&self, task: &Task<A>, named: Option<NodeId>, context: &mut Context<'_, A>) -> NodeId {
+        let stream = self.stream();
+        let misdirects =
+            self.kind == ClientKind::Workload && context.random.chance(stream, context.shared.misdirected);
+        // Don't misdirect a probe if writes are sent only once, because it would be lost at a node that stays down.
+        let must_aim_well = context.shared.at_most_once && task.probe.is_some();
+        let any_node_may_answer = matches!(task.mode, ReadMode::Follower | ReadMode::Stale);
+        let ignores_contact = any_node_may_answer || (misdirects && !must_aim_well);
+        let contact = if ignores_contact { None } else { self.contact };
+        named.or(contact).unwrap_or_else(|| context.shared.any_node(context.random, stream))
+    }
+
     fn next_task(&mut self, context: &mut Context<'_, A>) -> Option<Task<A>> {
         if let Some(ScriptedOperation { command, mode, node, stay }) = self.scripts.pop_front() {
-            return Some(Task { command, mode, node, stay, probe: None, is_node_check: false });
+            return Some(Task { node, stay, ..Task::new(command, mode) });
         }
         if let Some(probe) = self.probes.pop_front() {
             let wanted = if probe == Probe::Write { Wanted::LastWrite } else { Wanted::LastRead };
             let command = context.shared.commands.next(self.id, self.begun, wanted, context.random);
-            let mode = ReadMode::Leader;
-            return Some(Task {
-                command,
-                mode,
-                node: None,
-                stay: false,
-                probe: Some(probe),
-                is_node_check: false,
-            });
+            return Some(Task { probe: Some(probe), ..Task::new(command, ReadMode::Leader) });
         }
         if let Some(end) = self.final_reads_until {
             return self.next_final_read(end, context);
         }
-        let over = self.stopped || context.shared.stop.is_some_and(|stop| stop <= context.now);
-        if over || self.kind == ClientKind::Timeline {
+        let is_workload_over = self.stopped || context.shared.stop.is_some_and(|stop| stop <= context.now);
+        if is_workload_over || self.kind == ClientKind::Timeline {
             return None;
         }
         let wanted = if self.kind == ClientKind::StickyReader { Wanted::Read } else { Wanted::Any };
@@ -378,7 +360,7 @@ impl<A: Application> Client<A> {
         } else {
             ReadMode::Leader
         };
-        Some(Task { command, mode, node: None, stay: false, probe: None, is_node_check: false })
+        Some(Task::new(command, mode))
     }
 
     /// Sends the request of the open operation, or opens a session first if it needs one.
@@ -410,7 +392,7 @@ impl<A: Application> Client<A> {
                 Request { session: SessionId::ZERO, sequence: number, operation: Operation::Register }
             }
         };
-        open.waiting = Some(context.shared.next_token);
+        open.awaited_token = Some(context.shared.next_token);
         open.overtime_ends = None;
         self.last_asked = Some(open.target);
         if self.stopped {
@@ -419,7 +401,7 @@ impl<A: Application> Client<A> {
         let twice = self.kind != ClientKind::Timeline && context.random.chance(stream, context.shared.resend);
         let copies = if twice && !open.is_sent_once(context) { 2 } else { 1 };
         for _ in 0..copies {
-            let token = context.shared.token();
+            let token = context.shared.new_token();
             open.undecided.push(token);
             let request = request.clone();
             context.effects.push(ClientEffect::Send {
@@ -437,7 +419,7 @@ impl<A: Application> Client<A> {
         let latest = open.deadline.max(context.now + MIN_PAUSE);
         let at = if open.has_single_attempt { open.deadline } else { retry_at.min(latest) };
         self.sleep(at, context.effects);
-        self.count_wait(context.now, context.shared);
+        self.count_time_at_dead_nodes(context.now, context.shared);
     }
 
     /// Ends the open operation.
@@ -451,16 +433,19 @@ impl<A: Application> Client<A> {
             && self.kind != ClientKind::Timeline
             && context.random.chance(self.stream(), context.shared.resend)
         {
-            self.late_duplicate = Some((open.target, request, open.mode));
+            self.late_duplicate = Some(LateDuplicate { to: open.target, request, mode: open.mode });
         }
         self.was_too_large = open.is_too_large;
         // Without an answer, as after the loss of the session, the probe is repeated. A probe is small, so only a scenario that
         // lowers the limit of entries explains why it would be too large.
         let is_rightly_refused = open.is_too_large && context.shared.has_small_entries;
-        if let Some(probe) = open.probe.filter(|_| !answered && !is_rightly_refused) {
+        if let Some(probe) = open.probe
+            && !answered
+            && !is_rightly_refused
+        {
             self.probes.push_front(probe);
             self.unanswered_probes += 1;
-            self.unanswered_probe = Some((open.operation, open.command));
+            self.last_unanswered_probe = Some((open.operation, open.command));
         }
         if let Some(final_node_check) = &mut context.shared.final_node_check {
             final_node_check.ended(context.now, self.id, open.operation, answered);
@@ -472,13 +457,18 @@ impl<A: Application> Client<A> {
             at: context.now,
         }));
         context.retire_keys();
-        let over = self.stopped || self.kind == ClientKind::Timeline;
+        self.sleep_until_next_operation(answered, context);
+    }
+
+    /// Sets the wake for the operation after one that has just ended, if there will be one.
+    fn sleep_until_next_operation(&mut self, was_answered: bool, context: &mut Context<'_, A>) {
+        let has_random_operations = !self.stopped && self.is_of_workload();
         let pause = if !self.scripts.is_empty() || self.final_reads_until.is_some() {
             MIN_PAUSE
         } else if !self.probes.is_empty() {
             // There is no think time between probes.
-            if answered { MIN_PAUSE } else { context.shared.attempt_timeout }
-        } else if !over {
+            if was_answered { MIN_PAUSE } else { context.shared.attempt_timeout }
+        } else if has_random_operations {
             let own = context.shared.commands.pause(self.id, context.random);
             own.unwrap_or_else(|| context.shared.think.draw(context.random, self.stream()))
         } else {

@@ -38,13 +38,13 @@ pub(super) struct OpenOperation<A: Application> {
     /// The first token of this stage. Replies with older tokens belong to earlier requests.
     pub(super) first_token: Token,
     /// The first token of the newest attempt while it waits for a reply; `None` between attempts.
-    pub(super) waiting: Option<Token>,
+    pub(super) awaited_token: Option<Token>,
     /// The attempts of this stage that may still take effect: all but those that were refused.
     pub(super) undecided: Vec<Token>,
     /// The number of refusals so far.
     pub(super) refusals: u32,
     /// Whether any node has replied.
-    pub(super) heard: bool,
+    pub(super) has_had_reply: bool,
     /// Whether a node has refused it as too large.
     pub(super) is_too_large: bool,
 }
@@ -80,10 +80,14 @@ impl<A: Application> OpenOperation<A> {
 
     /// Whether the request may only be resent after a refusal.
     pub(super) fn is_sent_once(&self, context: &Context<'_, A>) -> bool {
-        self.has_single_attempt
-            || context.shared.at_most_once
-                && matches!(self.stage, Stage::Asking(_))
-                && !A::is_read(&self.command)
+        let sends_write = || matches!(self.stage, Stage::Asking(_)) && !A::is_read(&self.command);
+        self.has_single_attempt || (context.shared.at_most_once && sends_write())
+    }
+
+    /// Whether a client that wakes now must not send the request again: its deadline has passed, or its only attempt has
+    /// had no reply.
+    pub(super) fn is_out_of_attempts(&self, context: &Context<'_, A>) -> bool {
+        self.deadline <= context.now || (self.awaited_token.is_some() && self.is_sent_once(context))
     }
 
     /// Returns until when the client should wait for a late reply, or `None` if it should give up now.
