@@ -31,6 +31,7 @@ struct DrivenWorld<'a, N: Nodes> {
 }
 
 impl<'a, N: Nodes> DrivenWorld<'a, N> {
+    /// Calls `work` unless the run has ended, and remembers it if `work` ends the run.
     fn unless_ended(
         &mut self,
         work: &mut dyn FnMut(&mut World<'a, N>) -> StepResult,

@@ -61,8 +61,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     fn stop_after(&mut self, panic: &Panic) -> Stop {
-        // A step can't go on properly after it has broken an essential rule, so its panic is only a consequence.
-        let cause = self.effects.violation.take_if(|it| it.rule.is_some_and(|rule| rule.is_essential));
+        // If the step has broken an essential rule, report that instead: it can't go on properly then, so its panic is only a
+        // consequence.
+        let cause =
+            self.effects.violation.take_if(|violation| violation.rule.is_some_and(|rule| rule.is_essential));
         cause.map_or_else(|| self.observers.judge.on_panic(panic), Stop::from)
     }
 
@@ -92,14 +94,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             judge.before_event(&run, before).map_err(|stop| self.stop_between_events(stop))?;
         }
 
-        let steps = self.observers.steps;
+        let steps_before = self.observers.steps;
         self.handle(event)?;
         if self.waits.is_some() {
             self.follow_waits()?;
         }
 
         // The built-in checkers have seen each step as it happened. The user's properties look at the whole cluster now.
-        self.check_after_event(steps < self.observers.steps)?;
+        let has_stepped = steps_before < self.observers.steps;
+        self.check_after_event(has_stepped)?;
 
         if self.options.max_steps <= self.observers.steps + limits::LAST_STEPS {
             self.near_limit_of_steps()?;
@@ -111,7 +114,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if self.phase == Phase::Healed && !self.observers.judge.is_in_calm_period() {
             N::settle(self, SettleReason::AfterEvent)?;
             // The recovery check may have sent an instruction, which the leader may carry out in the next event.
-            self.check_after_event(false)?;
+            let has_stepped = false;
+            self.check_after_event(has_stepped)?;
         }
         Ok(())
     }

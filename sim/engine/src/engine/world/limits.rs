@@ -19,6 +19,7 @@ const SAMPLE: usize = 1_000;
 const KINDS_MAX: usize = 3;
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
+    /// Keeps the records of the last steps for `frequent_events`, and ends the run once it reaches the limit.
     #[cold]
     pub(super) fn near_limit_of_steps(&mut self) -> Result<(), Stop> {
         self.observers.trace.records.get_or_insert_default();
@@ -39,7 +40,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
         if self.options.max_steps <= self.observers.steps {
             let last = self.observers.trace.records.as_ref()?.iter().rev().take(SAMPLE);
-            let mut inputs = last.filter_map(|(_, record)| input(record));
+            let mut inputs = last.filter_map(|(_, record)| input_name(record));
             return Some(format!("the last inputs are {}", shares(&mut inputs)?));
         }
         let messages = || {
@@ -57,7 +58,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 }
 
-fn input(record: &Record) -> Option<String> {
+/// What a report calls this kind of input; `None` if the record is none that it counts.
+fn input_name(record: &Record) -> Option<String> {
     Some(match record {
         Record::Delivered { message } => message.kind.to_string(),
         Record::Timeout { node } => format!("timeouts of {node}"),
@@ -76,6 +78,9 @@ fn shares(events: &mut dyn Iterator<Item = String>) -> Option<String> {
     let all: u64 = counts.values().sum();
     let mut counts = Vec::from_iter(counts);
     counts.sort_shared_by_key(|(_, count)| Reverse(*count));
-    let share = |(kind, count): &(String, u64)| format!("{} % {kind}", (100 * count + all / 2) / all);
+    let share = |(kind, count): &(String, u64)| {
+        let rounded_percent = (100 * count + all / 2) / all;
+        format!("{rounded_percent} % {kind}")
+    };
     (0 < all).then(|| Vec::from_iter(counts.iter().take(KINDS_MAX).map(share)).join(", "))
 }

@@ -43,7 +43,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if !self.is_recovery_due()? {
             return Ok(());
         }
-        let Err(violation) = self.check_recovery(None) else { return Err(Stop::Ended) };
+        let open_task = None;
+        let Err(violation) = self.check_recovery(open_task) else { return Err(Stop::Ended) };
         let (judge, run) = self.judge();
         if let Some(deadline) = judge.extend_deadline(&run) {
             self.queue.schedule_last(deadline, Event::LivenessDeadline);
@@ -86,10 +87,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let more_time = if self.decommission_disruptive_server()? {
             within
         } else if violation.rule == Some(rule::OPERATIONS_END)
-            && let Some(lost) = self.clients.leave_dead_nodes(self.now, &mut self.buffers.client_effects)
+            && let Some(time_at_dead_nodes) =
+                self.clients.leave_dead_nodes(self.now, &mut self.buffers.client_effects)
         {
             self.apply_client_effects()?;
-            lost.min(within)
+            time_at_dead_nodes.min(within)
         } else {
             return Err(violation.into());
         };

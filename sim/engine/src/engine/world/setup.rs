@@ -49,8 +49,10 @@ pub(super) fn host<R: Replica>(
         founder.log = initial.log.iter().copied().map(Term).collect();
     }
     let deployment = declaration.roles.deployment_of(id);
-    let drift =
-        clock.filter(|_| !deployment.rules_out(FaultKind::ClockDrift)).map_or(0, |clock| clock.drift_ppm);
+    let drift = match clock {
+        Some(clock) if !deployment.rules_out(FaultKind::ClockDrift) => clock.drift_ppm,
+        _ => 0,
+    };
     let awaits_others = !deployment.after.is_empty();
     Host {
         id,
@@ -118,8 +120,11 @@ pub(super) fn config(scenario: &Scenario, system: &Capabilities, id: NodeId, see
         max_uncommitted_bytes: size(cluster.max_uncommitted_bytes),
         max_pending_reads: size(cluster.max_pending_reads),
         max_apply_entries: size(cluster.max_apply_entries),
-        snapshot_interval: NonZeroU64::new(cluster.snapshot_interval)
-            .filter(|_| system.has(Feature::Snapshots)),
+        snapshot_interval: if system.has(Feature::Snapshots) {
+            NonZeroU64::new(cluster.snapshot_interval)
+        } else {
+            None
+        },
         trailing_entries: cluster.trailing_entries,
         snapshot_bytes: NonZeroU64::new(cluster.snapshot_bytes),
         max_chunk_bytes: size(cluster.max_chunk_bytes),

@@ -95,7 +95,10 @@ impl<R: Replica> Nodes for StateMachines<R> {
     #[inline]
     fn settle(world: &mut World<'_, Self>, reason: SettleReason) -> StepResult {
         match reason {
-            SettleReason::AfterEvent => world.check_settled(true),
+            SettleReason::AfterEvent => {
+                let are_steady = true;
+                world.check_settled(are_steady)
+            }
             SettleReason::Deadline => world.on_liveness_deadline(),
             SettleReason::BeforeEnd => world.extend_calm_period(world.declaration.has_clients),
         }

@@ -4,7 +4,8 @@ use super::{Nodes, Phase, Stop, World};
 use crate::base::text::serialized_name::serialized_name;
 use crate::base::time::{Span, Time};
 use crate::engine::event::Event;
-use crate::engine::host::{Standing, position};
+use crate::engine::host::{Host, Standing, position};
+use crate::engine::nemesis::target::ClusterStatus;
 use crate::engine::network::Owner;
 use crate::engine::network::rule::Roles;
 use crate::engine::node_situations::{NodeSituations, NodeState};
@@ -77,12 +78,17 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.waits.as_mut().expect("the scenario waits")
     }
 
+    /// The run's own copy of the scenario, which is made on the first call.
+    fn scenario_mut(&mut self) -> &mut Scenario {
+        Rc::make_mut(&mut self.scenario).to_mut()
+    }
+
     /// Extends the scenario's `duration` as if every wait will time out, because the checkers take it as the end of the
     /// faults. `end_wait` gives back the unused time.
     pub(super) fn make_room_for_waits(&mut self) {
         if self.waits.is_some() {
             let longest = Span(self.scenario.waits().map(|wait| wait.within.0).sum());
-            Rc::make_mut(&mut self.scenario).to_mut().duration += longest;
+            self.scenario_mut().duration += longest;
         }
     }
 
@@ -168,7 +174,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let amount = wait.at_least.or(wait.situation.default_amount()).unwrap_or(0);
         let holds = |node: &NodeId| situations.holds(now, position(*node), wait.situation, amount);
         let chosen = candidates.iter().copied().find(holds);
-        if chosen.is_none() && now < *began + wait.within && !has_healed {
+        let is_over = chosen.is_some() || *began + wait.within <= now || has_healed;
+        if !is_over {
             return Ok(());
         }
         let ends_faults = wait.or_end_faults && chosen.is_none() && !has_healed;
@@ -176,21 +183,23 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if !ends_faults {
             return Ok(());
         }
-        Rc::make_mut(&mut self.scenario).to_mut().duration = now.since_start();
+        self.scenario_mut().duration = now.since_start();
         self.end_fault_phase()
     }
 
+    /// Ends the current wait. `node` is the one that has reached the situation, if any has.
     fn end_wait(&mut self, node: Option<NodeId>) {
         let CurrentWait { wait, place, candidates, began, held } =
             self.waits().current.take().expect("a wait has begun");
-        // Scenarios have whole microseconds, so that a shrunk one can give the same times as plain numbers.
+        // Round up to whole microseconds, as scenarios have, so that a shrunk one can give the same times as plain numbers.
         let length = Span((self.now - began).0.next_multiple_of(Span::micros(1).0)).min(wait.within);
         let waits = self.waits();
         waits.delay += length;
         waits.names.note(&wait, node);
         waits.ended.push(EndedWait { length, node });
         waits.counts.count(&wait, node.is_some());
-        Rc::make_mut(&mut self.scenario).to_mut().duration.0 -= wait.within.0 - length.0;
+        let unused_time = wait.within.0 - length.0;
+        self.scenario_mut().duration.0 -= unused_time;
         for scheduled in held {
             self.schedule_again(scheduled);
         }
@@ -208,7 +217,20 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     fn node_states(&self) -> Vec<NodeState> {
         let status = self.status();
         let leader = status.leader();
-        let runs = |node: NodeId| status.nodes[position(node)].up && !status.nodes[position(node)].paused;
+        let state = |host: &Host<R>| NodeState {
+            runs: runs(&status, host.id),
+            is_connected: self.reaches_most_peers(host.id, &status),
+            leads: leader == Some(host.id),
+            incarnation: if host.replica.is_some() { host.incarnation } else { 0 },
+        };
+        self.hosts.iter().map(state).collect()
+    }
+
+    /// Whether a node runs, and can exchange messages with most of the members that have its role, itself included.
+    fn reaches_most_peers(&self, node: NodeId, status: &ClusterStatus) -> bool {
+        if !runs(status, node) {
+            return false;
+        }
         let is_member = |node: NodeId| {
             if N::SHOW_TERMS_AND_MEMBERS {
                 status.membership.voters.contains(node)
@@ -220,22 +242,18 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let role = |node| self.declaration.roles.of(node).name;
         // Pointers are compared first, because comparing the names would take most of the time of a run without roles.
         let have_same_role = |one, other| std::ptr::eq(role(one), role(other)) || role(one) == role(other);
-        let state = |node: NodeId| {
-            let peers = self
-                .hosts
-                .iter()
-                .map(|host| host.id)
-                .filter(|peer| is_member(*peer) && have_same_role(*peer, node));
-            let is_reached =
-                |peer: &NodeId| *peer == node || runs(*peer) && is_open(node, *peer) && is_open(*peer, node);
-            NodeState {
-                runs: runs(node),
-                is_connected: runs(node) && peers.clone().count() < 2 * peers.filter(is_reached).count(),
-                leads: leader == Some(node),
-                incarnation: if self.is_up(node) { self.hosts[position(node)].incarnation } else { 0 },
+        let mut peers = 0;
+        let mut reached = 0;
+        for peer in self.hosts.iter().map(|host| host.id) {
+            if !is_member(peer) || !have_same_role(peer, node) {
+                continue;
             }
-        };
-        self.hosts.iter().map(|host| state(host.id)).collect()
+            peers += 1;
+            if peer == node || (runs(status, peer) && is_open(node, peer) && is_open(peer, node)) {
+                reached += 1;
+            }
+        }
+        peers < 2 * reached
     }
 
     /// Counts a write request that reaches a node through the world's own network.
@@ -251,4 +269,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             waits.situations.on_update(position(node));
         }
     }
+}
+
+/// Whether a node is up and not paused.
+fn runs(status: &ClusterStatus, node: NodeId) -> bool {
+    let node = &status.nodes[position(node)];
+    node.up && !node.paused
 }

@@ -21,9 +21,18 @@ const MAX_ELECTION_TIMEOUTS: u64 = 20;
 /// What a step changes if the node reacts to its input.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Activity {
-    election: (WriteSeq, Role, Term),
+    election: ElectionState,
+    /// The messages that all nodes have sent, plus those that this node holds back.
     messages: u64,
     deadline: Instant,
+}
+
+/// What may change when a node begins an election.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct ElectionState {
+    written: WriteSeq,
+    role: Role,
+    term: Term,
 }
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
@@ -50,15 +59,18 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// election, or a whole election timeout has passed. Returns whether there was a timeout.
     fn expire_timer(&mut self, node: usize) -> Result<bool, Stop> {
         let cluster = &self.scenario.cluster;
-        let shortest = cluster.election_timeout_min.0;
-        let longest = cluster.election_timeout_max.0;
+        let election_timeout_min = cluster.election_timeout_min.0;
+        let election_timeout_max = cluster.election_timeout_max.0;
         // If the clock may not jump, an early timeout is unsafe too, because a node may take it as the end of a lease.
-        let Some(first) = self.activity(node).filter(|_| self.may_jump_clocks()) else { return Ok(false) };
+        if !self.may_jump_clocks() {
+            return Ok(false);
+        }
+        let Some(first) = self.activity(node) else { return Ok(false) };
         let mut wait = self.time_until(node, first.deadline);
-        if self.hosts[node].view.role == Role::Leader
-            || first.deadline == Instant::NEVER
-            || longest.saturating_mul(MAX_ELECTION_TIMEOUTS) < wait
-        {
+        let has_election_timer = self.hosts[node].view.role != Role::Leader
+            && first.deadline != Instant::NEVER
+            && wait <= election_timeout_max.saturating_mul(MAX_ELECTION_TIMEOUTS);
+        if !has_election_timer {
             return Ok(false);
         }
         let mut skipped = 0;
@@ -69,36 +81,42 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             skipped += wait;
             wait = self.time_until(node, last.deadline);
             // A node that waits for a whole election timeout has begun an election, even if it shows nothing else.
-            if last.election != first.election || shortest <= wait || longest < skipped {
+            let has_begun_election = last.election != first.election || election_timeout_min <= wait;
+            if has_begun_election || election_timeout_max < skipped {
                 break;
             }
         }
         Ok(true)
     }
 
-    /// Moves the node's clock from deadline to deadline until the node sends or writes something.
+    /// Moves the node's clock from deadline to deadline until the node sends or writes something, but by at most
+    /// the longest election timeout in all.
     pub(super) fn fire_timer(&mut self, id: NodeId) -> Result<(), Stop> {
         let node = position(id);
-        let Some(first) = self.activity(node).filter(|_| self.can_fire_timer(node)) else { return Ok(()) };
+        let Some(first) = self.activity(node) else { return Ok(()) };
+        if !self.can_fire_timer(node) {
+            return Ok(());
+        }
         self.counts.fault_at(&[id], FaultKind::ClockJump);
         self.observers.touch(id);
-        let mut left = self.scenario.cluster.election_timeout_max.0;
+        let mut jump_budget = self.scenario.cluster.election_timeout_max.0;
         let mut deadline = first.deadline;
         for _ in 0..MAX_TIMEOUTS {
             let wait = self.time_until(node, deadline);
             self.show_passing_state()?;
-            if left < wait {
-                self.jump_clock(node, Span(left));
+            if jump_budget < wait {
+                self.jump_clock(node, Span(jump_budget));
                 self.arm_timer(node);
                 break;
             }
-            left -= wait;
+            jump_budget -= wait;
             self.time_out_after(node, Span(wait))?;
-            let is_quiet = |now: &Activity| (now.election, now.messages) == (first.election, first.messages);
-            match self.activity(node).filter(is_quiet) {
-                Some(now) if self.can_fire_timer(node) => deadline = now.deadline,
-                _ => break,
+            let Some(latest) = self.activity(node) else { break };
+            let has_reacted = latest.election != first.election || latest.messages != first.messages;
+            if has_reacted || !self.can_fire_timer(node) {
+                break;
             }
+            deadline = latest.deadline;
         }
         Ok(())
     }
@@ -140,7 +158,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     fn activity(&self, node: usize) -> Option<Activity> {
         let host = &self.hosts[node];
         Some(Activity {
-            election: (host.disk.written(), host.view.role, host.view.term),
+            election: ElectionState {
+                written: host.disk.written(),
+                role: host.view.role,
+                term: host.view.term,
+            },
             messages: self.counts.messages.sent + host.held.len() as u64,
             deadline: host.replica.as_ref()?.deadline(),
         })

@@ -26,7 +26,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         };
         let chosen = self.hosts.iter().filter(|host| host.loses_power).count() as u64;
         let host = &mut self.hosts[position(id)];
-        host.loses_power |= chosen < limit;
+        if chosen < limit {
+            host.loses_power = true;
+        }
         host.loses_power
     }
 

@@ -19,6 +19,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
         let host = &mut self.hosts[position(node)];
         let full = matches!(action, Action::FillDisk(_));
+        // The guards that call the disk also arm the fault, and return whether that has changed anything.
         match *action {
             Action::CrashAt { point, .. } if host.disk.crash_at(point) => {
                 self.note(Record::CrashPointSet { node, point });
@@ -85,7 +86,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Restarts a node that lost its disk, under its old id. It has forgotten its votes and acknowledgements.
     pub fn boot_after_loss(&mut self, node: NodeId, loss: &Observation<'_>) -> Result<(), Stop> {
         self.observers.observe(loss)?;
-        N::boot(self, position(node), false)
+        let begins_run = false;
+        N::boot(self, position(node), begins_run)
     }
 
     /// Stops a node, damages its disk, and starts it again.

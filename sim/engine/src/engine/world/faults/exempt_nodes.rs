@@ -11,9 +11,10 @@ use seaworthy_core::types::NodeId;
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub fn is_exempt(&self, node: NodeId, fault: FaultKind) -> bool {
-        self.hosts[position(node)].has_finished
-            || self.declaration.server.is_some()
-                && self.declaration.roles.deployment_of(node).rules_out(fault)
+        if self.hosts[position(node)].has_finished {
+            return true;
+        }
+        self.declaration.server.is_some() && self.declaration.roles.deployment_of(node).rules_out(fault)
     }
 
     /// Removes the exempt nodes from the targets of aimed actions.
@@ -31,7 +32,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 let Target::Node(number) = target else { unreachable!("the action is aimed") };
                 let is_exempt =
                     kinds.into_iter().flatten().any(|kind| self.is_exempt(NodeId::new(number), kind));
-                Vec::from_iter((!is_exempt).then_some(target))
+                if is_exempt { Vec::new() } else { vec![target] }
             })
         };
         aimed.iter().flat_map(without_exempt_targets).collect()

@@ -80,11 +80,12 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.observers.trace.add_to_line(&format_args!(" {messages}"));
     }
 
+    /// Whether a hold selects this message, or it must stay behind a held message on an ordered link.
     #[cold]
     pub(crate) fn must_hold(&self, from: NodeId, to: NodeId, message: &R::Message) -> bool {
         let is_on_same_link = |held: &Envelope<R>| (held.from, held.to) == (from, to);
         self.network.holds.apply_to(&whole_facts::<R>(from, to, message))
-            || self.network.is_ordered() && self.faults.held.values().rev().any(is_on_same_link)
+            || (self.network.is_ordered() && self.faults.held.values().rev().any(is_on_same_link))
     }
 
     #[cold]
@@ -136,20 +137,22 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             selected = Vec::from_iter(selected.get(nth as usize - 1).copied());
         }
         let link_at = |at: usize| (pending[at].facts.from, pending[at].facts.to);
-        let mut last_selected = SortedMap::new();
+        let mut last_selected_on_link = SortedMap::new();
         for at in &selected {
-            last_selected.insert(link_at(*at), *at);
+            last_selected_on_link.insert(link_at(*at), *at);
         }
         let keeps_order = self.network.is_ordered() && fate != Fate::Drop;
         for (at, message) in pending.iter().enumerate() {
             let is_selected = selected.binary_search(&at).is_ok();
-            let is_in_the_way = keeps_order && last_selected.get(&link_at(at)).is_some_and(|last| at < *last);
+            let is_in_the_way =
+                keeps_order && last_selected_on_link.get(&link_at(at)).is_some_and(|last| at < *last);
             match fate {
                 Fate::DeliverCopy if is_selected => self.deliver_copy(message.place)?,
                 Fate::Drop if is_selected => self.drop_pending(message.place),
                 _ => {}
             }
-            if is_in_the_way || is_selected && fate == Fate::Deliver {
+            // A message that was just copied can also be in the way of a later one, and is then delivered itself too.
+            if is_in_the_way || (is_selected && fate == Fate::Deliver) {
                 let envelope = self.take_from_link(message.place);
                 self.deliver_out_of_turn(envelope)?;
             }

@@ -25,9 +25,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     pub(super) fn release_syncs(&mut self, node: NodeId) -> StepResult {
-        if !std::mem::take(&mut self.hosts[position(node)].holds_syncs) {
+        let host = &mut self.hosts[position(node)];
+        if !host.holds_syncs {
             return Ok(());
         }
+        host.holds_syncs = false;
         self.note_change_of_syncs(node, "syncs released");
         self.finish_sync(node)
     }

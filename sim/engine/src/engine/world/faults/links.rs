@@ -25,14 +25,13 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             Action::Sever { between, and } => {
                 let between = self.resolve_targets(owner, between);
                 let and = self.resolve_targets(owner, and);
-                let is_new = self.cut(owner, kind, &between, &and) | self.cut(owner, kind, &and, &between);
+                let is_new = self.cut_both_ways(owner, kind, &between, &and);
                 self.count_fault_at_if(&[between, and].concat(), FaultKind::Sever, is_new);
             }
             Action::Isolate(target) => {
                 for node in self.resolve_target(owner, *target) {
                     let others = self.all_nodes_except(&[node]);
-                    let is_new =
-                        self.cut(owner, kind, &[node], &others) | self.cut(owner, kind, &others, &[node]);
+                    let is_new = self.cut_both_ways(owner, kind, &[node], &others);
                     self.count_fault_at_if(&[node], FaultKind::Isolate, is_new);
                 }
             }
@@ -85,23 +84,23 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     fn partition(&mut self, owner: Owner, kind: Option<FaultKind>, groups: &[Vec<Target>]) {
-        let mut taken = Vec::new();
+        let mut assigned = Vec::new();
         let mut sides: Vec<Vec<NodeId>> = Vec::new();
         for group in groups {
             let mut side = self.resolve_targets(owner, group);
             // Two roles may stand for the same node, which then belongs to the first of its groups.
-            side.retain(|node| !taken.contains(node));
-            taken.extend_from_slice(&side);
+            side.retain(|node| !assigned.contains(node));
+            assigned.extend_from_slice(&side);
             sides.push(side);
         }
-        sides.push(self.all_nodes_except(&taken));
+        sides.push(self.all_nodes_except(&assigned));
         let mut is_new = false;
         for (number, side) in sides.iter().enumerate() {
             for other in &sides[number + 1..] {
-                is_new |= self.cut(owner, kind, side, other) | self.cut(owner, kind, other, side);
+                is_new |= self.cut_both_ways(owner, kind, side, other);
             }
         }
-        self.count_fault_at_if(&taken, FaultKind::Partition, is_new);
+        self.count_fault_at_if(&assigned, FaultKind::Partition, is_new);
     }
 
     /// Whether `action` is a partition, and the timeline has cut a link inside one of its groups before.
@@ -114,6 +113,19 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             && nodes().any(|from| nodes().any(|to| is_divided(from, to)))
     }
 
+    /// Like `cut`, in both directions.
+    fn cut_both_ways(
+        &mut self,
+        owner: Owner,
+        kind: Option<FaultKind>,
+        one: &[NodeId],
+        other: &[NodeId],
+    ) -> bool {
+        let is_new_forward = self.cut(owner, kind, one, other);
+        let is_new_backward = self.cut(owner, kind, other, one);
+        is_new_forward || is_new_backward
+    }
+
     /// Cuts all links from some nodes to others. Returns whether `owner` had not cut one of them yet.
     fn cut(
         &mut self,
@@ -122,18 +134,18 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         senders: &[NodeId],
         receivers: &[NodeId],
     ) -> bool {
-        let mut any = false;
+        let mut is_any_new = false;
         for from in senders {
             for to in receivers {
                 let is_exempt =
                     kind.is_some_and(|kind| self.is_exempt(*from, kind) || self.is_exempt(*to, kind));
                 if !is_exempt && self.network.cut(owner, *from, *to) {
                     self.note(Record::Cut { from: *from, to: *to, owner });
-                    any = true;
+                    is_any_new = true;
                 }
             }
         }
-        any
+        is_any_new
     }
 
     /// Delivers all held messages now, in order. Those of links that are still clogged are held again.

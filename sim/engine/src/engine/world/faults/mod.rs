@@ -14,17 +14,16 @@ mod campaign;
 mod upgrades;
 mod exempt_nodes;
 mod repair;
+mod surviving_quorum;
 
 pub(super) use held_messages::Envelope;
 pub(super) use schedule::Faults;
+pub(super) use surviving_quorum::memberships_in;
 
 use super::waits::{self, Scheduled};
 use super::{Admission, Nodes, Phase, Stop, World};
-use crate::base::cluster::quorums::Quorum;
-use crate::base::declarations::capabilities::Activation;
 use crate::base::fault::FaultKind;
 use crate::base::history::ClientId;
-use crate::base::observation::LogFacts;
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
 use crate::engine::event::Event;
@@ -38,14 +37,20 @@ use crate::interface::replica::Replica;
 use crate::scenarios::UnusedPart;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
-use seaworthy_core::membership::Membership;
+use schedule::TimedPause;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
-use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use seaworthy_core::types::{NodeId, Term};
 use std::rc::Rc;
 
-/// The chance that a node which the surviving quorum can spare is shut down.
-const SHUT_DOWN_PPM: u32 = 700_000;
+/// Values that are compared before and after an action, to tell whether it has had an effect.
+#[derive(PartialEq, Eq)]
+struct SignsOfEffect {
+    /// How many faults of the action's kind have been counted, if any.
+    faults: Option<u64>,
+    fingerprint: u64,
+    pending_events: usize,
+}
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Applies an action of the timeline, unless all faults have ended.
@@ -54,11 +59,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if self.phase == Phase::Healed || position == waits::TIMEOUT {
             return Ok(());
         }
-        match position.checked_sub(self.scenario.timeline.len()) {
-            None if self.postpones(Scheduled::Action(position)) => Ok(()),
-            None => self.apply_watched_action(position),
-            Some(later) => self.end_pause(self.faults.ending_pauses[later]),
+        // The positions after the timeline's own stand for the ends of timed pauses.
+        if let Some(pause) = position.checked_sub(self.scenario.timeline.len()) {
+            return self.end_timed_pause(self.faults.ending_pauses[pause]);
         }
+        if self.postpones(Scheduled::Action(position)) { Ok(()) } else { self.apply_watched_action(position) }
     }
 
     /// Applies the action at this position of the timeline, and notes if it does nothing.
@@ -78,44 +83,52 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             self.observers.judge.scenario_use.note_unused(part(position));
             return Ok(());
         }
-        let faults =
-            |world: &Self| action.fault_kind().and_then(|kind| world.counts.faults.get(&kind).copied());
-        let traces = |world: &Self| (world.observers.trace.fingerprint(), world.queue.pending());
-        let faults_before = faults(self);
-        let traces_before = traces(self);
-        let was_clogged = matches!(action, Action::Unclog {})
-            && self
-                .hosts
-                .iter()
-                .any(|from| self.hosts.iter().any(|to| self.network.is_clogged(from.id, to.id)));
+        let before = self.signs_of_effect(action);
+        let was_clogged = matches!(action, Action::Unclog {}) && self.is_any_link_clogged();
         let aimed = self.aim(Owner::Timeline, action);
         let has_target = !aimed.is_empty();
         let aimed = self.without_exempt(aimed);
         let is_exempt = aimed.is_empty();
-        let Admission { actions: aimed, refusal } = N::admit(self, aimed);
+        let Admission { actions: admitted, refusal } = N::admit(self, aimed);
         let dead_nodes_left_out = self.operators.dead_nodes_left_out;
-        self.apply_aimed_actions(Owner::Timeline, &aimed)?;
+        self.apply_aimed_actions(Owner::Timeline, &admitted)?;
+        let after = self.signs_of_effect(action);
         let has_changed = match action {
             Action::Invoke { .. } => true,
             Action::Unclog {} => was_clogged,
-            // These actions appear in the trace even if they change nothing.
-            Action::Heal {} | Action::Clog(_) => faults_before != faults(self),
-            _ => faults_before != faults(self) || traces_before != traces(self),
+            // Only their count tells, because these actions appear in the trace even if they change nothing.
+            Action::Heal {} | Action::Clog(_) => before.faults != after.faults,
+            _ => before != after,
         };
-        if aimed.iter().any(|action| self.leaves_group_divided(action)) {
-            self.observers.judge.scenario_use.note_unused(UnusedPart::DividedGroup(position));
+        let warning = if admitted.iter().any(|action| self.leaves_group_divided(action)) {
+            UnusedPart::DividedGroup(position)
         } else if dead_nodes_left_out < self.operators.dead_nodes_left_out {
-            self.observers.judge.scenario_use.note_unused(UnusedPart::AddsDeadNode(position));
-        } else if !has_changed {
-            let part = match (has_target, aimed.is_empty()) {
-                (false, _) => UnusedPart::NoTarget,
-                _ if is_exempt => UnusedPart::Exempt,
-                (true, true) => refusal,
-                (true, false) => UnusedPart::NoChange,
-            };
-            self.observers.judge.scenario_use.note_unused(part(position));
-        }
+            UnusedPart::AddsDeadNode(position)
+        } else if has_changed {
+            return Ok(());
+        } else if !has_target {
+            UnusedPart::NoTarget(position)
+        } else if is_exempt {
+            UnusedPart::Exempt(position)
+        } else if admitted.is_empty() {
+            refusal(position)
+        } else {
+            UnusedPart::NoChange(position)
+        };
+        self.observers.judge.scenario_use.note_unused(warning);
         Ok(())
+    }
+
+    fn signs_of_effect(&self, action: &Action) -> SignsOfEffect {
+        SignsOfEffect {
+            faults: action.fault_kind().and_then(|kind| self.counts.faults.get(&kind).copied()),
+            fingerprint: self.observers.trace.fingerprint(),
+            pending_events: self.queue.pending(),
+        }
+    }
+
+    fn is_any_link_clogged(&self) -> bool {
+        self.hosts.iter().any(|from| self.hosts.iter().any(|to| self.network.is_clogged(from.id, to.id)))
     }
 
     pub(super) fn wake_nemesis(&mut self, position: usize) -> Result<(), Stop> {
@@ -132,14 +145,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let status = self.status();
         let mut actions = Vec::new();
         let next = self.faults.nemeses.wake(position, now, &status, self.random, &mut actions);
-        // `rival_campaign` also crashes and pauses nodes, and makes requests of an operator.
+        // A supported fault may still have unsupported parts: `rival_campaign` also crashes and pauses nodes, and makes
+        // requests of an operator.
         actions.retain(|action| self.declaration.supports_action(action));
-        let done =
+        let result =
             actions.drain(..).try_for_each(|action| self.apply_action(Owner::Nemesis(position), &action));
         if let Some(next) = next {
             self.queue.schedule(next.max(now), Event::NemesisWake { position });
         }
-        done
+        result
     }
 
     /// The state of the cluster from which targets and faults are chosen.
@@ -163,9 +177,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         status.membership.clone_from(&*view.membership);
         // A paused leader may still receive an operator's instruction. And until a leader has committed an entry of its
         // own term, a change that an earlier leader appended may still be committed.
-        let idle = self.operators.are_idle() && !host.has_waiting_events();
-        status.settled =
-            leader.is_some() && *log_end_when_elected.max(&view.membership_index) <= view.commit && idle;
+        let is_idle = self.operators.are_idle() && !host.has_waiting_events();
+        let is_committed = *log_end_when_elected <= view.commit && view.membership_index <= view.commit;
+        status.settled = leader.is_some() && is_committed && is_idle;
         status
     }
 
@@ -205,14 +219,14 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let Host { paused, pauses, .. } = self.hosts[position(node)];
         if self.is_up(node) && !paused {
             let position = self.scenario.timeline.len() + self.faults.ending_pauses.len();
-            self.faults.ending_pauses.push((node, pauses + 1));
+            self.faults.ending_pauses.push(TimedPause { node, number: pauses + 1 });
             self.queue.schedule(self.now + duration, Event::Timeline { position });
         }
         Action::Pause(target)
     }
 
     /// Resumes a node, unless a later pause has begun since the one with this number.
-    fn end_pause(&mut self, (node, number): (NodeId, u32)) -> Result<(), Stop> {
+    fn end_timed_pause(&mut self, TimedPause { node, number }: TimedPause) -> Result<(), Stop> {
         if self.hosts[position(node)].pauses != number {
             return Ok(());
         }
@@ -283,7 +297,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             | Action::StepDown {}
             | Action::TakeSnapshot(_) => self.apply_operator_action(owner, action)?,
             Action::Upgrade(_) | Action::Downgrade(_) => {
-                self.change_version(owner, action, |_, _, _| Ok(false))?
+                let never_stop_gently = |_: &mut Self, _, _| Ok(false);
+                self.change_version(owner, action, never_stop_gently)?
             }
             _ => self.apply_ordering_action(action)?,
         }
@@ -352,59 +367,6 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         was_paused
     }
 
-    /// The last configuration that a node has written, durable or not.
-    pub(super) fn last_written_membership(&self, node: NodeId) -> Option<Membership> {
-        let disk = &self.hosts[position(node)].disk;
-        let pending = disk.pending().flat_map(memberships_in::<R>).last();
-        pending.map(|(_, membership)| membership).or_else(|| membership_on::<R>(disk.durable()))
-    }
-
-    /// Shuts down servers permanently, in random order, as long as the others form a quorum of every configuration that
-    /// may be in force: those that a server uses now, those to which it returns when it restarts from its disk, and those
-    /// that a message or an accepted request may still bring.
-    pub fn shut_down_all_but_a_quorum(&mut self) -> Result<(), Stop> {
-        let shown = self.hosts.iter().map(|host| Membership::clone(&host.view.membership));
-        let on_disks = self.hosts.iter().filter_map(|host| membership_on::<R>(host.disk.durable()));
-        let mut configurations: Vec<Membership> = shown.chain(on_disks).collect();
-        // A leader sends a configuration before it is durable, and may have lost it since.
-        let commit = self.hosts.iter().map(|host| host.view.commit).max();
-        let uncommitted =
-            self.operators.written_configurations.iter().filter(|(index, _)| commit < Some(*index));
-        configurations.extend(uncommitted.map(|(_, membership)| membership.clone()));
-        let running = self.hosts.iter().filter(|host| host.replica.is_some());
-        configurations.extend(running.flat_map(|host| self.operators.unwritten_changes.results(&host.view)));
-        // A node that activates configurations when it applies them does not show one that it is still writing, but may
-        // commit it later.
-        if self.declaration.capabilities.activation == Activation::WhenApplied {
-            let pending = self.hosts.iter().flat_map(|host| host.disk.pending());
-            configurations.extend(pending.flat_map(memberships_in::<R>).map(|(_, membership)| membership));
-        }
-        let keeps_quorum = |survivors: &[NodeId]| {
-            // A server that has lost its disk may run, but may still need the others.
-            let is_left = |voter| survivors.contains(&voter) && !self.hosts[position(voter)].wiped;
-            let quorums = &self.declaration.design.quorums;
-            configurations
-                .iter()
-                .all(|membership| quorums.is_reached(Quorum::Both, &membership.voters, is_left))
-        };
-        let usable = self.hosts.iter().filter(|host| !host.is_unusable()).map(|host| host.id);
-        let mut survivors: Vec<NodeId> = usable.collect();
-        let mut others = survivors.clone();
-        while !others.is_empty() {
-            let node = others.swap_remove(self.random.below(Stream::Timeline, others.len() as u64) as usize);
-            let without: Vec<NodeId> = survivors.iter().copied().filter(|other| *other != node).collect();
-            if keeps_quorum(&without) && self.random.chance(Stream::Timeline, SHUT_DOWN_PPM) {
-                survivors = without;
-            }
-        }
-        for node in self.all_nodes_except(&survivors) {
-            if !N::admit(self, vec![Action::Crash(vec![node.into()])]).actions.is_empty() {
-                self.shut_down(node)?;
-            }
-        }
-        Ok(())
-    }
-
     pub fn is_up(&self, node: NodeId) -> bool {
         self.hosts[position(node)].replica.is_some()
     }
@@ -432,8 +394,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub fn resolve_targets(&mut self, owner: Owner, targets: &[Target]) -> Vec<NodeId> {
         let mut nodes = Vec::new();
         for target in targets {
-            let more = self.resolve_target(owner, *target);
-            nodes.extend(more.into_iter().filter(|node| !nodes.contains(node)).collect::<Vec<_>>());
+            let mut more = self.resolve_target(owner, *target);
+            more.retain(|node| !nodes.contains(node));
+            nodes.extend(more);
         }
         nodes
     }
@@ -450,23 +413,5 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if had_effect {
             self.counts.fault(kind);
         }
-    }
-}
-
-/// The configurations that a write appends to the log, with their indexes.
-pub(super) fn memberships_in<R: Replica>(write: &R::Write) -> Vec<(LogIndex, Membership)> {
-    let mut log = LogFacts::default();
-    R::describe_write(write, &mut log);
-    log.memberships.into_iter().map(|(id, membership)| (id.index, membership)).collect()
-}
-
-/// The configuration that a node uses when it starts from this disk; `None` if the disk is blank.
-fn membership_on<R: Replica>(disk: &R::DurableState) -> Option<Membership> {
-    let mut log = LogFacts::default();
-    let (_, snapshot) = R::describe_durable(disk, &mut log);
-    let covered = snapshot.map_or(EntryId::ZERO, |snapshot| snapshot.last);
-    match log.memberships.pop() {
-        Some((id, membership)) if covered.index < id.index => Some(membership),
-        _ => snapshot.map(|snapshot| snapshot.membership.clone()),
     }
 }

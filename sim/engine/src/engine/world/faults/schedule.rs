@@ -19,11 +19,18 @@ pub struct Faults<R: Replica> {
     pub held_until: Time,
     /// The run's own random source, which is set aside during a start that the run shares with other runs.
     pub own_random: Option<Randomness>,
-    /// The node and the number of each pause that ends by itself. Their events have the positions that follow those of the timeline.
-    pub(super) ending_pauses: Vec<(NodeId, u32)>,
+    /// The pauses that end by themselves. Their events have the positions that follow those of the timeline.
+    pub(super) ending_pauses: Vec<TimedPause>,
     /// The messages of clogged nodes, in the order of their arrival.
     pub(crate) clogged: Vec<Event<R>>,
     pub(super) held: HeldMessages<R>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct TimedPause {
+    pub(super) node: NodeId,
+    /// Which of the node's pauses it is, counted from 1.
+    pub(super) number: u32,
 }
 
 impl<R: Replica> Faults<R> {
@@ -59,10 +66,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// operations. So a scenario may ask for its faults to wait until the system serves.
     #[inline(always)]
     pub fn awaits_first_answer(&self) -> bool {
-        self.scenario.faults_after_first_answer
-            && (self.counts.operations.ok == 0
-                || self.declaration.server.is_some() && self.hosts.iter().any(|host| host.awaits_others))
-            && self.declaration.has_clients
+        if !self.scenario.faults_after_first_answer || !self.declaration.has_clients {
+            return false;
+        }
+        let is_server = self.declaration.server.is_some();
+        self.counts.operations.ok == 0 || (is_server && self.hosts.iter().any(|host| host.awaits_others))
     }
 
     /// Whether a shared start still lasts, although its time is over.
@@ -73,9 +81,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Whether an action of the timeline comes too early.
     pub(crate) fn leaves_out(&self, action: &Action) -> bool {
-        // After its time, a shared start must not depend on the operations of one run either.
-        self.is_shared_start_due()
-            || self.holds_faults_back()
-                && !matches!(action.fault_kind(), None | Some(FaultKind::Heal | FaultKind::Restart))
+        // Leave out every action once a shared start is overdue, because it must not depend on the operations of one run.
+        if self.is_shared_start_due() {
+            return true;
+        }
+        let is_harmless = matches!(action.fault_kind(), None | Some(FaultKind::Heal | FaultKind::Restart));
+        self.holds_faults_back() && !is_harmless
     }
 }

@@ -25,7 +25,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             let node = position(*id);
             self.hosts[node].next_version = version;
             self.counts.fault(action.fault_kind().expect("both actions are counted"));
-            if self.is_up(*id) && !stop_gently(self, *id, version)? && self.may_lose_power(*id) {
+            if !self.is_up(*id) {
+                continue;
+            }
+            let is_stopped_gently = stop_gently(self, *id, version)?;
+            if !is_stopped_gently && self.may_lose_power(*id) {
                 self.crash(node)?;
             }
         }

@@ -77,6 +77,10 @@ impl RecoveryCheck {
         }
     }
 
+    fn is_complete(&self) -> bool {
+        self.remaining.is_empty() && self.pending.is_none()
+    }
+
     pub(crate) fn has_begun(&self) -> bool {
         self.due.is_some()
     }
@@ -91,31 +95,32 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Continues the recovery check of a cluster that has converged. Ends the run after the last step, once no
     /// node owes a reply.
     pub(crate) fn continue_recovery_check(&mut self) -> Result<(), Stop> {
-        if self.operators.recovery_check.remaining.is_empty()
-            && self.operators.recovery_check.pending.is_none()
-        {
+        if self.operators.recovery_check.is_complete() {
             let (judge, run) = self.judge();
             let goes_on = judge.awaits_reply() || judge.needs_full_recovery(&run);
             return if goes_on { Ok(()) } else { Err(Stop::Ended) };
         }
         if let Some(PendingInstruction { expected, retry_at }) = self.operators.recovery_check.pending {
-            if !self.is_done(expected) {
+            if !self.is_reached(expected) {
                 if retry_at <= self.now {
                     self.instruct_and_wait(expected);
                 }
                 return Ok(());
             }
             self.operators.recovery_check.pending = None;
-        } else if self.operators.recovery_check.due.is_none() {
+        } else if !self.operators.recovery_check.has_begun() {
             // Goals from the time of the faults no longer count.
             self.operators.clear_goals();
-            self.allow_time();
+            self.start_time_limit();
         }
         let status = self.status();
-        let Some(leader) = status.leader().filter(|_| status.settled) else { return Ok(()) };
+        let Some(leader) = status.leader() else { return Ok(()) };
+        if !status.settled {
+            return Ok(());
+        }
         while let Some(step) = self.operators.recovery_check.remaining.pop() {
-            if let Some(expected) = self.begin(step, leader, &status)? {
-                self.allow_time();
+            if let Some(expected) = self.begin_check_step(step, leader, &status)? {
+                self.start_time_limit();
                 self.instruct_and_wait(expected);
                 return Ok(());
             }
@@ -124,14 +129,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Starts the time limit of a step, which is that of the liveness phase.
-    fn allow_time(&mut self) {
+    fn start_time_limit(&mut self) {
         let due = self.now + self.scenario.time_to_recover();
         self.queue.schedule_last(due, Event::LivenessDeadline);
         self.operators.recovery_check.due = Some(due);
     }
 
-    /// The state that a step must reach; `None` if the cluster lacks the servers for it.
-    fn begin(
+    /// Returns the state that a step must reach, and sets the operator's goal if it changes the membership. Returns `None`
+    /// if the cluster lacks the servers for the step.
+    fn begin_check_step(
         &mut self,
         step: CheckStep,
         leader: NodeId,
@@ -142,15 +148,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         match step {
             CheckStep::TransferLeadership => {
                 let voters = status.membership.voters.incoming.voters();
-                // The next voter after the leader, by number.
+                // The next voter after the leader, by number, wrapping around to the lowest.
                 let others = voters.iter().filter(|voter| **voter != leader && usable(voter));
                 let successor = others.min_by_key(|voter| (**voter < leader, **voter));
                 Ok(successor.map(|successor| ExpectedState::Lead { to: *successor, after: term }))
             }
             CheckStep::StepDown => Ok(Some(ExpectedState::StepDown { leader, term })),
             CheckStep::Replace => {
-                let ready = |node: &NodeId| !status.membership.contains(*node) && usable(node);
-                let add: Vec<NodeId> = status.all().into_iter().filter(ready).take(1).collect();
+                let is_spare = |node: &NodeId| !status.membership.contains(*node) && usable(node);
+                let add: Vec<NodeId> = status.all().into_iter().filter(is_spare).take(1).collect();
                 let expected = self.request_membership(add, vec![leader], status)?;
                 if expected.is_some() {
                     self.operators.recovery_check.remaining.push(CheckStep::AddBack(leader));
@@ -182,7 +188,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         Ok(Some(ExpectedState::Change))
     }
 
-    fn is_done(&self, expected: ExpectedState) -> bool {
+    fn is_reached(&self, expected: ExpectedState) -> bool {
         match expected {
             ExpectedState::Lead { to, after } => {
                 let status = self.status();
@@ -200,17 +206,16 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Sends the instruction to the leader. Changes of the membership are requested by the operator with that goal.
     fn instruct_and_wait(&mut self, expected: ExpectedState) {
-        let instruction = match expected {
+        match expected {
             ExpectedState::Lead { to, .. } => {
-                let action = Action::TransferLeadership(to.into());
-                Some((Instruction::TransferLeadership(to), action))
+                self.observers.record_action(Owner::RecoveryCheck, &Action::TransferLeadership(to.into()));
+                self.send_to_leader(Instruction::TransferLeadership(to));
             }
-            ExpectedState::StepDown { .. } => Some((Instruction::StepDown, Action::StepDown {})),
-            ExpectedState::Change => None,
-        };
-        if let Some((instruction, action)) = instruction {
-            self.observers.record_action(Owner::RecoveryCheck, &action);
-            self.send_to_leader(Some(instruction));
+            ExpectedState::StepDown { .. } => {
+                self.observers.record_action(Owner::RecoveryCheck, &Action::StepDown {});
+                self.send_to_leader(Instruction::StepDown);
+            }
+            ExpectedState::Change => {}
         }
         // The operator waits twice as long as a leader spends on a transfer.
         let retry_after = Span(2 * self.scenario.cluster.election_timeout_max.0);

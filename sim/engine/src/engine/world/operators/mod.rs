@@ -39,7 +39,7 @@ pub(super) struct Operators {
     /// Whether a goal was dropped or replaced before it was reached.
     has_given_up: bool,
     /// The number of goals so far, which numbers them.
-    count: u64,
+    goal_count: u64,
     /// The number of instructions so far, which gives each its token.
     instructions: u64,
     /// The nodes whose removal was requested, if that is final.
@@ -98,7 +98,7 @@ impl Operators {
             unwritten_changes: UnwrittenChanges::default(),
             goals: Vec::new(),
             has_given_up: false,
-            count: 0,
+            goal_count: 0,
             instructions: 0,
             removed: BTreeSet::new(),
             dead_nodes_left_out: 0,
@@ -133,7 +133,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 let goal = MembershipGoal::new(owner, add, learn, remove);
                 match node {
                     None => {
-                        self.count_fault_if(FaultKind::ChangeMembership, true);
+                        self.counts.fault(FaultKind::ChangeMembership);
                         self.set_goal(goal)?;
                     }
                     Some(target) => {
@@ -145,14 +145,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 }
             }
             Action::TransferLeadership(target) => {
-                let to = self.resolve_target(owner, *target).first().copied();
-                self.instruct_leader(FaultKind::TransferLeadership, to.map(Instruction::TransferLeadership));
+                if let Some(&to) = self.resolve_target(owner, *target).first() {
+                    self.instruct_leader(FaultKind::TransferLeadership, Instruction::TransferLeadership(to));
+                }
             }
-            Action::StepDown {} => self.instruct_leader(FaultKind::StepDown, Some(Instruction::StepDown)),
+            Action::StepDown {} => self.instruct_leader(FaultKind::StepDown, Instruction::StepDown),
             Action::TakeSnapshot(target) => {
                 for node in self.resolve_target(owner, *target) {
                     if self.is_up(node) {
-                        self.count_fault_if(FaultKind::TakeSnapshot, true);
+                        self.counts.fault(FaultKind::TakeSnapshot);
                         self.instruct(node, Instruction::TakeSnapshot);
                     }
                 }
@@ -171,8 +172,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Sets the goal of an owner, and begins to work on it.
     pub(super) fn set_goal(&mut self, goal: MembershipGoal) -> Result<(), Stop> {
-        self.operators.count += 1;
-        let number = self.operators.count;
+        self.operators.goal_count += 1;
+        let number = self.operators.goal_count;
         let replaced = self.operators.goals.extract_if(.., |other| other.owner == goal.owner).count();
         self.operators.has_given_up |= 0 < replaced;
         self.operators.goals.push(MembershipGoal { number, ..goal });
@@ -187,8 +188,12 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Checks the progress of a goal, requests the next changes, and schedules the next check.
     pub(super) fn wake_operator(&mut self, number: u64) -> Result<(), Stop> {
-        let place = self.operators.goals.iter().position(|goal| goal.number == number);
-        let Some(place) = place.filter(|_| !self.operators_have_stopped()) else { return Ok(()) };
+        if self.operators_have_stopped() {
+            return Ok(());
+        }
+        let Some(place) = self.operators.goals.iter().position(|goal| goal.number == number) else {
+            return Ok(());
+        };
         self.observers.steps += 1;
         let leader = self.status().leader();
         if let Some(leader) = leader {
@@ -202,7 +207,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             if changes.is_empty() && settled {
                 let mut goal = self.operators.goals.swap_remove(place);
                 self.observers.judge.note_change();
-                // Another request may have added a server again, by an entry that has not taken effect yet.
+                // Spare a server that another request has added again, by an entry that has not taken effect yet.
                 if let Some(written) = self.last_written_membership(leader) {
                     goal.remove.retain(|node| !written.contains(*node));
                 }
@@ -236,7 +241,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Whether there are changes, the system supports their result, and the usable voters are a quorum of it. Operators know
     /// which servers lost their disks, and do not let the cluster depend on them.
     pub(super) fn may_request_changes(&self, membership: &Membership, changes: &[Change]) -> bool {
-        // A request can wait at a paused node while the server that it adds is shut down.
+        // Check for dead nodes again, because a request can wait at a paused node while the server that it adds is shut down.
         let adds_dead_node = |change: &Change| match change {
             Change::AddVoter(node) | Change::AddLearner(node) => self.hosts[position(*node)].shut_down,
             Change::Remove(_) => false,
@@ -244,7 +249,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if changes.is_empty() || changes.iter().any(adds_dead_node) {
             return false;
         }
-        // The node refuses an invalid change, which is worth testing.
+        // Allow an invalid change. The node must refuse it, which is worth testing.
         let Ok(next) = membership.change(changes) else { return true };
         let voters = &next.voters.incoming;
         let usable = |node: &&NodeId| !self.hosts[position(**node)].is_unusable();
@@ -255,21 +260,21 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Whether the system works with the members that result from changes, unless the node must refuse them.
     fn supports_result_of(&self, membership: &Membership, changes: &[Change]) -> bool {
-        membership.change(changes).ok().is_none_or(|next| {
-            let returns = |node: &NodeId| next.contains(*node) && !membership.contains(*node);
-            self.declaration.supports_membership(&next) && !self.operators.removed.iter().any(returns)
-        })
+        let Ok(next) = membership.change(changes) else { return true };
+        let joins = |node: &NodeId| next.contains(*node) && !membership.contains(*node);
+        let brings_back_removed_node = self.operators.removed.iter().any(joins);
+        self.declaration.supports_membership(&next) && !brings_back_removed_node
     }
 
-    fn instruct_leader(&mut self, kind: FaultKind, instruction: Option<Instruction>) {
+    fn instruct_leader(&mut self, kind: FaultKind, instruction: Instruction) {
         if self.send_to_leader(instruction) {
-            self.count_fault_if(kind, true);
+            self.counts.fault(kind);
         }
     }
 
-    /// Sends an instruction to the leader. Returns false if there is no leader or no instruction.
-    pub(super) fn send_to_leader(&mut self, instruction: Option<Instruction>) -> bool {
-        let Some((leader, instruction)) = self.status().leader().zip(instruction) else { return false };
+    /// Sends an instruction to the leader. Returns false if there is no leader.
+    pub(super) fn send_to_leader(&mut self, instruction: Instruction) -> bool {
+        let Some(leader) = self.status().leader() else { return false };
         self.instruct(leader, instruction);
         true
     }
@@ -280,13 +285,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if let Instruction::ChangeMembership(changes) = &instruction
             && self.declaration.design.removal_is_final
         {
-            self.operators.removed.extend(changes.iter().filter_map(|change| match change {
-                Change::Remove(node) => Some(*node),
-                Change::AddVoter(_) | Change::AddLearner(_) => None,
-            }));
+            for change in changes {
+                if let Change::Remove(removed) = change {
+                    self.operators.removed.insert(*removed);
+                }
+            }
         }
         self.operators.instructions += 1;
-        // Tokens of clients count from 0. Operators ignore the reply and check the cluster instead.
+        // These tokens count down, so that they never meet those of clients. Operators ignore the reply and check the
+        // cluster instead.
         let token = Token(u64::MAX - self.operators.instructions);
         self.queue.schedule(self.now, Event::Instruct { node, token, instruction });
     }
@@ -318,16 +325,19 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let Some(furthest) = furthest.filter(|view| view.membership_index <= view.commit) else {
             return Ok(false);
         };
-        let lately = patience(&self.scenario).election;
+        let election_patience = patience(&self.scenario).election;
         let disrupts = |Host { view, campaigned_at, .. }: &&Host<R>| {
             let knows = knows_of_removal(view.node, (view.membership_index, &view.membership), view.applied);
-            !furthest.membership.contains(view.node)
-                && !knows
-                && campaigned_at.is_some_and(|at| self.now <= at + lately)
-                && view.last.term < furthest.last.term
+            if furthest.membership.contains(view.node) || knows {
+                return false;
+            }
+            let still_campaigns = campaigned_at.is_some_and(|at| self.now <= at + election_patience);
+            let has_missed_leader = view.last.term < furthest.last.term;
+            still_campaigns && has_missed_leader
         };
         let Some(node) = running().find(disrupts).map(|host| host.id) else { return Ok(false) };
-        self.shut_down(node).map(|()| true)
+        self.shut_down(node)?;
+        Ok(true)
     }
 
     /// Stops a server permanently.

@@ -28,17 +28,24 @@ const APPENDIX_WIDTH: usize = 1_000;
 pub struct Descriptions<R: Replica> {
     /// The last [`Replica::state_text`] of each node, since its start.
     states: Vec<Option<String>>,
-    /// The changes of the disks, each with the position of its [`Detail::Disk`]. Describing a disk takes time
+    /// The changes of the disks. Describing a disk takes time
     /// proportional to its size, and the last changes matter most, so the disks are only described when the run has ended.
-    changes: Vec<(usize, NodeId, DiskChange<R>)>,
+    changes: Vec<PlacedChange<R>>,
     /// The number of writes to each disk, by which the size of a copy is estimated if the system does not describe it.
     writes: Vec<usize>,
     /// The bytes of one write, for that estimate.
     write_size: usize,
-    /// The disks before these changes.
+    /// The disks as they were before `changes`.
     disks: Vec<R::DurableState>,
     /// Whether the trace shows durable states. A Raft's is shown as its log instead, and a server has files.
     shows_disks: bool,
+}
+
+struct PlacedChange<R: Replica> {
+    /// The position of its [`Detail::Disk`] in the recording.
+    detail: usize,
+    node: NodeId,
+    change: DiskChange<R>,
 }
 
 enum DiskChange<R: Replica> {
@@ -65,7 +72,9 @@ impl<R: Replica> Descriptions<R> {
 
     /// Notes that a node's oldest pending write is about to become durable.
     pub(crate) fn on_durable(&mut self, host: &Host<R>, observers: &mut Observers<R>) {
-        if let Some(write) = host.disk.pending().next().filter(|_| self.shows_disks) {
+        if self.shows_disks
+            && let Some(write) = host.disk.pending().next()
+        {
             self.writes[position(host.id)] += 1;
             self.add(host.id, DiskChange::Written(write.clone()), observers);
         }
@@ -73,19 +82,22 @@ impl<R: Replica> Descriptions<R> {
 
     /// Catches up after the recording has dropped the details before `first`, and moved that detail to `moved_to`.
     pub(super) fn omit_before(&mut self, first: usize, moved_to: usize) {
-        let count = self.changes.partition_point(|(detail, ..)| *detail < first);
-        for (_, node, change) in self.changes.drain(..count) {
+        let count = self.changes.partition_point(|placed| placed.detail < first);
+        for PlacedChange { node, change, .. } in self.changes.drain(..count) {
             match change {
                 DiskChange::Loaded(loaded) => self.disks[position(node)] = loaded,
                 DiskChange::Written(write) => R::persist(&mut self.disks[position(node)], write),
             }
         }
-        self.changes.iter_mut().for_each(|(detail, ..)| *detail = *detail - first + moved_to);
+        for placed in &mut self.changes {
+            placed.detail = placed.detail - first + moved_to;
+        }
     }
 
     fn add(&mut self, node: NodeId, change: DiskChange<R>, observers: &mut Observers<R>) {
         let is_write = matches!(change, DiskChange::Written(_));
-        self.changes.push((observers.details.as_ref().map_or(0, Vec::len), node, change));
+        let detail = observers.details.as_ref().map_or(0, Vec::len);
+        self.changes.push(PlacedChange { detail, node, change });
         observers.note_detail(|| Detail::Disk { node, is_write, text: None, removed: Vec::new() });
     }
 }
@@ -118,9 +130,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if is_in_line {
             trace.add_message_text(&text);
         }
-        // Reports make their own brief form of a system's own kinds.
-        let is_needed = matches!(kind, MessageKind::Other(_)) || VALUE_WIDTH < text.len();
-        if !is_in_line || is_needed && !trace.values.are_whole {
+        // The line is not enough if it was shortened, nor for a system's own kinds, of which reports make their own brief form.
+        let needs_whole_text = matches!(kind, MessageKind::Other(_)) || VALUE_WIDTH < text.len();
+        if !is_in_line || (needs_whole_text && !trace.values.are_whole) {
             self.observers.note_detail(|| Detail::Content(text));
         }
     }
@@ -156,9 +168,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             observers.note_detail(|| Detail::WriteText { node: id, text, requests: requests(&whole) });
         }
         let state = guarded(&|| host.replica.as_ref()?.state_text());
-        let now = state.as_deref().map(|text| split_state(text).0);
-        let before = descriptions.states[node].as_deref().map(|text| split_state(text).0);
-        if let Some(whole) = now.filter(|_| now != before) {
+        let current = state.as_deref().map(without_appendix);
+        let previous = descriptions.states[node].as_deref().map(without_appendix);
+        if current != previous
+            && let Some(whole) = current
+        {
             let text = observers.trace.values.shorten(Place::State(id), whole);
             observers.trace.note_event(observers.now, observers.steps, id, TraceEvent::State(text.clone()));
             observers.note_detail(|| Detail::StateText(id, text));
@@ -181,12 +195,16 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let mut stores = Vec::new();
         for (host, state) in self.hosts.iter().zip(&states) {
             let replica = host.replica.as_ref();
-            let (state, appendix) = state.as_deref().filter(|_| replica.is_some()).map(split_state).unzip();
+            let running_state = if replica.is_some() { state.as_deref() } else { None };
+            let (state, appendix) = running_state.map(split_state).unzip();
             running_states.push(state.map(str::to_owned));
             appendices.push(appendix.unwrap_or_default());
-            disks.push(shows_disks.then(|| disk_text::<R>(host.disk.durable())).flatten());
-            let application = || Some(replica.filter(|_| has_system_text)?.application()? as &dyn Any);
-            stores.push(guarded(&|| store_text(application()?.downcast_ref()?)));
+            disks.push(if shows_disks { disk_text::<R>(host.disk.durable()) } else { None });
+            let describe_store = || {
+                let application: &dyn Any = replica?.application()?;
+                store_text(application.downcast_ref()?)
+            };
+            stores.push(if has_system_text { guarded(&describe_store) } else { None });
         }
         let mut parts = vec![Vec::new(); stores.len()];
         for (label, texts) in [("", &running_states), ("disk ", &disks), ("store ", &stores)] {
@@ -208,16 +226,12 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Repeats the changes of the disks, whose texts have about this `size`, and fills in their details.
-    fn describe_disks(
-        &mut self,
-        disks: Vec<R::DurableState>,
-        changes: Vec<(usize, NodeId, DiskChange<R>)>,
-        size: usize,
-    ) {
+    fn describe_disks(&mut self, disks: Vec<R::DurableState>, changes: Vec<PlacedChange<R>>, size: usize) {
         let count = changes.len();
-        let affordable = HISTORY_BYTES / size.max(1) + 1;
+        let texts_in_budget = HISTORY_BYTES / size.max(1) + 1;
+        // Each disk is paired with the requests that it holds, if its last change was described.
         let mut disks = Vec::from_iter(disks.into_iter().map(|disk| (disk, None)));
-        for (number, (detail, node, change)) in changes.into_iter().enumerate() {
+        for (number, PlacedChange { detail, node, change }) in changes.into_iter().enumerate() {
             let (durable, known_requests) = &mut disks[position(node)];
             let mut before: Option<Vec<RequestId>> = known_requests.take();
             match change {
@@ -227,9 +241,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 }
                 DiskChange::Written(write) => R::persist(durable, write),
             }
-            let is_described = count - number <= affordable || number % count.div_ceil(affordable) == 0;
-            let whole = is_described.then(|| disk_text::<R>(durable)).flatten();
-            if let (Some(whole), Some(details)) = (whole, &mut self.observers.details)
+            let is_among_last = count - number <= texts_in_budget;
+            let is_sampled = number % count.div_ceil(texts_in_budget) == 0;
+            if (is_among_last || is_sampled)
+                && let Some(whole) = disk_text::<R>(durable)
+                && let Some(details) = &mut self.observers.details
                 && let Detail::Disk { text, removed, .. } = &mut details[detail].detail
             {
                 *text = Some(self.observers.trace.values.shorten(Place::Disk(node), &whole));
@@ -245,6 +261,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 /// A state, and its appendix: the lines after an empty one, which are shown only at the end of the run.
 fn split_state(text: &str) -> (&str, &str) {
     text.split_once("\n\n").unwrap_or((text, ""))
+}
+
+fn without_appendix(text: &str) -> &str {
+    let (state, _) = split_state(text);
+    state
 }
 
 fn disk_text<R: Replica>(durable: &R::DurableState) -> Option<String> {
@@ -265,7 +286,9 @@ fn store_text(store: &Store) -> Option<String> {
 fn add_side_by_side(values: &Values, parts: &mut [Vec<String>], label: &str, texts: &[Option<String>]) {
     let all: Vec<&str> = texts.iter().flatten().map(String::as_str).collect();
     for (parts, text) in parts.iter_mut().zip(texts) {
-        parts.extend(text.as_ref().map(|text| format!("{label}{}", values.shorten_beside(text, &all))));
+        if let Some(text) = text {
+            parts.push(format!("{label}{}", values.shorten_beside(text, &all)));
+        }
     }
 }
 

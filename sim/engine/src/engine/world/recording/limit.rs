@@ -17,15 +17,16 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let observers = &mut self.observers;
         let lines = observers.trace.line_count() - observers.omitted.carried_lines;
         if RESERVES_AFTER < lines {
-            let most = limit.lines.min(RecordingLimit::END_ONLY.lines) + RESERVES_AFTER;
-            observers.trace.make_room_for(most);
+            let lines_to_reserve = limit.lines.min(RecordingLimit::END_ONLY.lines) + RESERVES_AFTER;
+            observers.trace.make_room_for(lines_to_reserve);
             if let Some(details) = &mut observers.details {
-                details.reserve((DETAILS_PER_LINE * most).saturating_sub(details.len()));
+                details.reserve((DETAILS_PER_LINE * lines_to_reserve).saturating_sub(details.len()));
             }
         }
         if lines <= limit.lines && observers.trace.value_bytes <= limit.value_bytes {
             return;
         }
+        // Move the parts into a `Recording`, which knows how to shorten them, and move them back afterwards.
         let mut rest = Recording {
             history: observers.history.take().unwrap_or_default(),
             applied: observers.actions.take().unwrap_or_default(),
@@ -34,10 +35,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             omitted: take(&mut observers.omitted),
             ..Recording::default()
         };
-        let details = rest.details.len();
-        let first = observers.trace.omit_older_half(&mut rest, limit);
+        let details_before = rest.details.len();
+        let first_kept = observers.trace.omit_older_half(&mut rest, limit);
         if let Some(descriptions) = &mut self.descriptions {
-            descriptions.omit_before(first, rest.details.len() - (details - first));
+            let kept_details = details_before - first_kept;
+            descriptions.omit_before(first_kept, rest.details.len() - kept_details);
         }
         observers.history = Some(rest.history);
         observers.actions = Some(rest.applied);

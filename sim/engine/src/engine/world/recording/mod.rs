@@ -159,12 +159,12 @@ impl<R: Replica> Observers<R> {
         &mut self,
         event: &HistoryEvent<Command<R>, <R::Application as Application>::Answer>,
     ) {
-        let recorded = self.history.as_mut().and_then(|history| {
+        if let Some(history) = &mut self.history {
             let text =
                 |command: &_| CommandText { key: (self.key)(command), text: (self.text.command)(command) };
             history.push(event.map(text, self.text.answer));
-            history.last()
-        });
+        }
+        let recorded = self.history.as_ref().and_then(|history| history.last());
         self.trace.note_client(self.steps, event, recorded);
     }
 

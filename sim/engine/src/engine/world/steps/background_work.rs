@@ -9,7 +9,7 @@ use crate::interface::replica::{Input, Replica};
 
 /// How long a host takes to encode or decode this many bytes, while it takes steps as well. The real server does this on
 /// a thread that leaves half of the time to others.
-fn duration(bytes: u64) -> Span {
+fn default_duration(bytes: u64) -> Span {
     /// How long it takes until the thread is scheduled on a busy machine.
     const DELAY: Span = Span::millis(1);
     const NANOS_PER_BYTE: u64 = 10;
@@ -27,10 +27,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         for work in self.effects.background_work.drain(..) {
             let event = Event::WorkFinished { node: host.id, incarnation: host.incarnation, id: work.id };
             let takes = if host.cpu.takes_time() {
-                // The thread leaves half of the time to others.
+                // The work takes twice as long, because its thread leaves half of the time to others.
                 Span(host.cpu.state_duration(work.bytes).0.saturating_mul(2))
             } else {
-                duration(work.bytes)
+                default_duration(work.bytes)
             };
             self.queue.schedule(self.now + takes, event);
             self.observers.judge.on_work(host.id, self.now, takes)?;

@@ -30,13 +30,13 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub(super) fn relies_on_own_writes(&mut self, node: usize) -> bool {
         let view = &self.hosts[node].view;
         let design = &self.declaration.design;
-        let decides = if self.replica_type.shows_raft_state() {
+        let may_have_decided = if self.replica_type.shows_raft_state() {
             view.role == Role::Leader && design.quorums.commits_alone(view.node, &view.membership.voters)
         } else {
             self.highest_applied < view.applied
         };
         self.highest_applied = self.highest_applied.max(view.applied);
-        decides && !self.effects.writes.is_empty()
+        may_have_decided && !self.effects.writes.is_empty()
     }
 
     /// Makes a step's writes durable immediately, because the step relied on them.

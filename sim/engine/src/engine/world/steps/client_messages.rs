@@ -18,11 +18,13 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.clients.wake(self.now, client, self.random, &mut self.buffers.client_effects);
         // A wake counts as a step if it has any effect, so that the step limit also ends runs in which only
         // clients act.
-        self.observers.steps += u64::from(!self.buffers.client_effects.is_empty());
+        if !self.buffers.client_effects.is_empty() {
+            self.observers.steps += 1;
+        }
         self.apply_client_effects()
     }
 
-    /// Delivers a reply to its client.
+    /// Delivers a reply to its client. `writes` has the session and the sequence number of the request, unless it is a read.
     pub(crate) fn deliver_reply(
         &mut self,
         client: ClientId,
@@ -39,7 +41,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             self.observers.observe(&Observation::Acknowledged { session, sequence })?;
         }
         let answer = if let Ok(Outcome::Answer(answer)) = result { Some(answer) } else { None };
-        if let (Some(waits), Some(_)) = (&mut self.waits, answer) {
+        if answer.is_some()
+            && let Some(waits) = &mut self.waits
+        {
             waits.situations.on_answer(position(from), writes.is_some());
         }
         self.observers.judge.operations.on_reply(token, from, now, answer);
@@ -76,9 +80,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Carries out the effects of clients.
     pub fn apply_client_effects(&mut self) -> Result<(), Stop> {
         let mut effects = std::mem::take(&mut self.buffers.client_effects);
-        let done = effects.drain(..).try_for_each(|effect| N::on_client(self, effect));
+        let result = effects.drain(..).try_for_each(|effect| N::on_client(self, effect));
         self.buffers.client_effects = effects;
-        done
+        result
     }
 
     /// Sends a request through the network, or does anything else that a client asks for.

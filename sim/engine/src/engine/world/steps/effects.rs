@@ -19,26 +19,16 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// set the node crashes after a random number of them.
     pub(crate) fn apply_effects(&mut self, node: usize) -> Result<(), Stop> {
         self.hold_back_messages(node);
-        let blocks = self.declaration.design.blocking_sync;
-        let syncs_at_once = blocks && self.relies_on_own_writes(node);
-        let host = &mut self.hosts[node];
-        let effects = &mut self.effects;
-        let count = effects.writes.len() + self.buffers.outgoing.len() + effects.replies.len();
-        let crashes = host.crash_mid_step && count > 0 && !syncs_at_once;
+        let has_blocking_sync = self.declaration.design.blocking_sync;
+        let syncs_at_once = has_blocking_sync && self.relies_on_own_writes(node);
+        let count = self.effects.writes.len() + self.buffers.outgoing.len() + self.effects.replies.len();
+        let crashes = self.hosts[node].crash_mid_step && count > 0 && !syncs_at_once;
         if crashes {
-            let stream = Stream::Disk(host.id);
-            let mut left = self.random.below(stream, count as u64 + 1) as usize;
-            // The records of an atomic write are lost together.
-            if let Some(&(lost, _)) = effects.writes.get(left) {
-                left = effects.writes.partition_point(|(seq, _)| *seq < lost);
-            }
-            effects.writes.truncate(left);
-            left -= effects.writes.len();
-            self.buffers.outgoing.truncate(left);
-            left -= self.buffers.outgoing.len();
-            effects.replies.truncate(left);
+            let kept = self.random.below(Stream::Disk(self.hosts[node].id), count as u64 + 1) as usize;
+            self.truncate_effects(kept);
         }
-        for (seq, write) in effects.writes.drain(..) {
+        let host = &mut self.hosts[node];
+        for (seq, write) in self.effects.writes.drain(..) {
             if self.scenario.liveness.surviving_quorum {
                 for configuration in memberships_in::<R>(&write) {
                     self.operators.unwritten_changes.on_write(&host.view);
@@ -48,7 +38,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             host.disk.write(seq, write);
         }
         self.send_outgoing(node)?;
-        if blocks {
+        if has_blocking_sync {
             self.hold_back_replies(node);
         }
         self.send_replies(node);
@@ -66,6 +56,20 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.begin_sync(node)?;
         self.arm_timer(node);
         Ok(())
+    }
+
+    /// Keeps only the first `kept` effects of a step, counting first its writes, then its messages, then its replies.
+    fn truncate_effects(&mut self, mut kept: usize) {
+        let effects = &mut self.effects;
+        // The records of an atomic write are lost together.
+        if let Some(&(first_lost, _)) = effects.writes.get(kept) {
+            kept = effects.writes.partition_point(|(seq, _)| *seq < first_lost);
+        }
+        effects.writes.truncate(kept);
+        kept -= effects.writes.len();
+        self.buffers.outgoing.truncate(kept);
+        kept -= self.buffers.outgoing.len();
+        effects.replies.truncate(kept);
     }
 
     /// Moves messages that may be sent now into `outgoing`. The others wait for their write.
@@ -90,10 +94,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             return Ok(());
         }
         let mut outgoing = std::mem::take(&mut self.buffers.outgoing);
-        let done =
+        let result =
             outgoing.drain(..).try_for_each(|(to, message)| self.send(self.hosts[node].id, to, message));
         self.buffers.outgoing = outgoing;
-        done
+        result
     }
 
     fn send_replies(&mut self, node: usize) {
@@ -113,7 +117,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Sends a message through the network.
     fn send(&mut self, from: NodeId, to: NodeId, message: R::Message) -> Result<(), Stop> {
         let mut facts = R::describe_message(from, to, &message);
-        let now = self.now.max(self.hosts[position(from)].busy_until);
+        let leaves_at = self.now.max(self.hosts[position(from)].busy_until);
         assert!(position(to) < self.hosts.len(), "{from} sent a message to {to}, which does not exist");
         let released = Observation::Released {
             from,
@@ -132,12 +136,12 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             self.observers.note_detail(|| Detail::Forbidden(facts));
             return verdict;
         }
-        let outer = facts.kind;
+        let outer_kind = facts.kind;
         self.observers.judge.scenario_use.add_inner_kind(&mut facts.kind, &message);
-        let route = self.route(now, &facts)?;
+        let route = self.route(leaves_at, &facts)?;
         // Users read a recording's records, so they keep the kind from `describe_message`. The inner kind becomes a label.
         if self.options.record {
-            facts.kind = outer;
+            facts.kind = outer_kind;
         }
         match route.arrival {
             Err(cause) => {

@@ -82,9 +82,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Handles the first event that arrived while the node was paused or busy.
     pub(super) fn resume_backlog(&mut self, node: NodeId) -> Result<(), Stop> {
         let now = self.now;
-        let waits = self.waits_for_disk(position(node));
+        let waits_for_disk = self.waits_for_disk(position(node));
         let host = &mut self.hosts[position(node)];
-        if host.paused || waits && !matches!(host.backlog.front(), Some(Event::Synced { .. })) {
+        let is_blocked = waits_for_disk && !matches!(host.backlog.front(), Some(Event::Synced { .. }));
+        if host.paused || is_blocked {
             return Ok(());
         }
         if now < host.busy_until {
@@ -98,31 +99,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.dispatch(position(node), event)
     }
 
+    /// Handles an event at a node that is ready for it.
     fn dispatch(&mut self, node: usize, event: Event<R>) -> Result<(), Stop> {
         match event {
             Event::Deliver { from, to, message, sent } => {
-                self.counts.messages.delivered += 1;
-                let mut facts = R::describe_message(from, to, &message);
-                let arrived = Moment { at: self.now, step: self.observers.steps + 1 };
-                let delivery = delivery((from, to), &facts, sent, arrived);
-                self.observers.judge.observe(&Observation::Delivered(&delivery))?;
-                let outer = facts.kind;
-                self.observers.judge.scenario_use.add_inner_kind(&mut facts.kind, &message);
-                if self.observers.judge.scenario_use.watches_kinds {
-                    self.observers.judge.scenario_use.note_delivered(facts.kind);
-                }
-                if self.options.record {
-                    facts.kind = outer;
-                }
-                if matches!(facts.kind, MessageKind::PreVote | MessageKind::RequestVote) {
-                    self.observers
-                        .judge
-                        .observe(&Observation::VoteRequest { voter: to, last: facts.about })?;
-                }
-                self.observers.note_frequent(Record::Delivered { message: facts });
-                if self.options.record {
-                    self.describe_delivery(facts.kind, &message);
-                }
+                self.observe_delivery(from, to, &message, sent)?;
                 self.step_node(node, Input::Message(message))
             }
             Event::Request { node: at, client, token, request, mode } => {
@@ -143,9 +124,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 self.hosts[node].pending_requests.insert(token, PendingRequest { client, id, is_write });
                 self.step_node(node, Input::Request { token, request, mode })
             }
-            // This instruction was sent before the other servers were shut down, and relies on them.
+            // Drop an instruction that was sent before the other servers were shut down, because it relies on them.
             Event::Instruct { .. } if self.operators_have_stopped() => Ok(()),
-            // Since the operator has looked, the membership may have changed, or a server may have been shut down.
+            // Drop a change that is no longer allowed. Since the operator has looked, the membership may have changed, or a
+            // server may have been shut down.
             Event::Instruct { instruction: Instruction::ChangeMembership(changes), .. }
                 if !self.may_request_changes(&self.hosts[node].view.membership, &changes) =>
             {
@@ -169,14 +151,47 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             Event::Synced { incarnation, .. } => {
                 let host = &self.hosts[node];
                 // The event is stale if the node has restarted since, or if the sync ended earlier than planned.
-                let ends =
+                let ends_current_sync =
                     incarnation == host.incarnation && host.disk.is_syncing() && host.sync_due <= self.now;
-                if ends { self.synced(node) } else { Ok(()) }
+                if ends_current_sync { self.synced(node) } else { Ok(()) }
             }
             Event::WorkFinished { incarnation, id, .. } => self.finish_background_work(node, incarnation, id),
             Event::Campaign { .. } => self.campaign(node),
             _ => unreachable!("the caller passes only events at a node"),
         }
+    }
+
+    /// Shows the judge and the trace a message that its receiver is about to handle.
+    #[inline(always)]
+    fn observe_delivery(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        message: &R::Message,
+        sent: Moment,
+    ) -> Result<(), Stop> {
+        self.counts.messages.delivered += 1;
+        let mut facts = R::describe_message(from, to, message);
+        let arrived = Moment { at: self.now, step: self.observers.steps + 1 };
+        let delivery = delivery(from, to, &facts, sent, arrived);
+        self.observers.judge.observe(&Observation::Delivered(&delivery))?;
+        let outer_kind = facts.kind;
+        self.observers.judge.scenario_use.add_inner_kind(&mut facts.kind, message);
+        if self.observers.judge.scenario_use.watches_kinds {
+            self.observers.judge.scenario_use.note_delivered(facts.kind);
+        }
+        // Users read a recording's records, so they keep the kind from `describe_message`.
+        if self.options.record {
+            facts.kind = outer_kind;
+        }
+        if matches!(facts.kind, MessageKind::PreVote | MessageKind::RequestVote) {
+            self.observers.judge.observe(&Observation::VoteRequest { voter: to, last: facts.about })?;
+        }
+        self.observers.note_frequent(Record::Delivered { message: facts });
+        if self.options.record {
+            self.describe_delivery(facts.kind, message);
+        }
+        Ok(())
     }
 
     /// Drops an event at a node that is down.
@@ -225,21 +240,21 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Passes an input to [`Replica::step`].
     #[inline(always)]
     pub fn give_input(&mut self, node: usize, input: InputOf<R>) {
-        let received = self.hosts[node].cpu.takes_time().then(|| match &input {
+        let input_work = self.hosts[node].cpu.takes_time().then(|| match &input {
             Input::Message(message) => R::message_work(message),
             _ => Work::default(),
         });
-        self.call_replica(node, input, received, R::step);
+        self.call_replica(node, input, input_work, R::step);
     }
 
-    /// Counts a step, and calls the replica's code for it. `received` is the work for its input, or `None`
+    /// Counts a step, and calls the replica's code for it. `input_work` is the work for its input, or `None`
     /// if the step takes no time.
     #[inline(always)]
     pub fn call_replica<I>(
         &mut self,
         node: usize,
         input: I,
-        received: Option<Work>,
+        input_work: Option<Work>,
         step: impl FnOnce(&mut R, Instant, I, &mut Effects<R>),
     ) {
         self.observers.begin_step(self.hosts[node].id);
@@ -258,8 +273,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if let Some(watcher) = self.watcher {
             watcher.after_call(self.now, host.id);
         }
-        if let Some(received) = received {
-            self.work(node, received);
+        if let Some(input_work) = input_work {
+            self.keep_busy(node, input_work);
         }
         if self.observers.judge.scenario_use.watches_snapshots {
             let (judge, run) = self.judge();
@@ -268,10 +283,14 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Keeps a node busy in proportion to what its step did. `work` is what its input cost.
-    fn work(&mut self, node: usize, mut work: Work) {
+    fn keep_busy(&mut self, node: usize, mut work: Work) {
         let host = &mut self.hosts[node];
-        self.effects.writes.iter().for_each(|(_, write)| work += R::write_work(write));
-        self.effects.sends.iter().for_each(|(.., message)| work += R::message_work(message));
+        for (_, write) in &self.effects.writes {
+            work += R::write_work(write);
+        }
+        for (.., message) in &self.effects.sends {
+            work += R::message_work(message);
+        }
         work.applied += self.effects.applied.len() as u64;
         host.busy_until = self.now + host.cpu.duration(work);
         self.note_busy_host(node);
@@ -299,7 +318,7 @@ impl<R: Replica> ReplicaType<R> {
 }
 
 #[inline(always)]
-fn delivery((from, to): (NodeId, NodeId), facts: &MessageFacts, sent: Moment, arrived: Moment) -> Delivery {
+fn delivery(from: NodeId, to: NodeId, facts: &MessageFacts, sent: Moment, arrived: Moment) -> Delivery {
     let MessageFacts { term, kind, promise, about, entries, .. } = *facts;
     let is_opaque = matches!(kind, MessageKind::Other(_));
     Delivery { from, to, sent, arrived, term, promise, about, entries, is_opaque }

@@ -37,7 +37,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     #[cold]
     pub fn observe_diagnostics(&mut self, node: usize) -> Result<(), Stop> {
         self.trace_logged_lines(self.hosts[node].id);
-        self.effects.violation.take().map_or(Ok(()), |violation| self.observers.judge.on_violation(violation))
+        match self.effects.violation.take() {
+            Some(violation) => self.observers.judge.on_violation(violation),
+            None => Ok(()),
+        }
     }
 
     /// A step that panics is never observed, but what it has logged until then may explain the panic.
@@ -84,7 +87,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         {
             self.observers.note(Record::Applied { node, id, executed, state_hash });
             self.observers.observe(&Observation::Applied { node, id, request, executed, state_hash })?;
-            if let Some(request) = request.filter(|_| executed) {
+            if let Some(request) = request
+                && executed
+            {
                 self.observers.judge.operations.on_executed(id.index, request)?;
             }
         }
@@ -129,7 +134,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             show_applied(replica, self.replica_type.shows_raft_state(), &self.effects.applied, view);
             replica.view(view);
             let lease = replica.lease_until();
-            view.lease_until = (lease > Instant::default()).then(|| host.clock.earliest(lease)).flatten();
+            let has_lease = Instant::default() < lease;
+            view.lease_until = if has_lease { host.clock.earliest(lease) } else { None };
         }
         view.is_intermediate = shown.is_some();
         let View { role, term, commit, last, state_hash, .. } = *view;
@@ -157,7 +163,7 @@ fn show_applied(replica: &impl Replica, shows_raft_state: bool, applied: &[Appli
     if let Some(service) = replica.service() {
         view.applied = LogIndex(service.applied() as u64);
         view.state_hash = service.machine().hash();
-    } else if let Some(last) = applied.last().filter(|_| !shows_raft_state) {
+    } else if !shows_raft_state && let Some(last) = applied.last() {
         view.applied = last.id.index;
         view.state_hash = last.state_hash;
     }

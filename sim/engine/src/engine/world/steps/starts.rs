@@ -33,11 +33,13 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub fn boot_first_nodes(&mut self) -> Result<(), Stop> {
         for node in 0..self.hosts.len() {
             let id = self.hosts[node].id;
-            if self.scenario.late_nodes.contains(&id.get()) || self.hosts[node].standing == Standing::Outside
-            {
+            let joins_later = self.scenario.late_nodes.contains(&id.get())
+                || self.hosts[node].standing == Standing::Outside;
+            if joins_later {
                 self.observers.touch(id);
             } else if !self.hosts[node].awaits_others {
-                N::boot(self, node, true)?;
+                let begins_run = true;
+                N::boot(self, node, begins_run)?;
             }
         }
         Ok(())
@@ -57,22 +59,12 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.observers.steps += 1;
         self.observers.touch(self.hosts[node].id);
         if !begins_run {
-            match self.hosts[node].disk.recover() {
-                Ok(()) => {
-                    let unneeded_files = &self.hosts[node].disk.unneeded_files();
-                    self.observers
-                        .observe(&Observation::Recovered { node: self.hosts[node].id, unneeded_files })?;
-                }
-                Err(StartFailure::Failed(failure)) => {
-                    return self.on_disk_failure(node, failure).map(|()| None);
-                }
-                Err(StartFailure::Refused { why, corrupted }) => {
-                    let id = self.hosts[node].id;
-                    self.note(Record::Refused { node: id, why });
-                    Judge::<R>::on_refused_disk(id, why, corrupted)?;
-                    return self.give_up_disk(node).map(|()| None);
-                }
+            if let Err(failure) = self.hosts[node].disk.recover() {
+                self.on_failed_start(node, failure)?;
+                return Ok(None);
             }
+            let unneeded_files = &self.hosts[node].disk.unneeded_files();
+            self.observers.observe(&Observation::Recovered { node: self.hosts[node].id, unneeded_files })?;
         }
         self.begin_effects(node);
         let drawn = self.random.word(Stream::Timers(self.hosts[node].id));
@@ -86,6 +78,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.buffers.log.clear();
         let (hard_state, mut snapshot) = R::describe_durable(host.disk.durable(), &mut self.buffers.log);
         let initial = host.incarnation == 0;
+        // A Raft founder without a snapshot counts as having one of the empty log, until it loses its disk.
         host.implies_snapshot |= initial
             && snapshot.is_none()
             && self.replica_type.shows_raft_state()
@@ -107,6 +100,18 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.observers.observe(&Observation::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let local = host.clock.read(self.now);
         Ok(Some(Start { id: host.id, seed, version: host.next_version, local, attachment: None }))
+    }
+
+    fn on_failed_start(&mut self, node: usize, failure: StartFailure) -> Result<(), Stop> {
+        match failure {
+            StartFailure::Failed(failure) => self.on_disk_failure(node, failure),
+            StartFailure::Refused { why, corrupted } => {
+                let id = self.hosts[node].id;
+                self.note(Record::Refused { node: id, why });
+                Judge::<R>::on_refused_disk(id, why, corrupted)?;
+                self.give_up_disk(node)
+            }
+        }
     }
 
     /// The second half of a start: boots the node's replica, and leaves its effects to the caller.
@@ -170,7 +175,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             return Ok(());
         }
         self.counts.fault(FaultKind::Restart);
-        N::boot(self, position(node), false)
+        let begins_run = false;
+        N::boot(self, position(node), begins_run)
     }
 }
 
