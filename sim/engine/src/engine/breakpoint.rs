@@ -21,8 +21,10 @@ struct Breakpoint {
 }
 
 thread_local! {
+    /// The breakpoint of the next run.
     static REQUESTED: Cell<Option<Breakpoint>> = const { Cell::new(None) };
     static OF_THIS_RUN: Cell<Option<Breakpoint>> = const { Cell::new(None) };
+    /// The announced step, until something stops at it.
     static DUE: Cell<Option<NextStep>> = const { Cell::new(None) };
     static WAS_REACHED: Cell<bool> = const { Cell::new(false) };
 }
@@ -65,7 +67,9 @@ pub(crate) fn begin_run() -> u64 {
 /// Notes that a node is about to take a step. Call [`stop_if_due`] just before calling the node's code.
 #[cold]
 pub(crate) fn announce(number: u64, node: NodeId) {
-    if let Some(breakpoint) = OF_THIS_RUN.get().filter(|_| !WAS_REACHED.get()) {
+    if let Some(breakpoint) = OF_THIS_RUN.get()
+        && !WAS_REACHED.get()
+    {
         DUE.set(Some(NextStep { number, requested: breakpoint.step, node }));
     }
 }
@@ -92,7 +96,9 @@ fn before_step<N, I>(stop: fn(NextStep), step: NextStep, node: &N, input: &I) {
 
 /// The current step, if the caller must stop there.
 pub fn take_due() -> Option<NextStep> {
-    DUE.take().inspect(|_| WAS_REACHED.set(true))
+    let step = DUE.take()?;
+    WAS_REACHED.set(true);
+    Some(step)
 }
 
 impl fmt::Display for NextStep {

@@ -59,17 +59,15 @@ impl Sampler {
             Self::Constant(span) | Self::Uniform { max: span, .. } | Self::HeavyTail { tail: span, .. } => {
                 span
             }
-            Self::LogNormal { median, slope } => {
-                Span(scale(median, true, (slope * QUANTILES[QUANTILES.len() - 1]) >> 16))
-            }
+            Self::LogNormal { median, slope } => above_median(median, slope, QUANTILES[QUANTILES.len() - 1]),
         }
     }
 
     /// The longest duration that is drawn more often than once in a hundred times.
     pub fn usual_longest(&self) -> Span {
         match *self {
-            Self::LogNormal { median, slope } => Span(scale(median, true, (slope * Z99) >> 16)),
-            Self::HeavyTail { max, ppm: 0..=10_000, .. } => max,
+            Self::LogNormal { median, slope } => above_median(median, slope, Z99),
+            Self::HeavyTail { max, ppm: 0..=ONE_PERCENT_PPM, .. } => max,
             _ => self.longest(),
         }
     }
@@ -94,6 +92,14 @@ impl Sampler {
         }
     }
 }
+
+/// The duration that lies `z` 65,536ths of a standard deviation above the median of a log-normal distribution.
+fn above_median(median: u64, slope: u64, z: u64) -> Span {
+    let is_upward = true;
+    Span(scale(median, is_upward, (slope * z) >> 16))
+}
+
+const ONE_PERCENT_PPM: u32 = 10_000;
 
 /// The 99th percentile of the standard normal distribution, in 65,536ths.
 const Z99: u64 = 152_460;
@@ -138,34 +144,34 @@ const ROOTS: [u64; 16] = {
     roots
 };
 
-/// Multiplies `value` by 2^(`times` / 65,536) if `is_upward` is true, and divides it by that factor otherwise.
-fn scale(value: u64, is_upward: bool, times: u64) -> u64 {
+/// Multiplies `value` by 2^(`doublings` / 65,536) if `is_upward` is true, and divides it by that factor otherwise.
+fn scale(value: u64, is_upward: bool, doublings: u64) -> u64 {
     let mut factor: u128 = 1 << 32;
-    let mut bits = times as u16;
+    let mut bits = doublings as u16;
     // Visit only the bits that are set, because a branch on each bit would be mispredicted half of the time.
     while bits != 0 {
         let position = bits.leading_zeros();
         factor = (u128::from(factor as u64) * u128::from(ROOTS[position as usize])) >> 32;
         bits ^= 0x8000 >> position;
     }
-    let whole = u32::try_from(times >> 16).unwrap_or(u32::MAX);
+    let whole_part = u32::try_from(doublings >> 16).unwrap_or(u32::MAX);
     if is_upward {
         // The product is below 2^98.
         let product = (u128::from(value) * factor) >> 32;
         let room = product.leading_zeros();
-        if whole < room { u64::try_from(product << whole).unwrap_or(u64::MAX) } else { u64::MAX }
+        if whole_part < room { u64::try_from(product << whole_part).unwrap_or(u64::MAX) } else { u64::MAX }
     } else {
         let product = ((u128::from(value) << 64) / factor) >> 32;
-        product.checked_shr(whole).unwrap_or(0) as u64
+        product.checked_shr(whole_part).unwrap_or(0) as u64
     }
 }
 
 /// The binary logarithm of `value` in 65,536ths, rounded down. `value` is above 0.
 fn log2(value: u128) -> u64 {
-    let whole = value.ilog2();
+    let whole_part = value.ilog2();
     // The mantissa in [1, 2), in 2^63ths. Each squaring gives one more binary digit.
-    let mut mantissa = if whole > 63 { value >> (whole - 63) } else { value << (63 - whole) };
-    let mut logarithm = u64::from(whole);
+    let mut mantissa = if whole_part > 63 { value >> (whole_part - 63) } else { value << (63 - whole_part) };
+    let mut logarithm = u64::from(whole_part);
     for _ in 0..16 {
         mantissa = (mantissa * mantissa) >> 63;
         let digit = mantissa >> 64;

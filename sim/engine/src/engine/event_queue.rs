@@ -36,8 +36,8 @@ pub struct Queue<E> {
 pub struct Key(u128);
 
 impl Key {
-    fn new(at: Time, last: u64, number: u64, slot: u32) -> Self {
-        Self(u128::from(at.0) << 64 | u128::from(last | number << SLOT_BITS | u64::from(slot)))
+    fn new(at: Time, last_flag: u64, number: u64, slot: u32) -> Self {
+        Self(u128::from(at.0) << 64 | u128::from(last_flag | number << SLOT_BITS | u64::from(slot)))
     }
 
     #[inline]
@@ -58,6 +58,7 @@ const SOON_MAX: usize = 32;
 const SLOT_BITS: u32 = 24;
 /// The flag that orders an event after all others with the same time.
 const LAST: u64 = 1 << 63;
+const NOT_LAST: u64 = 0;
 
 impl<E> Default for Queue<E> {
     fn default() -> Self {
@@ -75,7 +76,7 @@ impl<E> Queue<E> {
     /// Schedules `event` for `at`, after all events already scheduled for that time.
     #[inline]
     pub fn schedule(&mut self, at: Time, event: E) {
-        self.insert(at, 0, event);
+        self.insert(at, NOT_LAST, event);
     }
 
     /// Schedules `event` for `at`, after all events that [`Queue::schedule`] adds for that time, even in later calls.
@@ -87,22 +88,23 @@ impl<E> Queue<E> {
     #[inline]
     pub fn pop(&mut self) -> Option<(Time, E)> {
         if self.soon.is_empty() {
+            // Refill half of `soon` with the earliest keys of the heap.
             self.soon.extend(std::iter::from_fn(|| Some(self.later.pop()?.0)).take(SOON_MAX / 2));
             self.soon.reverse();
         }
         let key = self.soon.pop()?;
-        Some((key.at(), self.empty_slot(key)))
+        Some((key.at(), self.take_from_slot(key)))
     }
 
     /// Removes the event with this key, in linear time.
     pub(crate) fn remove(&mut self, key: Key) -> E {
         self.soon.retain(|other| *other != key);
         self.later.retain(|other| other.0 != key);
-        self.empty_slot(key)
+        self.take_from_slot(key)
     }
 
     #[inline(always)]
-    fn empty_slot(&mut self, key: Key) -> E {
+    fn take_from_slot(&mut self, key: Key) -> E {
         self.free.push(key.slot());
         self.slots[key.slot() as usize].take().expect("every key names a full slot")
     }
@@ -141,13 +143,13 @@ impl<E> Queue<E> {
 
     /// Kept small, so that once it is inlined, the caller can construct the event directly in its slot.
     #[inline]
-    fn insert(&mut self, at: Time, last: u64, event: E) {
-        self.reserve(at, last).get_or_insert(event);
+    fn insert(&mut self, at: Time, last_flag: u64, event: E) {
+        self.reserve(at, last_flag).get_or_insert(event);
     }
 
     /// Adds a key, and returns its empty slot.
     #[inline(never)]
-    fn reserve(&mut self, at: Time, last: u64) -> &mut Option<E> {
+    fn reserve(&mut self, at: Time, last_flag: u64) -> &mut Option<E> {
         let slot = self.free.pop().unwrap_or_else(|| {
             self.slots.push(None);
             u32::try_from(self.slots.len() - 1).expect("the next assertion is stricter")
@@ -155,7 +157,7 @@ impl<E> Queue<E> {
         assert!(slot < 1 << SLOT_BITS, "more than 16 million future events");
         self.scheduled += 1;
         assert!(self.scheduled < 1 << (63 - SLOT_BITS), "more events than a run can have");
-        self.insert_key(Key::new(at, last, self.scheduled, slot));
+        self.insert_key(Key::new(at, last_flag, self.scheduled, slot));
         &mut self.slots[slot as usize]
     }
 
@@ -163,6 +165,7 @@ impl<E> Queue<E> {
         if self.later.peek().is_some_and(|Reverse(first)| *first < key) {
             return self.later.push(Reverse(key));
         }
+        // Move the key into its place as an insertion sort does, beginning at the end with the earliest events.
         let mut place = self.soon.len();
         self.soon.push(key);
         while 0 < place && self.soon[place - 1] < key {

@@ -25,7 +25,8 @@ pub(super) fn run_to_expected_violation(
         for passed in &declaration.unchecked.passed {
             report.reached.not_judged.remove(passed.name());
         }
-        if report.verdict == Verdict::Ok && report.violation.is_some() || report.is_interrupted() {
+        let has_expected_violation = report.verdict == Verdict::Ok && report.violation.is_some();
+        if has_expected_violation || report.is_interrupted() {
             return Some((report, recording));
         }
         property = unexpected_violation(&report)?;

@@ -21,15 +21,17 @@ struct FollowedNode {
     /// Whether the node was the leader when it was last connected.
     has_led: bool,
     updates_while_cut_off: u64,
+    /// The updates that other nodes acknowledged while this one was not connected, until it has caught up.
     missed_updates: u64,
     /// When the node was last seen without a connection.
-    was_out_at: Time,
+    disconnected_at: Time,
     first_sent_at: Option<Time>,
     commanded_at: Option<Time>,
     /// Whether the node has answered a read since the wait began.
     has_answered: bool,
     /// The node's packets with other nodes, in the current period and in the one before.
-    packets: [u64; 2],
+    packets_in_period: u64,
+    packets_in_previous_period: u64,
     /// The bytes that it has sent to each node since the wait began.
     sent: Vec<u64>,
 }
@@ -63,7 +65,10 @@ impl NodeSituations {
     pub(crate) fn update(&mut self, now: Time, mut states: Vec<NodeState>, guesses_leader: bool) {
         if guesses_leader {
             let connected = (0..states.len()).rev().filter(|node| states[*node].is_connected);
-            let busiest = connected.max_by_key(|node| self.nodes[*node].packets.iter().sum::<u64>());
+            let busiest = connected.max_by_key(|node| {
+                let node = &self.nodes[*node];
+                node.packets_in_period + node.packets_in_previous_period
+            });
             for (node, state) in states.iter_mut().enumerate() {
                 state.leads = busiest == Some(node);
             }
@@ -75,13 +80,13 @@ impl NodeSituations {
                 node.commanded_at = None;
             }
             if !state.is_connected || !node.state.is_connected {
-                node.was_out_at = now;
+                node.disconnected_at = now;
             }
             if state.is_connected {
                 node.has_led = state.leads;
                 node.updates_while_cut_off = 0;
                 // A node counts as caught up once it has been connected for a heartbeat interval.
-                if node.was_out_at + self.heartbeat < now {
+                if node.disconnected_at + self.heartbeat < now {
                     node.missed_updates = 0;
                 }
             }
@@ -103,16 +108,20 @@ impl NodeSituations {
         let Some(to) = to else { return };
         if self.period_began + self.period <= now {
             self.period_began = now;
-            self.nodes.iter_mut().for_each(|node| node.packets = [0, node.packets[0]]);
+            for node in &mut self.nodes {
+                node.packets_in_previous_period = std::mem::take(&mut node.packets_in_period);
+            }
         }
         self.nodes[from].sent[to] += bytes as u64;
-        self.nodes[from].packets[0] += 1;
-        self.nodes[to].packets[0] += 1;
+        self.nodes[from].packets_in_period += 1;
+        self.nodes[to].packets_in_period += 1;
     }
 
     pub fn on_update(&mut self, node: usize) {
         let node = &mut self.nodes[node];
-        node.updates_while_cut_off += u64::from(!node.state.is_connected);
+        if !node.state.is_connected {
+            node.updates_while_cut_off += 1;
+        }
     }
 
     pub fn on_command(&mut self, now: Time, node: usize) {
@@ -127,7 +136,9 @@ impl NodeSituations {
         self.acknowledged += 1;
         self.last_acknowledging = Some(from);
         for (position, node) in self.nodes.iter_mut().enumerate() {
-            node.missed_updates += u64::from(position != from && !node.state.is_connected);
+            if position != from && !node.state.is_connected {
+                node.missed_updates += 1;
+            }
         }
     }
 
@@ -138,9 +149,7 @@ impl NodeSituations {
         let mut peers = 0..self.nodes.len();
         runs && match situation {
             NodeSituation::Leader => is_connected && leads,
-            NodeSituation::Follower => {
-                is_connected && !leads && self.nodes.iter().any(|it| it.state.is_connected && it.state.leads)
-            }
+            NodeSituation::Follower => is_connected && !leads && self.has_connected_leader(),
             NodeSituation::CutOff => !is_connected,
             NodeSituation::CutOffLeader => {
                 !is_connected && node.has_led && amount <= node.updates_while_cut_off
@@ -149,7 +158,8 @@ impl NodeSituations {
             NodeSituation::ReceivingTransfer => peers.any(|peer| amount <= self.transferred(peer, position)),
             NodeSituation::SendingTransfer => peers.any(|peer| amount <= self.transferred(position, peer)),
             NodeSituation::Starting => {
-                1 < incarnation && node.first_sent_at.is_none_or(|at| now < at + self.heartbeat)
+                let has_restarted = 1 < incarnation;
+                has_restarted && node.first_sent_at.is_none_or(|at| now < at + self.heartbeat)
             }
             NodeSituation::RunningCommand => node.commanded_at.is_some_and(|at| now < at + self.period),
             NodeSituation::Answering => node.has_answered,
@@ -157,6 +167,10 @@ impl NodeSituations {
                 amount <= self.acknowledged && self.last_acknowledging == Some(position)
             }
         }
+    }
+
+    fn has_connected_leader(&self) -> bool {
+        self.nodes.iter().any(|node| node.state.is_connected && node.state.leads)
     }
 
     /// Estimates the bytes of a bulk transfer: how much more `from` has sent to `to` than to any other peer, and than it

@@ -55,7 +55,7 @@ pub fn run_replica<R: Replica<Application: TestedApplication>>(
             (random, settings),
             |store, (random, settings)| {
                 run_world_of_store(
-                    of_store(Erased::type_of::<R>()),
+                    cast_to_store(Erased::type_of::<R>()),
                     context,
                     store,
                     scenario,
@@ -79,14 +79,14 @@ pub fn by_application<A: TestedApplication, Arguments, T>(
     for_other: impl FnOnce(&Specification<A>, Arguments) -> T,
 ) -> T {
     if A::IS_BUILT_IN_STORE {
-        for_store(of_store(specification), arguments)
+        for_store(cast_to_store(specification), arguments)
     } else {
         for_other(specification, arguments)
     }
 }
 
 /// Casts a value that is generic over the application to its type for the key-value store.
-fn of_store<T: Any>(value: &dyn Any) -> &T {
+fn cast_to_store<T: Any>(value: &dyn Any) -> &T {
     value.downcast_ref().expect("the application is the store")
 }
 
@@ -136,12 +136,15 @@ pub fn run_to_verdict(
     run: &mut RunOnce<'_>,
 ) -> (RunReport, Recording) {
     let scenario = settings.declaration.design.in_force(scenario);
-    let at_start = scenario.expect.iter().any(Expectation::is_violation).then(|| random.clone());
-    let first = run(&scenario, random, settings);
+    if !scenario.expect.iter().any(Expectation::is_violation) {
+        return run(&scenario, random, settings);
+    }
+    let random_at_start = random.clone();
+    let (report, recording) = run(&scenario, random, settings);
     let Settings { options, visibility, limit, .. } = settings;
     let repeat = &mut |declaration: &Declaration, random: &mut Randomness| {
         run(&scenario, random, Settings { options, visibility, limit, ..Settings::of(declaration) })
     };
-    let Some(random) = at_start else { return first };
-    run_to_expected_violation(&first.0, settings.declaration.clone(), &random, repeat).unwrap_or(first)
+    run_to_expected_violation(&report, settings.declaration.clone(), &random_at_start, repeat)
+        .unwrap_or((report, recording))
 }

@@ -176,9 +176,10 @@ impl<A: Application> Specification<A> {
 
     /// Returns the `carrier` if the system declares workloads.
     pub fn carrier_for(&self, declaration: &Declaration) -> Option<Carrier<A>> {
-        let carrier =
-            || self.carrier.clone().expect("a server with workloads needs the application `Workloads`");
-        (!declaration.workloads().is_empty()).then(carrier)
+        if declaration.workloads().is_empty() {
+            return None;
+        }
+        Some(self.carrier.clone().expect("a server with workloads needs the application `Workloads`"))
     }
 
     /// The commands of the clients in one run, unless the system declares workloads.
@@ -187,7 +188,7 @@ impl<A: Application> Specification<A> {
     }
 
     /// A random read or write, as text.
-    fn draw(&self, seed: u64, wanted: Wanted) -> String {
+    fn random_command_text(&self, seed: u64, wanted: Wanted) -> String {
         let mut commands = (self.commands)(&Scenario::named("", ""));
         (self.text.command)(&commands.next(ClientId(1), 0, wanted, &mut Randomness::seeded(seed)))
     }
@@ -205,7 +206,7 @@ impl<A: Application> CommandText for Specification<A> {
         }
         format!(
             "write a command of the application, such as {}",
-            shown(&self.draw(0, Wanted::LastWrite), EXAMPLE_LENGTH_MAX)
+            shown(&self.random_command_text(0, Wanted::LastWrite), EXAMPLE_LENGTH_MAX)
         )
     }
 
@@ -214,10 +215,11 @@ impl<A: Application> CommandText for Specification<A> {
     }
 
     fn instead_of(&self, store_command: &str, seed: u64) -> Option<String> {
-        (!self.has_store_commands).then(|| {
-            let is_read = Command::parse(store_command).is_ok_and(|command| command.is_read());
-            self.draw(seed, if is_read { Wanted::LastRead } else { Wanted::LastWrite })
-        })
+        if self.has_store_commands {
+            return None;
+        }
+        let is_read = Command::parse(store_command).is_ok_and(|command| command.is_read());
+        Some(self.random_command_text(seed, if is_read { Wanted::LastRead } else { Wanted::LastWrite }))
     }
 }
 
