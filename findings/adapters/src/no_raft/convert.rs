@@ -18,18 +18,23 @@ pub(super) fn log_position(id: EntryId) -> LogPosition {
 
 pub(super) fn membership(config: &ClusterConfig) -> Membership {
     let ids = |nodes: &BTreeSet<_>| Vec::from_iter(nodes.iter().copied().map(node_id));
-    let voters = match config.is_joint_consensus() {
-        true => Membership::joint(ids(&config.voters), ids(&config.new_voters)),
-        false => Membership::new(ids(&config.voters)),
+    let voters = if config.is_joint_consensus() {
+        Membership::joint(ids(&config.voters), ids(&config.new_voters))
+    } else {
+        Membership::new(ids(&config.voters))
     };
     voters.with_learners(ids(&config.non_voters))
 }
 
 pub(super) fn cluster_config(members: &Membership) -> ClusterConfig {
     let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.get().into()).collect();
-    let [new, old] = [&members.voters.incoming, &members.voters.outgoing].map(|half| ids(half.voters()));
-    let (voters, new_voters) = if members.is_joint() { (old, new) } else { (new, BTreeSet::new()) };
-    ClusterConfig { voters, new_voters, non_voters: ids(&members.learners) }
+    let incoming = ids(members.voters.incoming.voters());
+    let non_voters = ids(&members.learners);
+    if members.is_joint() {
+        ClusterConfig { voters: ids(members.voters.outgoing.voters()), new_voters: incoming, non_voters }
+    } else {
+        ClusterConfig { voters: incoming, new_voters: BTreeSet::new(), non_voters }
+    }
 }
 
 /// The node that a disk holds. noraft keeps only the kinds of the entries, and not their data.
@@ -43,7 +48,8 @@ pub(super) fn restart(id: NodeId, disk: &Disk) -> noraft::Node {
             None => LogEntry::Term(term),
         });
     }
-    let (state, snapshot) = (disk.hard_state(), disk.snapshot().expect("the disk names the founders"));
+    let state = disk.hard_state();
+    let snapshot = disk.snapshot().expect("the disk names the founders");
     let log = Log::new(cluster_config(&snapshot.membership), entries);
     noraft::Node::restart(id.get().into(), state.term.0.into(), state.vote.map(|vote| vote.get().into()), log)
 }

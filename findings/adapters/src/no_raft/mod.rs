@@ -69,13 +69,18 @@ impl RaftLibrary for Library {
                 self.restart_timer(io);
                 self.node.handle_election_timeout();
             }
-            Event::Propose { id, data } | Event::Read { id, data, .. } => match self.node.propose_command() {
-                position if position.is_invalid() => io.refuse(id),
-                position => _ = self.new_data.insert(entry_id(position), data),
-            },
+            Event::Propose { id, data } | Event::Read { id, data, .. } => {
+                let position = self.node.propose_command();
+                if position.is_invalid() {
+                    io.refuse(id);
+                } else {
+                    self.new_data.insert(entry_id(position), data);
+                }
+            }
             // noraft cannot demote a voter. It is removed, and the operator asks again.
             Event::ChangeMembers { changes, .. } => {
-                if let Ok(joint) = membership(self.node.config()).enter_joint(&changes, true) {
+                let auto_leave = true;
+                if let Ok(joint) = membership(self.node.config()).enter_joint(&changes, auto_leave) {
                     self.node.propose_config(cluster_config(&joint));
                 }
             }
@@ -96,6 +101,8 @@ impl RaftLibrary for Library {
             let matched = LogIndex(node.follower_match_index(peer)?.get());
             Some(FollowerView::new(node_id(peer), matched, matched.next()))
         };
+        // Take the node that it voted for as its leader, except for a vote for itself that hasn't won.
+        let leader = node.voted_for().filter(|vote| node.role().is_leader() || *vote != node.id());
         State {
             role: match node.role() {
                 noraft::Role::Follower => Role::Follower,
@@ -104,10 +111,7 @@ impl RaftLibrary for Library {
             },
             term: Term(node.current_term().get()),
             vote: node.voted_for().map(node_id),
-            leader: node
-                .voted_for()
-                .filter(|vote| node.role().is_leader() || *vote != node.id())
-                .map(node_id),
+            leader: leader.map(node_id),
             commit: LogIndex(node.commit_index().get()),
             last: entry_id(node.log().last_position()),
             followers: node.peers().filter_map(follower).collect(),
@@ -126,14 +130,19 @@ impl Library {
     fn receive(&mut self, message: Message, io: &mut Io<'_, Self>) {
         let Self { node, new_data, .. } = self;
         match message {
-            Message::Raft(message, _)
-                if self.filters_vote_requests && node.could_be_disruptive_request_vote(&message) => {}
             Message::Raft(message, entries) => {
+                if self.filters_vote_requests && node.could_be_disruptive_request_vote(&message) {
+                    return;
+                }
                 new_data.extend(entries.into_iter().map(|entry| (entry.id, entry.data)));
                 node.handle_message(&message).expect("a snapshot agrees with the log of each later leader");
             }
-            Message::Snapshot(_, snapshot) if node.log().entries().contains(log_position(snapshot.last)) => {}
-            Message::Snapshot(_, snapshot) => self.install(snapshot, io),
+            Message::Snapshot(_, snapshot) => {
+                let is_in_log = node.log().entries().contains(log_position(snapshot.last));
+                if !is_in_log {
+                    self.install(snapshot, io);
+                }
+            }
         }
     }
 
@@ -175,6 +184,7 @@ impl Library {
         io.send(node_id(to), Message::Raft(message, entries));
     }
 
+    /// Completes noraft's entries with their data, which comes from this event or from the disk.
     fn with_data(&self, entries: &LogEntries, disk: &Disk) -> Vec<Entry> {
         let complete = |(position, kind)| {
             let id = entry_id(position);
@@ -193,7 +203,8 @@ impl Library {
         if !self.node.handle_snapshot_installed(log_position(last), cluster_config(&snapshot.membership)) {
             return;
         }
-        if io.disk().term(last.index) == Some(last.term) {
+        let has_its_entries = io.disk().term(last.index) == Some(last.term);
+        if has_its_entries {
             io.apply_through(LogIndex(self.node.commit_index().get()));
         } else {
             io.restore(&snapshot);

@@ -23,9 +23,14 @@ const RETURNS_UNDECIDED_ENTRIES: &str = "returns_undecided_entries";
 /// The largest `max_batch_entries` that is passed on as the size of batches.
 const BATCH_MAX: usize = 4;
 
+/// A term is the round of a ballot times this, plus the ballot's node.
+const TERMS_PER_ROUND: u64 = 100;
+
 /// A request with the token of its client; `None` in an entry that only probes the links.
 #[derive(Clone, Debug)]
 pub struct Entry(Option<(Token, Request<kv::Command>)>);
+
+const PROBE: Entry = Entry(None);
 
 impl omnipaxos::storage::Entry for Entry {
     type Snapshot = Snapshot;
@@ -66,6 +71,10 @@ impl<const ORDERED_LINKS: bool> Replica for OmniPaxos<ORDERED_LINKS> {
         let tick = boot.config.heartbeat_interval;
         let election_ticks = boot.config.election_timeout_min.as_nanos().div_ceil(tick.as_nanos()) as u64;
         let nodes = boot.founders.nodes().map(NodeId::get).collect();
+        // Don't batch if batches would be large. A node waits for a full batch or the next tick, and few clients
+        // would never fill one.
+        let batch_size =
+            if boot.config.max_batch_entries <= BATCH_MAX { boot.config.max_batch_entries } else { 1 };
         let config = OmniPaxosConfig {
             cluster_config: ClusterConfig { configuration_id: 1, nodes, flexible_quorum: None },
             server_config: ServerConfig {
@@ -73,10 +82,7 @@ impl<const ORDERED_LINKS: bool> Replica for OmniPaxos<ORDERED_LINKS> {
                 election_tick_timeout: election_ticks,
                 resend_message_tick_timeout: election_ticks,
                 buffer_size: 1,
-                // A node waits for a full batch or the next tick. Few clients would never fill a large one.
-                batch_size: Some(boot.config.max_batch_entries)
-                    .filter(|size| *size <= BATCH_MAX)
-                    .unwrap_or(1),
+                batch_size,
                 flush_batch_tick_timeout: 1,
                 ..ServerConfig::default()
             },
@@ -87,16 +93,15 @@ impl<const ORDERED_LINKS: bool> Replica for OmniPaxos<ORDERED_LINKS> {
             returns_undecided_entries: boot.has_bug(RETURNS_UNDECIDED_ENTRIES),
         };
         let paxos = config.build(storage.clone()).expect("the settings are valid");
-        let (service, sends_periodically) = (Service::new(boot), boot.has_bug(SENDS_PERIODICALLY));
         let mut node = Self {
             paxos,
             storage,
-            service,
+            service: Service::new(boot),
             applied: 0,
             tick,
             next_tick: now + tick,
             snapshot_interval: boot.config.snapshot_interval,
-            sends_periodically,
+            sends_periodically: boot.has_bug(SENDS_PERIODICALLY),
         };
         node.write_and_apply(effects);
         node.send(effects);
@@ -104,14 +109,15 @@ impl<const ORDERED_LINKS: bool> Replica for OmniPaxos<ORDERED_LINKS> {
     }
 
     fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
-        let sends = !self.sends_periodically || matches!(input, Input::Timeout);
+        let may_send = !self.sends_periodically || matches!(input, Input::Timeout);
         match input {
             Input::Timeout => {
                 self.next_tick = now + self.tick;
                 self.paxos.tick();
-                // A follower notices a lost message only by the next one, and the library sends none by itself.
+                // Append a probe, because a follower notices a lost message only by the next one, and the library
+                // sends none by itself.
                 if self.leads() {
-                    self.append(Entry(None));
+                    self.append(PROBE);
                 }
             }
             Input::Message(message) => self.paxos.handle_incoming(message),
@@ -131,7 +137,7 @@ impl<const ORDERED_LINKS: bool> Replica for OmniPaxos<ORDERED_LINKS> {
             Input::Instruct { .. } | Input::Persisted { .. } | Input::WorkFinished(_) => {}
         }
         self.write_and_apply(effects);
-        if sends {
+        if may_send {
             self.send(effects);
         }
     }
@@ -151,7 +157,7 @@ impl<const ORDERED_LINKS: bool> Replica for OmniPaxos<ORDERED_LINKS> {
     /// Terms have the order of ballots: round 2 of node 3 is term 203.
     fn view(&self, view: &mut View) {
         let ballot = self.paxos.get_promise();
-        view.term = Term(u64::from(ballot.n) * 100 + ballot.pid);
+        view.term = Term(u64::from(ballot.n) * TERMS_PER_ROUND + ballot.pid);
         view.role = if self.leads() { Role::Leader } else { Role::Follower };
     }
 
@@ -167,7 +173,9 @@ impl<const ORDERED_LINKS: bool> Replica for OmniPaxos<ORDERED_LINKS> {
 
 impl<const ORDERED_LINKS: bool> OmniPaxos<ORDERED_LINKS> {
     fn leads(&self) -> bool {
-        self.paxos.get_current_leader() == Some((self.paxos.get_pid(), true))
+        self.paxos
+            .get_current_leader()
+            .is_some_and(|(id, is_accepted)| is_accepted && id == self.paxos.get_pid())
     }
 
     fn append(&mut self, entry: Entry) {
@@ -175,7 +183,9 @@ impl<const ORDERED_LINKS: bool> OmniPaxos<ORDERED_LINKS> {
     }
 
     fn take_snapshot(&mut self) {
-        self.paxos.snapshot(None, true).expect("decided entries can be compacted");
+        let up_to_decided = None;
+        let local_only = true;
+        self.paxos.snapshot(up_to_decided, local_only).expect("decided entries can be compacted");
     }
 
     fn write_and_apply(&mut self, effects: &mut Effects<Self>) {

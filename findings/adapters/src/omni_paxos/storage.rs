@@ -42,6 +42,9 @@ pub enum Record {
     Snapshot(Option<Snapshot>),
 }
 
+/// Makes a [`Record::Append`] keep the whole log.
+const KEEP_ALL: usize = usize::MAX;
+
 /// The result of all records.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
@@ -76,8 +79,11 @@ impl Disk {
 
     /// The decided entries from the index `from` on, of the snapshot and of the log.
     pub(super) fn decided_from(&self, from: usize) -> impl Iterator<Item = &Entry> {
-        let snapshot = self.snapshot.iter().filter(move |_| from < self.compacted);
-        let compacted = snapshot.flat_map(|snapshot| &snapshot.0).flat_map(|entries| &entries[..]).skip(from);
+        let pieces: &[Arc<[Entry]>] = match &self.snapshot {
+            Some(Snapshot(pieces)) if from < self.compacted => pieces,
+            _ => &[],
+        };
+        let compacted = pieces.iter().flat_map(|entries| &entries[..]).skip(from);
         compacted.chain(self.entries(from.max(self.compacted), self.decided))
     }
 
@@ -104,7 +110,7 @@ impl Storage<Entry> for SharedStorage {
                 StorageOp::SetAcceptedRound(ballot) => Record::Accepted(ballot),
                 StorageOp::SetDecidedIndex(count) => Record::Decided(count),
                 StorageOp::AppendOnPrefix(kept, entries) => Record::Append(kept, entries),
-                StorageOp::AppendEntries(entries) => Record::Append(usize::MAX, entries),
+                StorageOp::AppendEntries(entries) => Record::Append(KEEP_ALL, entries),
                 StorageOp::Trim(index) => Record::Trim(index),
                 StorageOp::SetCompactedIdx(count) => Record::Compacted(count),
                 StorageOp::SetSnapshot(snapshot) => Record::Snapshot(snapshot),
@@ -112,7 +118,9 @@ impl Storage<Entry> for SharedStorage {
                 other => return Err(format!("the adapter does not support {other:?}").into()),
             });
         }
-        records.iter().for_each(|record| self.disk.borrow_mut().write(record.clone()));
+        for record in &records {
+            self.disk.borrow_mut().write(record.clone());
+        }
         self.transactions.borrow_mut().push(records);
         Ok(())
     }
@@ -177,9 +185,8 @@ impl Storage<Entry> for SharedStorage {
     /// the decided index of that node.
     fn get_entries(&self, from: usize, to: usize) -> StorageResult<Vec<Entry>> {
         let disk = self.disk.borrow();
-        Ok(disk
-            .entries(from, if self.returns_undecided_entries { to } else { to.min(disk.decided) })
-            .to_vec())
+        let end = if self.returns_undecided_entries { to } else { to.min(disk.decided) };
+        Ok(disk.entries(from, end).to_vec())
     }
 
     fn get_suffix(&self, from: usize) -> StorageResult<Vec<Entry>> {

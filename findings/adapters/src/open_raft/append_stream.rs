@@ -42,8 +42,8 @@ impl NetStreamAppend<Types> for Connection {
         let next = StreamPosition { stream: self.node.new_call_id(), position: 0 };
         let mut stream =
             AppendStream { connection: self, requests: requests.fuse(), next, in_flight: VecDeque::new() };
-        // The library handles each response before it gets the next one. Otherwise it could commit and step down at once,
-        // and the storage, from which the checkers learn both, would see them in the opposite order.
+        // Yield before each response, so that the library handles one before it gets the next. Otherwise it could commit and
+        // step down at once, and the storage, from which the checkers learn both, would see them in the opposite order.
         let responses = stream::poll_fn(move |context| stream.poll_response(context))
             .then(|result| yield_now().map(|()| result));
         Box::pin(async { Ok(responses.boxed_local()) })
@@ -64,8 +64,9 @@ impl<S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> AppendStream<'_, S> 
             self.in_flight.pop_front();
             // The library takes an acknowledgement for the answer to all requests with the same last entry, and confirms
             // reads by the time at which the newest was sent. So only the answer to the newest is reported.
-            let is_ambiguous =
-                matches!(result, Ok(Ok(_))) && self.in_flight.front().is_some_and(|next| !next.has_entries);
+            let is_acknowledgement = matches!(result, Ok(Ok(_)));
+            let next_has_same_last_entry = self.in_flight.front().is_some_and(|next| !next.has_entries);
+            let is_ambiguous = is_acknowledgement && next_has_same_last_entry;
             if !is_ambiguous || self.connection.node.state().has_bug(bugs::REPORTS_EVERY_ACKNOWLEDGEMENT) {
                 return Poll::Ready(Some(result));
             }
@@ -78,8 +79,9 @@ impl<S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> AppendStream<'_, S> 
             && let Poll::Ready(Some(request)) = self.requests.poll_next_unpin(context)
         {
             let has_entries = !request.entries.is_empty();
-            let response =
-                Box::pin(node.call(*to, Call::Append(request, (1 < *window).then_some(self.next))));
+            let is_pipelined = 1 < *window;
+            let position = is_pipelined.then_some(self.next);
+            let response = Box::pin(node.call(*to, Call::Append(request, position)));
             self.in_flight.push_back(RequestInFlight { has_entries, response });
             self.next.position += 1;
         }

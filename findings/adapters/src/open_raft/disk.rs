@@ -54,9 +54,11 @@ impl Disk {
         let voters = initial.membership.voters.incoming.voters().iter().map(|node| node.get()).collect();
         let members = Members::new_with_defaults(vec![voters], initial.membership.nodes().map(NodeId::get));
         let entry = |term, index, payload| Entry { log_id: LogId::new_term_index(term, index), payload };
-        let mut entries = vec![entry(0, 0, EntryPayload::Membership(members))];
-        entries
-            .extend((1..).zip(&initial.log).map(|(index, term)| entry(term.0, index, EntryPayload::Blank)));
+        let founding_entry = entry(0, 0, EntryPayload::Membership(members));
+        let mut entries = vec![founding_entry];
+        for (index, term) in (1..).zip(&initial.log) {
+            entries.push(entry(term.0, index, EntryPayload::Blank));
+        }
         let hard_state = initial.hard_state;
         let vote = (Term::ZERO < hard_state.term)
             .then(|| Vote::new(hard_state.term.0, hard_state.vote.map_or(NO_NODE, NodeId::get)));
@@ -65,9 +67,13 @@ impl Disk {
 
     pub(super) fn write(&mut self, record: Record) {
         match record {
-            Record::Vote(vote, hard_state) => (self.vote, self.hard_state) = (Some(vote), hard_state),
+            Record::Vote(vote, hard_state) => {
+                self.vote = Some(vote);
+                self.hard_state = hard_state;
+            }
             Record::Founders(entry, founders) => {
-                (self.entries, self.founders) = (vec![entry], Some(founders))
+                self.entries = vec![entry];
+                self.founders = Some(founders);
             }
             Record::Append(entries) => {
                 assert_eq!(
@@ -79,8 +85,10 @@ impl Disk {
             }
             Record::Truncate { after } => self.entries.truncate(self.position(after.0 + 1)),
             Record::Snapshot { snapshot, purged } => {
-                self.entries.drain(..purged.map_or(0, |purged| self.position(purged.index + 1)));
-                (self.purged, self.snapshot) = (purged, Some(snapshot));
+                let purged_count = purged.map_or(0, |purged| self.position(purged.index + 1));
+                self.entries.drain(..purged_count);
+                self.purged = purged;
+                self.snapshot = Some(snapshot);
             }
         }
     }
@@ -167,6 +175,7 @@ fn describe_founders(membership: &Membership) -> SnapshotFact<'_> {
     SnapshotFact { last: EntryId::ZERO, membership, data: 0 }
 }
 
+/// Skips entry 0, which the checkers see as a snapshot.
 fn describe_entries(entries: &[Entry], log: &mut LogFacts) {
     for entry in entries.iter().filter(|entry| 0 < entry.log_id.index) {
         let id = entry_id(entry.log_id);

@@ -37,13 +37,13 @@ impl RaftLogStorage<Types> for Node {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
-        let (before, term) = (self.state().disk.hard_state, Term(vote.leader_id.term));
-        // A committed vote names an elected leader, for which this node need not have voted.
-        let candidate = if vote.committed {
-            before.vote.filter(|_| before.term == term)
-        } else {
-            NodeId::try_new(vote.leader_id.voted_for)
-        };
+        let before = self.state().disk.hard_state;
+        let term = Term(vote.leader_id.term);
+        // A committed vote names an elected leader, for which this node need not have voted. So keep the vote that it
+        // has really cast in this term, if any.
+        let earlier_vote_in_term = if before.term == term { before.vote } else { None };
+        let candidate =
+            if vote.committed { earlier_vote_in_term } else { NodeId::try_new(vote.leader_id.voted_for) };
         self.state().write(Record::Vote(*vote, HardStateFact { term, vote: candidate }));
         self.sync().await;
         Ok(())

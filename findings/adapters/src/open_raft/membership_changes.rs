@@ -40,13 +40,16 @@ impl Server {
     pub(super) fn has_change_to_complete(&self) -> bool {
         let members = self.raft.server_metrics().borrow().membership_config.clone();
         let is_voter = members.voter_ids().any(|voter| voter == *self.raft.node_id());
-        (!is_voter || 1 < members.get_joint_config().len()) && self.may_change_membership()
+        let is_joint = 1 < members.get_joint_config().len();
+        (!is_voter || is_joint) && self.may_change_membership()
     }
 
     /// Leaves a joint configuration, which the library does only within the call that has entered it, or steps down.
     pub(super) async fn complete_change(self) {
         if self.membership().is_joint() {
-            self.raft.change_membership(ChangeMembers::AddVoterIds(BTreeSet::new()), false).await.ok();
+            let no_change = ChangeMembers::AddVoterIds(BTreeSet::new());
+            let retain_as_learners = false;
+            self.raft.change_membership(no_change, retain_as_learners).await.ok();
         } else if self.raft.learner_ids().any(|learner| learner == *self.raft.node_id()) {
             self.step_down().await;
         } else {

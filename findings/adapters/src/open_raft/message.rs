@@ -61,17 +61,31 @@ pub enum Response {
     ReadIndex(Option<LogId>),
 }
 
+/// The parts of [`MessageFacts`] that depend on the kind of call.
+struct CallFacts {
+    kind: MessageKind,
+    promise: Promise,
+    about: EntryId,
+}
+
+/// The parts of [`MessageFacts`] that depend on the kind of response.
+struct ResponseFacts {
+    kind: MessageKind,
+    granted: bool,
+    about: EntryId,
+}
+
 impl Message {
     pub(super) fn describe(&self, from: NodeId, to: NodeId) -> MessageFacts {
         match self {
             Self::Call { call, .. } => {
-                let (kind, promise, about) = call.describe();
+                let CallFacts { kind, promise, about } = call.describe();
                 let entries =
                     if let Call::Append(request, _) = call { request.entries.len() as u32 } else { 0 };
                 MessageFacts { from, to, term: call.term(), kind, promise, about, entries, granted: true }
             }
             Self::Response { term, response, .. } => {
-                let (kind, granted, about) = response.describe(*term);
+                let ResponseFacts { kind, granted, about } = response.describe(*term);
                 let promise = match kind {
                     MessageKind::VoteReply if granted => Promise::Vote,
                     MessageKind::AppendReply if granted => Promise::Acknowledge { matched: about.index },
@@ -95,37 +109,47 @@ impl Call {
         Term(vote.leader_id.term)
     }
 
-    fn describe(&self) -> (MessageKind, Promise, EntryId) {
+    fn describe(&self) -> CallFacts {
+        let facts = |kind, promise, about| CallFacts { kind, promise, about };
         match self {
-            Self::PreVote(request) => (MessageKind::PreVote, Promise::Nothing, entry_id(request.last_log_id)),
+            Self::PreVote(request) => {
+                facts(MessageKind::PreVote, Promise::Nothing, entry_id(request.last_log_id))
+            }
             Self::Vote(request) => {
                 let last = entry_id(request.last_log_id);
-                (MessageKind::RequestVote, Promise::Campaign { last }, last)
+                facts(MessageKind::RequestVote, Promise::Campaign { last }, last)
             }
             Self::Append(request, _) => {
-                (MessageKind::AppendEntries, Promise::Lead, entry_id(request.prev_log_id))
+                facts(MessageKind::AppendEntries, Promise::Lead, entry_id(request.prev_log_id))
             }
             Self::Snapshot(_, snapshot) => {
-                (MessageKind::InstallSnapshot, Promise::Lead, entry_id(snapshot.meta.last_log_id))
+                facts(MessageKind::InstallSnapshot, Promise::Lead, entry_id(snapshot.meta.last_log_id))
             }
-            Self::Transfer(_) => (MessageKind::TimeoutNow, Promise::Lead, EntryId::ZERO),
-            Self::ReadIndex(_) => (MessageKind::ReadIndex, Promise::Nothing, EntryId::ZERO),
+            Self::Transfer(_) => facts(MessageKind::TimeoutNow, Promise::Lead, EntryId::ZERO),
+            Self::ReadIndex(_) => facts(MessageKind::ReadIndex, Promise::Nothing, EntryId::ZERO),
         }
     }
 }
 
 impl Response {
-    /// The kind, whether the call was granted, and the entry that the response is about.
-    fn describe(&self, term: Term) -> (MessageKind, bool, EntryId) {
+    /// `term` is that of the call.
+    fn describe(&self, term: Term) -> ResponseFacts {
+        let without_entry = |kind, granted| ResponseFacts { kind, granted, about: EntryId::ZERO };
         match self {
-            Self::PreVote(response) => (MessageKind::PreVoteReply, response.vote_granted, EntryId::ZERO),
-            Self::Vote(response) => (MessageKind::VoteReply, response.vote_granted, EntryId::ZERO),
-            Self::Append(Ok(matched)) => (MessageKind::AppendReply, true, entry_id(*matched)),
-            Self::Append(Err(_)) => (MessageKind::AppendReply, false, EntryId::ZERO),
-            Self::Snapshot(vote) => {
-                (MessageKind::SnapshotReply, vote.leader_id.term == term.0, EntryId::ZERO)
+            Self::PreVote(response) => without_entry(MessageKind::PreVoteReply, response.vote_granted),
+            Self::Vote(response) => without_entry(MessageKind::VoteReply, response.vote_granted),
+            Self::Append(Ok(matched)) => {
+                ResponseFacts { kind: MessageKind::AppendReply, granted: true, about: entry_id(*matched) }
             }
-            Self::ReadIndex(id) => (MessageKind::ReadIndexReply, id.is_some(), entry_id(*id)),
+            Self::Append(Err(_)) => {
+                ResponseFacts { kind: MessageKind::AppendReply, granted: false, about: EntryId::ZERO }
+            }
+            Self::Snapshot(vote) => without_entry(MessageKind::SnapshotReply, vote.leader_id.term == term.0),
+            Self::ReadIndex(id) => ResponseFacts {
+                kind: MessageKind::ReadIndexReply,
+                granted: id.is_some(),
+                about: entry_id(*id),
+            },
         }
     }
 }

@@ -79,7 +79,9 @@ impl Replica for OpenRaft {
         let now = Duration::from_nanos(now.0);
         let mut executor = Executor::new(now, boot.config.seed);
         let node = Node::new(boot, disk.clone());
-        let (id, config) = (boot.config.id.get(), config::library_config(boot).into());
+        let id = boot.config.id.get();
+        let config = config::library_config(boot).into();
+        // The node serves as the library's network, log storage and state machine.
         let mut start =
             executor.spawn(openraft::Raft::new(id, config, node.clone(), node.clone(), node.clone()));
         node.collect_effects(effects, || executor.run_until_idle(now));
@@ -93,7 +95,9 @@ impl Replica for OpenRaft {
     }
 
     fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
-        let (now, server) = (Duration::from_nanos(now.0), self.server.clone());
+        let now = Duration::from_nanos(now.0);
+        let server = self.server.clone();
+        // A spawned task keeps running when its handle is dropped.
         match input {
             Input::Timeout | Input::WorkFinished(_) => {}
             Input::Persisted { seq } => server.node.state().disk_progress.set_durable(seq.0),
@@ -111,7 +115,10 @@ impl Replica for OpenRaft {
         }
         self.server.node.collect_effects(effects, || {
             self.executor.run_until_idle(now);
-            self.completion.take_if(|task| task.try_recv().is_some());
+            let has_completed = self.completion.as_mut().is_some_and(|task| task.try_recv().is_some());
+            if has_completed {
+                self.completion = None;
+            }
             if self.completion.is_none() && self.server.has_change_to_complete() {
                 self.completion = Some(self.executor.spawn(self.server.clone().complete_change()));
                 self.executor.run_until_idle(now);

@@ -35,8 +35,10 @@ impl Node {
 
     /// Sends a call at once. The future waits for the response, at most for an election timeout.
     pub(super) fn call(&self, to: NodeId, call: Call) -> impl Future<Output = CallResult<Response>> + use<> {
-        let (id, (sender, response)) = (self.new_call_id(), oneshot::channel());
+        let id = self.new_call_id();
+        let (sender, response) = oneshot::channel();
         let mut state = self.state();
+        // Forget the oldest calls, as long as nobody waits for them any more.
         while let Some(abandoned) = state.calls.first_entry().filter(|call| call.get().is_closed()) {
             abandoned.remove();
         }

@@ -52,14 +52,18 @@ impl Server {
             Call::Snapshot(vote, snapshot) => {
                 self.install_snapshot(vote, snapshot).await.map(Response::Snapshot)
             }
-            Call::Transfer(request) => self.raft.handle_transfer_leader(request).await.ok().and(None),
+            Call::Transfer(request) => {
+                // The caller doesn't wait for a response.
+                self.raft.handle_transfer_leader(request).await.ok();
+                None
+            }
             Call::ReadIndex(_) => Some(Response::ReadIndex(self.read_index().await)),
         }
     }
 
     async fn install_snapshot(&self, vote: Vote, snapshot: Snapshot) -> Option<Vote> {
-        // A snapshot that ends inside the log makes the library forget that it has written the later entries. It skips the
-        // snapshot if it first learns that the entries in it are committed.
+        // If the snapshot ends inside the log, first tell the library that its entries are committed, so that it skips
+        // the snapshot. Installing it would make the library forget that it has written the later entries.
         let last = snapshot.meta.last_log_id;
         let is_inside_log = self.node.state().commit < last && self.node.state().disk.contains(last?);
         if is_inside_log && !self.node.state().has_bug(bugs::INSTALLS_SNAPSHOT_INSIDE_LOG) {
@@ -68,7 +72,8 @@ impl Server {
             self.raft.append_entries(commit).await.ok()?;
         }
         let response = self.raft.install_full_snapshot(vote, snapshot).await.ok()?;
-        // The library answers at once if it has committed the snapshot's entries, even if they are not durable here.
+        // Wait for the disk, because the library answers at once if it has committed the snapshot's entries, even if
+        // they are not durable here.
         if !self.node.state().has_bug(bugs::ACKNOWLEDGES_SNAPSHOT_EARLY) {
             self.node.sync().await;
         }
@@ -93,9 +98,9 @@ impl Server {
 
     async fn read(&self, command: &Command, mode: ReadMode) -> Result<Outcome, Refusal> {
         if mode != ReadMode::Stale {
-            let index = match self.other_leader().filter(|_| mode == ReadMode::Follower) {
-                Some(leader) => self.read_index_of(leader).await,
-                None => self.read_index().await,
+            let index = match self.other_leader() {
+                Some(leader) if mode == ReadMode::Follower => self.read_index_of(leader).await,
+                _ => self.read_index().await,
             };
             let index = ReadLogId::from_log_id(index.ok_or_else(|| self.not_leader())?);
             let linearizer = Linearizer::new(*self.raft.node_id(), index, None);

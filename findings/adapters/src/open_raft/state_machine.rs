@@ -41,7 +41,7 @@ impl RaftStateMachine<Types> for Node {
         // log exists if the snapshot's last entry was committed in its own term.
         let is_safe = last.term == state.disk.hard_state.term || state.has_bug(bugs::SNAPSHOTS_EARLIER_TERM);
         let is_new = entry_id(state.disk.snapshot_end()) < last;
-        (force || is_new && is_safe).then(|| self.clone())
+        (force || (is_new && is_safe)).then(|| self.clone())
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {
@@ -49,7 +49,7 @@ impl RaftStateMachine<Types> for Node {
     }
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, data: Bytes) -> io::Result<()> {
-        // When it starts, the library installs the node's own snapshot.
+        // Skip the write for the node's own snapshot, which the library installs when it starts.
         if self.state().disk.snapshot_end() < meta.last_log_id {
             self.state().write_received_snapshot(Snapshot { meta: meta.clone(), snapshot: data.clone() });
         }
@@ -89,7 +89,8 @@ impl NodeState {
                 None
             }
         };
-        if 0 < id.index.0 {
+        let is_founding_entry = id.index.0 == 0;
+        if !is_founding_entry {
             self.effects.applied.push(AppliedEntry {
                 id,
                 request: applied.as_ref().and_then(|applied| applied.request),
@@ -112,7 +113,8 @@ impl NodeState {
                 self.apply(&self.disk.entries[self.disk.position(index)].clone());
             }
         } else if !self.effects.applied.is_empty() {
-            // Within a step, the checkers see writes before applied entries, which the new log would lack.
+            // Show the applied entries now. Otherwise the checkers would see this step's writes first, and the new
+            // log lacks those entries.
             self.show_view();
         }
         self.write_snapshot(snapshot);

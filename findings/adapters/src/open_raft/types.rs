@@ -49,8 +49,9 @@ pub(super) fn membership(members: &Members) -> Membership {
         .get_joint_config()
         .iter()
         .map(|voters| Majority::new(voters.iter().copied().map(NodeId::new)));
-    let (incoming, outgoing) =
-        (halves.next_back().unwrap_or_default(), halves.next_back().unwrap_or_default());
+    // The library lists the new voters last, after the old ones of a joint configuration.
+    let incoming = halves.next_back().unwrap_or_default();
+    let outgoing = halves.next_back().unwrap_or_default();
     let learners = members.learner_ids().map(NodeId::new).collect();
     Membership { voters: JointMajority { incoming, outgoing }, learners, ..Membership::default() }
 }

@@ -14,25 +14,28 @@ use std::sync::Arc;
 impl NodeState {
     pub(super) fn view(&self, view: &mut View) {
         let (server, data) = self.metrics.as_ref().expect("the library has started");
-        let (server, data) = (server.borrow(), data.borrow());
+        let server = server.borrow();
+        let data = data.borrow();
         let (base, entries) = self.disk.valid_log();
         let last = entries.last().map(|entry| entry.log_id).or(base);
-        (view.term, view.vote) = (self.disk.hard_state.term, self.disk.hard_state.vote);
-        (view.last, view.snapshot) =
-            (entry_id(last), self.disk.describe_snapshot().map(|snapshot| snapshot.last));
-        (view.applied, view.state_hash) = (entry_id(self.applied.last_log_id).index, self.machine.hash());
+        view.term = self.disk.hard_state.term;
+        view.vote = self.disk.hard_state.vote;
+        view.last = entry_id(last);
+        view.snapshot = self.disk.describe_snapshot().map(|snapshot| snapshot.last);
+        view.applied = entry_id(self.applied.last_log_id).index;
+        view.state_hash = self.machine.hash();
         view.commit = entry_id(self.commit.max(self.disk.snapshot_end())).index;
         view.leader = self.leader();
 
-        let is_current = Some(server.vote) == self.disk.vote;
-        let may_be = |state| !is_current || server.state == state;
+        let are_metrics_current = Some(server.vote) == self.disk.vote;
+        let may_be = |state| !are_metrics_current || server.state == state;
         view.role = match (view.leader, view.vote) {
             (Some(leader), _) if leader == view.node && may_be(ServerState::Leader) => Role::Leader,
             (None, Some(vote)) if vote == view.node && may_be(ServerState::Candidate) => Role::Candidate,
             _ => Role::Follower,
         };
         view.followers.clear();
-        if is_current && view.role == Role::Leader {
+        if are_metrics_current && view.role == Role::Leader {
             let others = data.replication.iter().flatten().filter(|(node, _)| **node != server.id);
             view.followers.extend(others.map(|(node, matched)| {
                 let matched = entry_id(*matched).index;
@@ -59,8 +62,10 @@ impl NodeState {
         self.disk.vote.filter(|vote| vote.committed).map(|vote| NodeId::new(vote.leader_id.voted_for))
     }
 
+    /// The newest configuration in the log, or else the applied one, with the id of its entry.
     fn last_configuration(&self) -> (Option<LogId>, &Members) {
-        let in_log = self.disk.valid_log().1.iter().rev().find_map(|entry| match &entry.payload {
+        let (_, entries) = self.disk.valid_log();
+        let in_log = entries.iter().rev().find_map(|entry| match &entry.payload {
             EntryPayload::Membership(members) => Some((Some(entry.log_id), members)),
             EntryPayload::Blank | EntryPayload::Normal(_) => None,
         });

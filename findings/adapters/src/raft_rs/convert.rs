@@ -8,22 +8,31 @@ use seaworthy_sim::replica::disk_content::{Disk, Entry, HardState, Snapshot};
 use std::collections::BTreeSet;
 
 pub(crate) fn to_hard_state(from: HardState) -> eraftpb::HardState {
-    let vote = from.vote.map_or(0, NodeId::get);
+    let vote = from.vote.map_or(raft::INVALID_ID, NodeId::get);
     eraftpb::HardState { term: from.term.0, vote, commit: from.commit.0, ..Default::default() }
 }
 
 /// Converts entries that are about to be appended to `disk`.
 pub(crate) fn entries(from: &[eraftpb::Entry], disk: &Disk) -> Vec<Entry> {
-    let mut latest = None;
-    let convert = |entry: &eraftpb::Entry| {
-        let membership = changes(entry).map(|changes| {
+    let mut converted = Vec::with_capacity(from.len());
+    // The library's entries hold only changes, so each applies to the result of the one before, or to the disk's.
+    let mut latest: Option<Membership> = None;
+    for entry in from {
+        let mut membership = None;
+        if let Some(changes) = changes(entry) {
             let before = latest.as_ref().or_else(|| disk.membership_before(LogIndex(from[0].index)));
-            let after = changed(before.expect("a running node has a snapshot"), &changes);
-            Box::new(latest.insert(after.expect("only valid changes are proposed")).clone())
+            let before = before.expect("a running node has a snapshot");
+            let after = changed(before, &changes).expect("only valid changes are proposed");
+            membership = Some(Box::new(after.clone()));
+            latest = Some(after);
+        }
+        converted.push(Entry {
+            id: EntryId::new(entry.term, entry.index),
+            data: Bytes::new(&entry.data),
+            membership,
         });
-        Entry { id: EntryId::new(entry.term, entry.index), data: Bytes::new(&entry.data), membership }
-    };
-    from.iter().map(convert).collect()
+    }
+    converted
 }
 
 /// The result of an entry with these changes, by the library's documentation. The checkers compare it with the
@@ -32,7 +41,10 @@ pub(crate) fn changed(before: &Membership, changes: &[Change]) -> Result<Members
     match changes {
         [] => before.leave_joint(),
         [_] => before.simple_change(changes),
-        _ => before.enter_joint(changes, true),
+        _ => {
+            let auto_leave = true;
+            before.enter_joint(changes, auto_leave)
+        }
     }
 }
 
@@ -72,7 +84,8 @@ pub(crate) fn decode<T: protobuf::Message>(bytes: &[u8]) -> T {
 /// `change_type` is the type of entry that this version of the library uses for membership changes.
 pub(crate) fn to_entry(from: &Entry, change_type: EntryType) -> eraftpb::Entry {
     let entry_type = if from.membership.is_some() { change_type } else { EntryType::EntryNormal };
-    let (term, index) = (from.id.term.0, from.id.index.0);
+    let term = from.id.term.0;
+    let index = from.id.index.0;
     eraftpb::Entry { entry_type, term, index, data: from.data.to_vec().into(), ..Default::default() }
 }
 

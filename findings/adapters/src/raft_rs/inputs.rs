@@ -8,22 +8,24 @@ use seaworthy_sim::raft_library::*;
 impl<L: Library> RaftRs<L> {
     /// Returns whether a timeout has elapsed. Any later ticks are then skipped, as a real timer skips them after a pause.
     pub(super) fn tick(&mut self, io: &mut Io<'_, Self>) -> bool {
-        let is_held = !self.library.leads() && !self.may_campaign();
-        let has_elapsed = !is_held && self.library.tick(self.election_timeout);
-        if is_held || has_elapsed {
+        let is_timer_stopped = !self.library.leads() && !self.may_campaign();
+        let has_elapsed = !is_timer_stopped && self.library.tick(self.election_timeout);
+        if is_timer_stopped || has_elapsed {
             io.skip_late_ticks();
         }
         has_elapsed
     }
 
+    /// Notes the disk's progress, deposes a leader whose disk hangs, and gives up on overdue snapshots.
     pub(super) fn watch_disk_and_snapshots(&mut self, io: &Io<'_, Self>) {
         let now = io.now();
-        let is_disk_idle = self.persisting.is_empty() && self.commit_of_change.1 <= self.durable;
+        let is_disk_idle = self.persisting.is_empty() && self.commit_of_change.write <= self.durable;
         if is_disk_idle || self.durable < io.durable() {
             self.disk_worked_at = now;
         }
         self.durable = io.durable();
-        // The library applies only entries that its own disk has, but its heartbeats keep the others from an election.
+        // A leader whose disk hangs must step down. The library applies only entries that its own disk has, but its
+        // heartbeats keep the others from an election.
         let disk_hangs = self.disk_worked_at + 2 * self.settings.election_timeout_max <= now;
         if disk_hangs && self.library.leads() && !self.has_bug(bugs::LEADS_ON_HANGING_DISK) {
             self.library.set_role(Role::Follower);
@@ -38,7 +40,11 @@ impl<L: Library> RaftRs<L> {
     pub(super) fn on_event(&mut self, event: Event<Message>, io: &mut Io<'_, Self>) {
         match event {
             Event::Message { message, .. } => self.on_message(message, io),
-            Event::Propose { id, data } => self.library.propose(&data).unwrap_or_else(|| io.refuse(id)),
+            Event::Propose { id, data } => {
+                if self.library.propose(&data).is_none() {
+                    io.refuse(id);
+                }
+            }
             Event::Read { id, .. } => self.library.read_index(id),
             Event::ChangeMembers { changes, .. } if !self.library.has_pending_change() => {
                 self.library.propose_changes(&changes);
@@ -58,7 +64,8 @@ impl<L: Library> RaftRs<L> {
     fn on_message(&mut self, mut message: Message, io: &mut Io<'_, Self>) {
         match message.msg_type {
             MessageType::MsgTimeoutNow if !self.may_campaign() => return,
-            // The library would take a late answer to the first heartbeat with this context for one to the second.
+            // Drop a duplicate of a forwarded read. The library would take a late answer to the first heartbeat with
+            // this context for one to the second.
             MessageType::MsgReadIndex
                 if self.library.leads() && !self.has_bug(bugs::REPEATS_FORWARDED_READ) =>
             {
@@ -67,7 +74,7 @@ impl<L: Library> RaftRs<L> {
                     return;
                 }
             }
-            // Version 0.4 would count this answer towards the quorum of a read.
+            // Hide the context in a learner's answer, which version 0.4 would count towards the quorum of a read.
             MessageType::MsgHeartbeatResponse
                 if L::BUGS.contains(&bugs::LEARNER_CONFIRMS_READ)
                     && !self.has_bug(bugs::LEARNER_CONFIRMS_READ)
@@ -86,14 +93,21 @@ impl<L: Library> RaftRs<L> {
     /// The library does not tell a candidate of an earlier term the current one (Raft Figure 2). If their configurations differ,
     /// no other message may do so either, and this node, which cannot win, may always be one term ahead.
     fn help_stale_candidate(&mut self, request: &Message, io: &mut Io<'_, Self>) {
-        let (term, last) = (self.library.disk().hard_state().term.0, self.library.disk().last());
+        let term = self.library.disk().hard_state().term.0;
+        let last = self.library.disk().last();
         if request.term < term {
-            let (msg_type, from, to) = (MessageType::MsgRequestVoteResponse, request.to, request.from);
-            let refusal = Message { msg_type, from, to, term, reject: true, ..Message::default() };
-            io.send(NodeId::new(to), refusal);
+            let refusal = Message {
+                msg_type: MessageType::MsgRequestVoteResponse,
+                from: request.to,
+                to: request.from,
+                term,
+                reject: true,
+                ..Message::default()
+            };
+            io.send(NodeId::new(request.from), refusal);
         }
-        let has_newer_log = (last.term.0, last.index.0) < (request.log_term, request.index);
-        if request.term <= term && has_newer_log && self.library.leader().is_none() {
+        let candidate_has_newer_log = (last.term.0, last.index.0) < (request.log_term, request.index);
+        if request.term <= term && candidate_has_newer_log && self.library.leader().is_none() {
             // This restarts the election timer, so that the candidate has an even chance to be first.
             self.library.set_role(Role::Follower);
         }
@@ -102,19 +116,21 @@ impl<L: Library> RaftRs<L> {
     /// Whether the library may start an election. It would panic while a received snapshot is being written: it looks for
     /// the unapplied entries that the snapshot has replaced.
     pub(super) fn may_campaign(&self) -> bool {
-        let is_installing = self.durable < self.installed && !self.has_bug(bugs::CAMPAIGNS_WHILE_INSTALLING);
+        let is_installing =
+            self.durable < self.snapshot_write && !self.has_bug(bugs::CAMPAIGNS_WHILE_INSTALLING);
         !is_installing && !self.is_sole_voter()
     }
 
     fn is_sole_voter(&self) -> bool {
-        let own_vote = self.membership.voters.vote(|voter| Some(voter == self.settings.id));
-        own_vote == VoteResult::Won && !self.has_bug(bugs::SOLE_VOTER_LEADS_AT_ONCE)
+        let result_of_own_vote = self.membership.voters.vote(|voter| Some(voter == self.settings.id));
+        result_of_own_vote == VoteResult::Won && !self.has_bug(bugs::SOLE_VOTER_LEADS_AT_ONCE)
     }
 
     /// Makes an only voter a candidate, and a leader once its vote is durable. The library would do both at once, and
     /// could lead the same term again after a crash.
     pub(super) fn elect_sole_voter(&mut self, io: &mut Io<'_, Self>) {
-        if !self.library.leads() && self.durable == io.last_write() && self.is_sole_voter() {
+        let is_all_durable = self.durable == io.last_write();
+        if !self.library.leads() && is_all_durable && self.is_sole_voter() {
             let has_voted = self.library.role() == Role::Candidate;
             self.library.set_role(if has_voted { Role::Leader } else { Role::Candidate });
             self.drain(io);

@@ -132,8 +132,12 @@ macro_rules! implement_shared_calls {
             }
 
             fn followers(&self) -> impl Iterator<Item = FollowerView> {
-                self.raft.prs().iter().map(|(number, it)| {
-                    FollowerView::new(NodeId::new(*number), LogIndex(it.matched), LogIndex(it.next_idx))
+                self.raft.prs().iter().map(|(number, progress)| {
+                    FollowerView::new(
+                        NodeId::new(*number),
+                        LogIndex(progress.matched),
+                        LogIndex(progress.next_idx),
+                    )
                 })
             }
 

@@ -33,23 +33,36 @@ pub struct RaftRs<L> {
     bugs: Vec<&'static str>,
     /// A copy of the library's configuration.
     membership: Membership,
+    /// The last durable write, as of the last event that reached the library.
     durable: WriteSeq,
     /// When the disk last finished a write or had none to do.
     disk_worked_at: Instant,
     /// The write with the last snapshot that was received from a leader.
-    installed: WriteSeq,
+    snapshot_write: WriteSeq,
     /// The last entry that the library has handed over to be applied.
     committed: LogIndex,
-    /// The last membership change that was due, and the write of a commit index that covers it.
-    commit_of_change: (LogIndex, WriteSeq),
-    /// The write that each `Ready` waits for, and its number.
-    persisting: VecDeque<(WriteSeq, u64)>,
+    /// The commit index that was stored for the last membership change that was due.
+    commit_of_change: StoredCommit,
+    persisting: VecDeque<PendingReady>,
     /// The followers to which a snapshot was sent, and when. Removed after a timeout.
     sent_snapshots: BTreeMap<NodeId, Instant>,
     /// The contexts of the forwarded reads that it has received as a leader.
     forwarded_reads: BTreeSet<Vec<u8>>,
     /// Term and leader after the last event.
-    leader: (Term, Option<NodeId>),
+    term_and_leader: (Term, Option<NodeId>),
+}
+
+/// Once `write` is durable, the commit index on the disk is at least `index`.
+struct StoredCommit {
+    index: LogIndex,
+    write: WriteSeq,
+}
+
+/// A `Ready` that is not yet reported as persisted.
+struct PendingReady {
+    number: u64,
+    /// The write that it waits for.
+    write: WriteSeq,
 }
 
 impl<L: Library> RaftLibrary for RaftRs<L> {
@@ -76,30 +89,34 @@ impl<L: Library> RaftLibrary for RaftRs<L> {
             bugs: L::BUGS.iter().copied().filter(|bug| boot.has_bug(bug)).collect(),
             durable: io.durable(),
             disk_worked_at: io.now(),
-            installed: WriteSeq::ZERO,
+            snapshot_write: WriteSeq::ZERO,
             committed: LogIndex::ZERO,
-            commit_of_change: (io.disk().hard_state().commit, WriteSeq::ZERO),
+            commit_of_change: StoredCommit { index: io.disk().hard_state().commit, write: WriteSeq::ZERO },
             persisting: VecDeque::new(),
             sent_snapshots: BTreeMap::new(),
             forwarded_reads: BTreeSet::new(),
-            leader: (Term::ZERO, None),
+            term_and_leader: (Term::ZERO, None),
         };
-        node.finish_event(true, io);
+        let needs_new_timeout = true;
+        node.finish_event(needs_new_timeout, io);
         node
     }
 
     fn handle(&mut self, event: Event<Message>, io: &mut Io<'_, Self>) {
-        let is_tick = matches!(event, Event::Tick);
-        match event {
-            Event::Tick if !self.tick(io) => {}
-            // This can arrive in the middle of `drain`.
-            Event::Compact { snapshot, compacted } => self.compact(snapshot, compacted, io),
-            event => {
-                self.watch_disk_and_snapshots(io);
-                self.on_event(event, io);
-                self.finish_event(is_tick, io);
+        // This event can arrive in the middle of `drain`, so it must not start another one.
+        if let Event::Compact { snapshot, compacted } = event {
+            return self.compact(snapshot, compacted, io);
+        }
+        let mut has_timed_out = false;
+        if matches!(event, Event::Tick) {
+            has_timed_out = self.tick(io);
+            if !has_timed_out {
+                return;
             }
         }
+        self.watch_disk_and_snapshots(io);
+        self.on_event(event, io);
+        self.finish_event(has_timed_out, io);
     }
 
     fn state(&self) -> State {
@@ -127,16 +144,19 @@ impl<L: Library> RaftLibrary for RaftRs<L> {
 }
 
 impl<L: Library> RaftRs<L> {
-    fn finish_event(&mut self, has_timed_out: bool, io: &mut Io<'_, Self>) {
+    /// Carries out the library's output. Draws an election timeout if asked to, or if the term or leader has changed.
+    fn finish_event(&mut self, needs_new_timeout: bool, io: &mut Io<'_, Self>) {
         self.drain(io);
         self.elect_sole_voter(io);
-        let leader = (self.library.hard_state().term, self.library.leader());
-        if leader != std::mem::replace(&mut self.leader, leader) || has_timed_out {
+        let before = self.term_and_leader;
+        self.term_and_leader = (self.library.hard_state().term, self.library.leader());
+        if needs_new_timeout || self.term_and_leader != before {
             let Ticks { election_min, election_max, .. } = io.ticks();
             self.election_timeout = io.random(election_min..election_max) as usize;
         }
     }
 
+    /// The number of ticks until the next timeout, or [`u64::MAX`] if there will be none.
     fn idle_ticks(&self) -> u64 {
         if self.library.leads() {
             self.library.idle_ticks() as u64

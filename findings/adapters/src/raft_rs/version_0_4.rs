@@ -10,6 +10,9 @@ use raft_0_4::eraftpb::{Entry, Snapshot};
 use raft_0_4::{RaftState, RawNode, ReadOnlyOption, Storage, StorageError};
 use seaworthy_sim::raft_library::*;
 
+/// See the module's documentation for why one voter is not enough.
+const VOTERS_MIN: usize = 2;
+
 impl Library for RawNode<DiskStorage> {
     const SYSTEM: &'static str = "raft-rs 0.4";
     const CAPABILITIES: Capabilities = Capabilities {
@@ -46,7 +49,8 @@ impl Library for RawNode<DiskStorage> {
     }
 
     fn receive(&mut self, message: Message) {
-        // The library refuses a snapshot that turns a node into a learner. It expects a new node for that.
+        // Pretend to be a learner already while receiving a snapshot that makes this node one. The library would
+        // refuse it, since it expects a new node for that.
         let learners = &message.get_snapshot().get_metadata().get_conf_state().learners;
         self.raft.is_learner |= learners.contains(&self.raft.id);
         drop(self.step(recode(&message)));
@@ -54,7 +58,10 @@ impl Library for RawNode<DiskStorage> {
     }
 
     fn next_output(&mut self) -> Option<Output> {
-        let ready = self.has_ready().then(|| self.ready())?;
+        if !self.has_ready() {
+            return None;
+        }
+        let ready = self.ready();
         let has_snapshot = !raft_0_4::is_empty_snap(&ready.snapshot);
         let reads = ready.read_states.iter();
         let output = Output {
@@ -88,7 +95,8 @@ impl Library for RawNode<DiskStorage> {
             Change::AddLearner(node) if before.voters.contains(node) => Change::Remove(node),
             change => change,
         };
-        if before.simple_change(&[change]).ok()?.voters.incoming.voters().len() < 2 {
+        let after = before.simple_change(&[change]).ok()?;
+        if after.voters.incoming.voters().len() < VOTERS_MIN {
             return None;
         }
         let ConfChangeSingle { change_type, node_id, .. } = convert::to_change(change);
@@ -148,7 +156,8 @@ impl Storage for DiskStorage {
     }
 
     fn snapshot(&self) -> raft_0_4::Result<Snapshot> {
-        let snapshot = raft::Storage::snapshot(self, 0, 0);
+        let any_index = 0;
+        let snapshot = raft::Storage::snapshot(self, any_index, raft::INVALID_ID);
         Ok(recode(&snapshot.map_err(|_| StorageError::SnapshotTemporarilyUnavailable)?))
     }
 }

@@ -7,6 +7,10 @@ use raft::{GetEntriesContext, RaftState, RawNode, ReadOnlyOption, Storage, Stora
 use seaworthy_sim::raft_library::*;
 use slog::{Discard, Logger, o};
 
+/// The bits of a node's seed that switch on the library's fast paths.
+const BATCH_APPEND_BIT: u64 = 1 << 8;
+const SKIP_COMMIT_BROADCAST_BIT: u64 = 1 << 9;
+
 impl Library for RawNode<DiskStorage> {
     const SYSTEM: &'static str = "raft-rs 0.7";
     const CAPABILITIES: Capabilities = Capabilities {
@@ -44,8 +48,8 @@ impl Library for RawNode<DiskStorage> {
         // The library requires at least the size of the largest message.
         config.max_uncommitted_size = config.max_size_per_msg.max(boot.config.max_uncommitted_bytes as u64);
         // Each of the fast paths is on in half of the starts.
-        config.batch_append = boot.config.seed & 1 << 8 != 0;
-        config.skip_bcast_commit = boot.config.seed & 1 << 9 != 0;
+        config.batch_append = boot.config.seed & BATCH_APPEND_BIT != 0;
+        config.skip_bcast_commit = boot.config.seed & SKIP_COMMIT_BROADCAST_BIT != 0;
         if boot.has_bug(bugs::READS_ON_LEASE) && config.check_quorum {
             config.read_only_option = ReadOnlyOption::LeaseBased;
         }
@@ -57,7 +61,10 @@ impl Library for RawNode<DiskStorage> {
     }
 
     fn next_output(&mut self) -> Option<Output> {
-        let mut ready = self.has_ready().then(|| self.ready())?;
+        if !self.has_ready() {
+            return None;
+        }
+        let mut ready = self.ready();
         let reads = ready.take_read_states().into_iter();
         let output = Output {
             number: ready.number(),
@@ -86,7 +93,7 @@ impl Library for RawNode<DiskStorage> {
     }
 
     fn propose_changes(&mut self, changes: &[Change]) -> Option<()> {
-        // The library checks a change only when it is committed.
+        // Refuse an invalid change here, because the library checks it only when it is committed.
         convert::changed(&self.membership(), changes).ok()?;
         let changes = changes.iter().copied().map(convert::to_change).collect();
         let change = ConfChangeV2 { changes, ..Default::default() };
@@ -149,6 +156,7 @@ impl Storage for DiskStorage {
     }
 
     fn snapshot(&self, request_index: u64, _: u64) -> raft::Result<eraftpb::Snapshot> {
+        // The snapshot at index 0 only names the founders, and is never sent.
         let snapshot = self.0.snapshot().filter(|snapshot| request_index.max(1) <= snapshot.last.index.0);
         Ok(convert::to_snapshot(snapshot.ok_or(StorageError::SnapshotTemporarilyUnavailable)?))
     }
