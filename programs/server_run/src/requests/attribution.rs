@@ -37,9 +37,9 @@ impl Requests {
     /// Announces the streams on which the current step sends, before any of its calls.
     pub(crate) fn expect_sends(&mut self, host: HostId, streams: impl Iterator<Item = u64>) {
         self.down.remove(&host);
-        let links =
+        let accepted_links =
             streams.filter_map(|stream| self.link_of(host, stream)).filter(|(_, is_caller)| !is_caller);
-        self.step.answered = links.filter_map(|(link, _)| self.links[&link].turn.request).collect();
+        self.step.answered = accepted_links.filter_map(|(link, _)| self.links[&link].turn.request).collect();
     }
 
     pub(crate) fn end_step(&mut self) {
@@ -53,7 +53,8 @@ impl Requests {
         let is_upkeep = owner.is_none() && self.links[&link].turn.label.is_none();
         let is_awaited = owner.is_none_or(|owner| self.requests[owner.request].awaited_link == Some(link));
         // The end of an idle connection in a pool says nothing about the request that last used it.
-        if !is_upkeep && (is_awaited || !has_ended) {
+        let is_end_of_idle_link = has_ended && !is_awaited;
+        if !is_upkeep && !is_end_of_idle_link {
             self.step.follow(owner);
             self.step.replied_links.push(link);
         }
@@ -62,14 +63,16 @@ impl Requests {
 
     /// The caller closes a connection, which fails the call that is waiting on it. Data sent in this same step is only a goodbye.
     pub(super) fn hang_up(&mut self, now: Time, link: usize) {
-        self.end_wait(now, link, !self.step.new_waits.contains(&link));
+        let has_failed = !self.step.new_waits.contains(&link);
+        self.end_wait(now, link, has_failed);
     }
 
     /// The owner of a connection no longer waits for a reply on it.
     pub(super) fn end_wait(&mut self, now: Time, link: usize, has_failed: bool) {
         let Some(owner) = self.links[&link].owner else { return };
         let request = &mut self.requests[owner.request];
-        if request.awaited_link.take_if(|awaited| *awaited == link).is_some() {
+        if request.awaited_link == Some(link) {
+            request.awaited_link = None;
             request.active_at = now;
             if has_failed {
                 request.broken_after.get_or_insert(self.writes.len());
@@ -84,7 +87,8 @@ impl Requests {
         self.step.replied_links.push(link);
         if let Some(owner) = owner {
             let request = &mut self.requests[owner.request];
-            if request.awaited_link.replace(link) != Some(link) {
+            if request.awaited_link != Some(link) {
+                request.awaited_link = Some(link);
                 self.step.new_waits.push(link);
             }
             request.active_at = now;
@@ -98,9 +102,12 @@ impl Requests {
         let Some(label) = link.turn.label.clone().filter(|label| !label.is_empty()) else { return };
         let call = (link.caller.host, label);
         match link.owner {
-            None if link.caller.service.is_some() => _ = self.background_calls.insert(call),
+            None if link.caller.service.is_some() => {
+                self.background_calls.insert(call);
+            }
             Some(owner) if owner.is_guess && self.background_calls.contains(&call) => {
-                self.end_wait(now, number, false);
+                let has_failed = false;
+                self.end_wait(now, number, has_failed);
                 self.link(number).owner = None;
             }
             _ => {}
@@ -110,9 +117,11 @@ impl Requests {
     /// The request for which `host` changes or syncs a file. Unlike a network call, this may happen in the step that sends the reply.
     pub(super) fn owner_of_file_call(&self, now: Time, host: HostId) -> Option<Owner> {
         let is_open = |owner: &&Owner| self.requests[owner.request].end.is_none();
-        if let Some(last) = self.step.causes.last() {
-            return self.step.causes.iter().flatten().rfind(is_open).copied().or(*last);
+        if let Some(last_cause) = self.step.causes.last() {
+            let last_open_cause = self.step.causes.iter().flatten().rfind(is_open);
+            return last_open_cause.copied().or(*last_cause);
         }
+        // A timer has caused the step. Guess a request that writes, preferring one that the step answers, and then the longest idle.
         let writing = self.sleeping(now, host).filter(|position| !self.requests[*position].is_read);
         let rank =
             |position: &usize| (!self.step.answered.contains(position), self.requests[*position].active_at);
@@ -139,16 +148,19 @@ impl Requests {
             return previous;
         }
         // If one step has received several requests, each makes its first call in turn.
-        let causes = || self.step.causes.iter().flatten().filter(|owner| is_open(owner.request));
+        let open_causes = || self.step.causes.iter().flatten().filter(|owner| is_open(owner.request));
         let is_idle = |request: usize| self.requests[request].awaited_link.is_none();
-        if let Some(owner) = causes().find(|owner| is_idle(owner.request)).or(causes().next_back()) {
+        let first_idle_cause = open_causes().find(|owner| is_idle(owner.request));
+        if let Some(owner) = first_idle_cause.or(open_causes().next_back()) {
             return Some(*owner);
         }
         let last_cause = self.step.causes.last().copied();
-        // A request whose client has gone may still be at work.
+        // The last cause owns the call, unless this step answers it. Even a request whose client has gone may still be at work.
         let is_answered = |owner: Owner| self.step.answered.contains(&owner.request);
-        if last_cause.is_some_and(|cause| !cause.is_some_and(is_answered)) {
-            return last_cause.flatten();
+        if let Some(cause) = last_cause
+            && !cause.is_some_and(is_answered)
+        {
+            return cause;
         }
         // A timer has caused the step. Guess an open request, preferring the connection's last user, and then the longest idle.
         let rank = |position: &usize| {

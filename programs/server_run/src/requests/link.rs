@@ -14,6 +14,8 @@ const REPLY_BYTES: usize = 1_024;
 /// The label of each write in a protocol that has no decoder.
 const UNDECODED_WRITE: &str = "undecoded write";
 
+const POSTGRES_TERMINATE: &[u8] = b"X\0\0\0\x04";
+
 /// One end of a connection.
 #[derive(Clone, Debug)]
 pub(crate) struct Party {
@@ -95,7 +97,7 @@ impl Link {
 
     /// Whether the caller announces with this data that it is closing the connection. PostgreSQL's `Terminate` gets no reply.
     pub(super) fn is_goodbye(&self, data: &[u8]) -> bool {
-        self.is_to_postgres() && data == b"X\0\0\0\x04"
+        self.is_to_postgres() && data == POSTGRES_TERMINATE
     }
 
     pub(super) fn is_to_postgres(&self) -> bool {
@@ -104,7 +106,8 @@ impl Link {
 
     /// Whether the bytes on this connection don't tell a write from a read.
     pub(super) fn hides_writes(&self) -> bool {
-        !self.is_to_database() && !self.turn.request_text.as_ref().is_some_and(|text| text.is_http)
+        let is_http = self.turn.request_text.as_ref().is_some_and(|text| text.is_http);
+        !self.is_to_database() && !is_http
     }
 
     pub(super) fn read_request(&mut self, now: Time, data: &[u8], decoded: &mut Decoded) {
@@ -115,6 +118,7 @@ impl Link {
                 None => Protocol::Unreadable,
             };
         }
+        // A new turn begins after a reply. In an unknown protocol, it also begins after a pause.
         let is_after_gap = self.hides_writes() && self.turn.sent_at.is_some_and(|at| at + REQUEST_GAP < now);
         if self.turn.answer.is_some() || is_after_gap {
             self.turn = Turn::default();
@@ -129,8 +133,10 @@ impl Link {
             _ if TEXT_BYTES <= turn.text.len() => {}
             protocol => {
                 turn.add_text(data);
-                turn.request_text =
-                    matches!(protocol, Protocol::Text).then(|| read_request(&turn.text)).flatten();
+                turn.request_text = match protocol {
+                    Protocol::Text => read_request(&turn.text),
+                    _ => None,
+                };
                 turn.follow_request_text(decoded);
             }
         }
@@ -172,7 +178,8 @@ impl Link {
 impl Turn {
     /// Whether the status of the reply says that something was created, accepted or done, rather than that here is a result.
     pub(super) fn is_acknowledged(&self) -> bool {
-        matches!(self.reply.split(|byte| *byte == b' ').nth(1), Some(b"201" | b"202" | b"204"))
+        let status = self.reply.split(|byte| *byte == b' ').nth(1);
+        matches!(status, Some(b"201" | b"202" | b"204"))
     }
 
     fn add_text(&mut self, text: &[u8]) {
@@ -193,7 +200,8 @@ impl Turn {
         }
     }
 
-    /// The body of an HTTP request may follow later, and show another operation than its path did.
+    /// Derives the label, the effect and the write from the text so far. They replace the earlier ones, because the body of an HTTP
+    /// request may follow later, and show another operation than its path did.
     fn follow_request_text(&mut self, decoded: &mut Decoded) {
         let text = self.request_text.as_ref();
         self.label = Some(text.map(|text| text.kind.clone()).unwrap_or_default());
@@ -204,10 +212,10 @@ impl Turn {
             needs_proof: true,
             ..Change::default()
         };
-        let (effect, change) = match text.filter(|text| text.is_http).map(|text| text.change.clone()) {
-            Some(Some(change)) => (Effect::Write, Some(change)),
-            Some(None) => (Effect::Read, None),
-            None => (Effect::Unknown, Some(undecoded())),
+        let (effect, change) = match text {
+            Some(text) if text.is_read() => (Effect::Read, None),
+            Some(text) if text.is_http => (Effect::Write, text.change.clone()),
+            _ => (Effect::Unknown, Some(undecoded())),
         };
         self.effect = effect;
         self.write = change.map(|change| decoded.add(change));

@@ -195,11 +195,13 @@ impl Requests {
         let Some((link, is_caller)) = self.link_of(host, *stream) else { return };
         match event {
             HostEvent::Writable { .. } => {}
-            HostEvent::Connected { .. } | HostEvent::Received { .. } if is_caller => {
-                self.confirm_writes(link);
-                self.on_outgoing_link_event(now, link, false);
+            _ if is_caller => {
+                let has_ended = matches!(event, HostEvent::Ended { .. } | HostEvent::Failed { .. });
+                if !has_ended {
+                    self.confirm_writes(link);
+                }
+                self.on_outgoing_link_event(now, link, has_ended);
             }
-            _ if is_caller => self.on_outgoing_link_event(now, link, true),
             HostEvent::Received { .. } => self.receive_request(now, link, exchange_of(link)),
             HostEvent::Failed { .. } => self.end_request_on(link, End::Dropped),
             // A client may close its half of the connection and still wait for the reply.
@@ -236,7 +238,9 @@ impl Requests {
         if self.links[&number].turn.name.is_none() {
             self.count_answered_exchange(number, is_exposed);
         }
-        if let Some(owner) = self.links[&number].owner.filter(|_| answer == Answer::Error) {
+        if answer == Answer::Error
+            && let Some(owner) = self.links[&number].owner
+        {
             self.requests[owner.request].broken_after.get_or_insert(self.writes.len());
         }
     }
@@ -244,8 +248,8 @@ impl Requests {
     /// A program closes a stream.
     pub(crate) fn on_close(&mut self, now: Time, host: HostId, stream: u64) {
         match self.link_of(host, stream) {
-            Some((link, true)) => self.hang_up(now, link),
-            Some((link, false)) => self.end_request_on(link, End::Dropped),
+            Some((link, is_caller)) if is_caller => self.hang_up(now, link),
+            Some((link, _)) => self.end_request_on(link, End::Dropped),
             None => {}
         }
         self.streams.remove(&(host, stream));
@@ -253,8 +257,11 @@ impl Requests {
 
     /// The processes of a node have ended.
     pub(crate) fn on_end_of(&mut self, now: Time, Party { host, service }: Party) {
-        if let Some(service) = service.filter(|_| !self.rounds.is_empty()) {
-            self.open.iter().for_each(|it| _ = self.requests[*it].absent.insert(service.clone()));
+        let have_tests_begun = !self.rounds.is_empty();
+        if have_tests_begun && let Some(service) = service {
+            for position in &self.open {
+                self.requests[*position].absent.insert(service.clone());
+            }
             self.ends.push((now, service.clone()));
             self.down.insert(host, service);
         }
@@ -277,7 +284,8 @@ impl Requests {
         exchange.is_decoded = link.is_to_database();
         exchange.effect = link.turn.effect;
         let request = link.owner.map(|owner| &self.requests[owner.request]);
-        exchange.cause = request.and_then(|it| Some(Cause { exchange: it.exchange?, kind: it.kind.clone() }));
+        exchange.cause = request
+            .and_then(|request| Some(Cause { exchange: request.exchange?, kind: request.kind.clone() }));
     }
 
     /// The connection of a stream, and whether this host has opened it.
@@ -303,14 +311,20 @@ impl Requests {
         self.stores.on_request(link, self.calm.is_none());
         self.step.received_links.push(number);
         if link.is_to_database() {
-            received.iter().for_each(|write| self.watch_durability(now, *write));
+            for write in received {
+                self.watch_durability(now, write);
+            }
+            return;
         }
         let link = self.links.get_mut(&number).expect("`link_of` has found it");
-        let Some(service) = link.callee.service.clone().filter(|_| !link.is_to_database()) else { return };
+        let Some(service) = link.callee.service.clone() else { return };
         let position = *link.turn.request.get_or_insert(self.requests.len());
-        received.iter().for_each(|write| self.writes[*write].handled_by = Some(position));
-        if position == self.requests.len() {
-            // Nobody answers the earlier messages of a stream that flows in one direction.
+        for write in received {
+            self.writes[write].handled_by = Some(position);
+        }
+        let is_new_request = position == self.requests.len();
+        if is_new_request {
+            // Stop waiting for the earlier requests on this connection: nobody answers those of a stream that flows in one direction.
             self.open.retain(|it| self.requests[*it].link != number);
             self.open.push(position);
             self.requests.push(Request {

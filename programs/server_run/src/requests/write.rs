@@ -150,10 +150,10 @@ impl Requests {
     fn proven_outcome(&self, link: &Link) -> Outcome {
         let request = link.turn.request.map(|request| Owner { request, is_guess: false });
         let recent = self.writes.iter().rev().take_while(|write| link.turn.sent_at <= Some(write.at));
-        let mut own = recent.filter(|write| request.is_some() && write.owner == request);
-        let has_written = own.any(|write| write.is_kept() && !write.is_to_own_disk());
+        let mut made_for_call = recent.filter(|write| request.is_some() && write.owner == request);
+        let has_written = made_for_call.any(|write| write.is_kept() && !write.is_to_own_disk());
         let has_synced = link.turn.earlier_syncs < self.stores.syncs_of(link.callee.host);
-        if has_written || has_synced && link.turn.has_caused_sync {
+        if has_written || (has_synced && link.turn.has_caused_sync) {
             Outcome::Done
         } else if has_synced {
             // It may have shared the sync of another call.

@@ -31,9 +31,9 @@ pub(super) struct Balance {
     /// Since when effects have been owed, if some still are.
     pub(super) owed_since: Option<Time>,
     /// When the first effect was made that no cause accounts for.
-    pub(super) first_surplus: Option<Time>,
+    pub(super) first_surplus_at: Option<Time>,
     /// The surplus effects since the last cause.
-    pub(super) trailing: u64,
+    pub(super) surplus_since_last_cause: u64,
 }
 
 /// A write in an account.
@@ -54,8 +54,11 @@ impl Entry {
 
     /// A poll can take a job that was added after the poll was sent, so it counts from its answer on.
     pub(super) fn of_effect(write: &Write) -> Self {
-        let answered_after = write.answered_after.filter(|_| write.change.nature == Nature::Take);
-        Self { number: answered_after.map_or(write.number, |count| count - 1), ..Self::of_cause(write) }
+        let number = match write.answered_after {
+            Some(write_count) if write.change.nature == Nature::Take => write_count - 1,
+            _ => write.number,
+        };
+        Self { number, ..Self::of_cause(write) }
     }
 
     pub(super) fn of_decline(call: &Write) -> Self {
@@ -69,13 +72,14 @@ impl<'a> Series<'a> {
     where
         'a: 's,
     {
-        let alike = all.filter(|it| it.first().caller == write.caller && has_same_object(it.first(), write));
+        let alike = all
+            .filter(|series| series.first().caller == write.caller && has_same_object(series.first(), write));
         let mut writes = Vec::from_iter(alike.flat_map(|it| it.writes.iter().copied()));
         writes.sort_shared_by_key(|write| write.number);
         Self { writes, declines: Vec::new() }
     }
 
-    /// `is_wanted` must hold for at least one write.
+    /// The same series with only the wanted writes. `is_wanted` must hold for at least one.
     pub(super) fn only(&self, is_wanted: impl Fn(&Write) -> bool) -> Self {
         Self {
             writes: self.writes.iter().copied().filter(|it| is_wanted(it)).collect(),
@@ -99,28 +103,31 @@ impl<'a> Series<'a> {
         all
     }
 
-    fn done(&self) -> impl Iterator<Item = &'a Write> {
+    fn possibly_done(&self) -> impl Iterator<Item = &'a Write> {
         self.writes.iter().copied().filter(|write| write.may_be_done())
     }
 
     /// The causes from number `since` on, without those that their request has repeated because it got no reply.
     pub(super) fn causes(&self, since: usize, is_wanted: impl Fn(&Write) -> bool) -> Vec<Entry> {
         let is_retried = |write: &Write| {
-            let is_retry =
-                |it: &&Write| write.number < it.number && it.request() == write.request() && it.is_kept();
+            let is_retry = |other: &&Write| {
+                write.number < other.number && other.request() == write.request() && other.is_kept()
+            };
             !write.is_confirmed && write.owner.is_some() && self.writes.iter().any(is_retry)
         };
-        self.done()
-            .filter(|it| since <= it.number && is_wanted(it) && !is_retried(it))
+        self.possibly_done()
+            .filter(|write| since <= write.number && is_wanted(write) && !is_retried(write))
             .map(Entry::of_cause)
             .collect()
     }
 
     /// The effects that may have been made. One that changes nothing counts too, unless it is a poll.
     pub(super) fn tried(&self, calm: &Range<usize>) -> Vec<Entry> {
-        let is_poll = self.writes.iter().any(|it| it.number < calm.end && it.outcome == Outcome::NoEffect);
-        let usual_size =
-            self.done().filter(|it| calm.contains(&it.number)).filter_map(|it| it.change.size).max();
+        // A poll is a write that sometimes changes nothing even without faults.
+        let is_poll =
+            self.writes.iter().any(|write| write.number < calm.end && write.outcome == Outcome::NoEffect);
+        let calm_writes = self.possibly_done().filter(|write| calm.contains(&write.number));
+        let usual_size = calm_writes.filter_map(|write| write.change.size).max();
         let is_tried = |write: &&Write| match write.outcome {
             Outcome::NoEffect => !is_poll,
             _ => write.may_be_done() && write.destroyed_at.is_none(),
@@ -129,7 +136,8 @@ impl<'a> Series<'a> {
             let is_batch = is_batch(write, usual_size) && write.outcome != Outcome::NoEffect;
             Entry { is_batch, ..Entry::of_effect(write) }
         };
-        self.with_declines(self.writes.iter().copied().filter(is_tried).map(entry), &(calm.start..usize::MAX))
+        let tried = self.writes.iter().copied().filter(is_tried).map(entry);
+        self.with_declines(tried, &(calm.start..usize::MAX))
     }
 }
 
@@ -140,42 +148,55 @@ pub(super) fn is_batch(write: &Write, usual_size: Option<usize>) -> bool {
 
 /// The ratio of causes to effects. `None` unless it is the same in all `rounds`, and no effect comes before its cause.
 pub(super) fn ratio(causes: &Series<'_>, effects: &Series<'_>, rounds: &[Range<usize>]) -> Option<Ratio> {
-    let entries = |round: &Range<usize>| {
-        [
-            causes.with_declines(causes.done().map(Entry::of_cause), round),
-            effects.with_declines(effects.done().map(Entry::of_effect), round),
-        ]
+    let rounds = Vec::from_iter(rounds.iter().map(|numbers| RoundEntries {
+        causes: causes.with_declines(causes.possibly_done().map(Entry::of_cause), numbers),
+        effects: effects.with_declines(effects.possibly_done().map(Entry::of_effect), numbers),
+    }));
+    let last_with_effects = rounds.iter().rfind(|round| !round.effects.is_empty())?;
+    let ratio = Ratio {
+        causes: last_with_effects.causes.len() as u64,
+        effects: last_with_effects.effects.len() as u64,
     };
-    let all = Vec::from_iter(rounds.iter().map(entries));
-    let [causes, effects] =
-        all.iter().rfind(|[_, effects]| !effects.is_empty())?.each_ref().map(|it| it.len() as u64);
-    let ratio = Ratio { causes, effects };
-    let holds = |[causes, effects]: &[Vec<Entry>; 2]| {
-        causes.len() as u64 * ratio.effects == effects.len() as u64 * ratio.causes
-            && balance(causes, effects, ratio).first_surplus.is_none()
-    };
-    (0 < causes && all.iter().all(holds)).then_some(ratio)
+    (0 < ratio.causes && rounds.iter().all(|round| round.follows(ratio))).then_some(ratio)
+}
+
+/// The causes and the effects in one round of tests.
+struct RoundEntries {
+    causes: Vec<Entry>,
+    effects: Vec<Entry>,
+}
+
+impl RoundEntries {
+    fn follows(&self, ratio: Ratio) -> bool {
+        let has_ratio = self.causes.len() as u64 * ratio.effects == self.effects.len() as u64 * ratio.causes;
+        has_ratio && balance(&self.causes, &self.effects, ratio).first_surplus_at.is_none()
+    }
 }
 
 /// Settles causes against effects in order. A surplus effect isn't saved up, so a job that is done twice cannot hide a later lost one.
 pub(super) fn balance(causes: &[Entry], effects: &[Entry], ratio: Ratio) -> Balance {
     let mut balance = Balance::default();
+    // A cause adds `ratio.effects` to the debt and an effect pays `ratio.causes`, which avoids fractions.
     let mut owed = 0;
     let mut causes = causes.iter().peekable();
+    // The final `None` books the causes that come after the last effect.
     for effect in effects.iter().map(Some).chain([None]) {
-        while let Some(cause) = causes.next_if(|cause| effect.is_none_or(|it| cause.number <= it.number)) {
+        let precedes_effect = |cause: &&Entry| effect.is_none_or(|effect| cause.number <= effect.number);
+        while let Some(cause) = causes.next_if(precedes_effect) {
             owed += ratio.effects;
             balance.owed_since.get_or_insert(cause.at);
-            balance.trailing = 0;
+            balance.surplus_since_last_cause = 0;
         }
         if let Some(effect) = effect {
             if owed == 0 && !effect.is_harmless {
-                balance.first_surplus.get_or_insert(effect.at);
-                balance.trailing += 1;
+                balance.first_surplus_at.get_or_insert(effect.at);
+                balance.surplus_since_last_cause += 1;
             }
             owed = if effect.is_batch { 0 } else { owed.saturating_sub(ratio.causes) };
         }
-        balance.owed_since.take_if(|_| owed < ratio.causes);
+        if owed < ratio.causes {
+            balance.owed_since = None;
+        }
     }
     balance
 }

@@ -22,7 +22,7 @@ impl<'a> Comparison<'a> {
     /// Whether requests of this kind take turns to overwrite this file or another one.
     fn has_second_copy(&self, write: &Write, kind: Kind<'a>) -> bool {
         let files_of = |position: &usize| {
-            let overwrites = self.made_by(*position).filter(|it| it.overwrites_file());
+            let overwrites = self.done_writes_of(*position).filter(|it| it.overwrites_file());
             BTreeSet::from_iter(overwrites.map(object_of))
         };
         let sets =
@@ -34,7 +34,7 @@ impl<'a> Comparison<'a> {
     pub(super) fn is_occasional_file(&self, write: &Write, kind: Kind<'a>) -> bool {
         let examples = self.examples_of(kind);
         let makers =
-            examples.iter().filter(|it| self.made_by(**it).any(|other| object_of(other) == object_of(write)));
+            examples.iter().filter(|it| self.done_writes_of(**it).any(|other| object_of(other) == object_of(write)));
         write.change.nature == Nature::NewFile && 1 < examples.len() && 2 * makers.count() <= examples.len()
     }
 }

@@ -98,8 +98,11 @@ impl Requests {
         let mut counts = self.counts.clone();
         let mut repairs = repairs::Repairs::new(&comparison, wait_began_at.unwrap_or(now)..now);
         let mut deviations = comparison.of_requests(now, &mut repairs, &mut counts);
+        // Compare the jobs even if they aren't reported yet, because that also fills in `counts`.
         let of_jobs = comparison.of_jobs(&mut counts);
-        deviations.extend(of_jobs.into_iter().filter(|_| wait_began_at.is_some()));
+        if wait_began_at.is_some() {
+            deviations.extend(of_jobs);
+        }
         Findings { deviations, counts, has_doubtful_repair: repairs.is_doubtful }
     }
 }

@@ -42,53 +42,75 @@ impl<'a> Comparison<'a> {
     /// that excuse an unfinished job.
     pub(super) fn of_jobs(&self, counts: &mut ExchangeCounts) -> Vec<Deviation> {
         let series = self.series();
+        let accounts = self.accounts(&series, counts);
+        let marks_of_failure = Vec::from_iter(
+            series.iter().filter(|(_, writes)| self.may_mark_failed_job(writes)).map(|(name, _)| name),
+        );
+        let mut found = Vec::new();
+        for of_service in accounts.chunk_by(|one, other| one.effect.caller == other.effect.caller) {
+            counts.note_checked_jobs(&of_service[0].effect.caller);
+            if let Some(job) = self.unfinished(of_service) {
+                for (service, (_, label)) in &marks_of_failure {
+                    counts.note_mark_of_failed_job(service, label);
+                }
+                // An application that has marked a job as failed may have left it unfinished on purpose.
+                if marks_of_failure.is_empty() {
+                    found.push(job);
+                }
+            }
+            let repeated = of_service.iter().filter(|account| account.surplus_at.is_some());
+            found.extend(self.deviation(Effect::RepeatedJob, repeated, |account| account.surplus_at));
+        }
+        found
+    }
+
+    /// The account of each background write that has a cause, ordered by service. `counts` receives the writes that have none.
+    fn accounts(
+        &self,
+        series: &BTreeMap<SeriesName<'a>, Series<'a>>,
+        counts: &mut ExchangeCounts,
+    ) -> Vec<Account<'a>> {
         let rounds = self.calm_rounds();
-        let deferred = self.deferred();
-        let causes =
-            Vec::from_iter(series.iter().filter(|(name, _)| !deferred.contains(name)).map(|(_, it)| it));
+        let usual_job_writes = self.usual_job_writes();
+        let causes = Vec::from_iter(
+            series.iter().filter(|(name, _)| !usual_job_writes.contains(name)).map(|(_, writes)| writes),
+        );
         let mut accounts = Vec::new();
-        for name in self.series_in_background(self.all.end_of_setup()..usize::MAX) {
+        for name in self.series_in_background(self.observed.end_of_setup()..usize::MAX) {
             let effects = &series[&name];
-            let account = |effects: &Series<'a>| self.account(effects, &causes, &rounds);
-            // An upsert is sometimes an insertion and sometimes an update, and only both together follow their cause.
-            let of_table = || {
-                let write = Some(effects.first()).filter(|it| it.is_to_own_disk())?;
-                account(&Series::joined(deferred.iter().map(|it| &series[it]), write))
-            };
-            let account = deferred.contains(&name).then(|| account(effects).or_else(of_table)).flatten();
-            let is_shared = deferred.contains(&name) && self.is_shared(effects, &rounds);
+            let (service, (_, label)) = name;
+            let is_usual = usual_job_writes.contains(&name);
+            let mut account = None;
+            if is_usual {
+                account = self.account(effects, &causes, &rounds);
+                // An upsert is sometimes an insertion and sometimes an update, and only both together follow their cause.
+                if account.is_none() && effects.first().is_to_own_disk() {
+                    let to_same_table =
+                        Series::joined(usual_job_writes.iter().map(|name| &series[name]), effects.first());
+                    account = self.account(&to_same_table, &causes, &rounds);
+                }
+            }
+            let is_shared = is_usual && self.is_shared(effects, &rounds);
             if is_shared {
-                counts.note_shared_write(name.0, name.1.1);
+                counts.note_shared_write(service, label);
             }
             match account {
                 Some(account) => accounts.push(account),
                 None if is_shared => {}
                 // A fault can separate a call from its request, and services change their files whenever they start.
                 None if self.is_made_for_requests(effects) => {}
-                None if effects.first().is_to_own_disk() && !deferred.contains(&name) => {}
-                None => counts.note_background_writes(name.0),
+                None if effects.first().is_to_own_disk() && !is_usual => {}
+                None => counts.note_background_writes(service),
             }
         }
-        let marks =
-            Vec::from_iter(series.iter().filter(|(_, it)| self.may_give_up_job(it)).map(|(name, _)| name));
-        let mut found = Vec::new();
-        for of_service in accounts.chunk_by(|one, other| one.effect.caller == other.effect.caller) {
-            counts.note_checked_jobs(&of_service[0].effect.caller);
-            if let Some(job) = self.unfinished(of_service) {
-                marks.iter().for_each(|(service, (_, label))| counts.note_mark_of_failed_job(service, label));
-                found.extend(marks.is_empty().then_some(job));
-            }
-            let repeated = of_service.iter().filter(|it| it.surplus_at.is_some());
-            found.extend(self.deviation(Effect::RepeatedJob, repeated, |account| account.surplus_at));
-        }
-        found
+        accounts
     }
 
     /// Whether workers have done all the work that follows writes like `cause`, as when they also poll for jobs whose message is lost.
     pub(super) fn has_no_open_jobs(&self, cause: &'a Write) -> bool {
         let series = self.series();
         let rounds = self.calm_rounds();
-        let results = self.deferred().into_iter().map(|name| &series[&name]);
+        let results = self.usual_job_writes().into_iter().map(|name| &series[&name]);
         let results = results.filter(|it| it.first().change.nature != Nature::Take);
         let causes = [&series[&series_of(cause)]];
         results
@@ -98,25 +120,31 @@ impl<'a> Comparison<'a> {
 
     fn series(&self) -> BTreeMap<SeriesName<'a>, Series<'a>> {
         let mut series = BTreeMap::<_, Series<'a>>::new();
-        for write in self.all.writes.iter().filter(|write| self.matters(write)) {
+        for write in self.observed.writes.iter().filter(|write| self.matters(write)) {
             series.entry(series_of(write)).or_default().writes.push(write);
         }
-        series.values_mut().for_each(|it| it.declines = self.declines_in(&it.writes));
+        for of_name in series.values_mut() {
+            of_name.declines = self.declines_in(&of_name.writes);
+        }
         series
     }
 
     /// The refused background calls that were not made again. They count only if the tests cause some without faults.
     fn declines_in(&self, writes: &[&'a Write]) -> Vec<Entry> {
         let is_final = |call: &Write| {
-            let is_retry =
-                |it: &&Write| call.number < it.number && self.content_of(it) == self.content_of(call);
+            let is_retry = |other: &&Write| {
+                call.number < other.number && self.content_of(other) == self.content_of(call)
+            };
             call.handled_by.is_some() && !writes.iter().any(is_retry)
         };
         let declines = writes
             .iter()
-            .filter(|it| it.outcome == Outcome::Refused && self.is_in_background(it) && is_final(it));
-        let is_usual = declines.clone().any(|call| call.number < self.all.end_of_calm());
-        declines.filter(|_| is_usual).map(|call| Entry::of_decline(call)).collect()
+            .filter(|call| call.outcome == Outcome::Refused && self.is_in_background(call) && is_final(call));
+        let is_usual = declines.clone().any(|call| call.number < self.observed.end_of_calm());
+        if !is_usual {
+            return Vec::new();
+        }
+        declines.map(|call| Entry::of_decline(call)).collect()
     }
 
     fn series_in_background(&self, numbers: Range<usize>) -> BTreeSet<SeriesName<'a>> {
@@ -124,14 +152,14 @@ impl<'a> Comparison<'a> {
     }
 
     /// The background writes while the tests run without faults.
-    fn deferred(&self) -> BTreeSet<SeriesName<'a>> {
-        self.series_in_background(self.all.end_of_setup()..self.all.end_of_calm())
+    fn usual_job_writes(&self) -> BTreeSet<SeriesName<'a>> {
+        self.series_in_background(self.observed.end_of_setup()..self.observed.end_of_calm())
     }
 
     /// A rare background write that only faults bring about may be how the application marks a job as failed.
-    fn may_give_up_job(&self, series: &Series<'a>) -> bool {
+    fn may_mark_failed_job(&self, series: &Series<'a>) -> bool {
         let done = Vec::from_iter(series.writes.iter().filter(|write| write.outcome == Outcome::Done));
-        let is_new = done.first().is_some_and(|write| self.all.end_of_calm() <= write.number);
+        let is_new = done.first().is_some_and(|write| self.observed.end_of_calm() <= write.number);
         is_new
             && done.len() <= GIVEN_UP_JOBS_MAX
             && series.first().change.nature != Nature::Take
@@ -141,9 +169,9 @@ impl<'a> Comparison<'a> {
 
     /// The numbers of the writes in each round of tests that has ended before the first fault.
     fn calm_rounds(&self) -> Vec<Range<usize>> {
-        let Some(calm) = self.all.calm else { return Vec::new() };
-        let ends = self.all.rounds.iter().skip(1).chain([&calm.writes]);
-        self.all
+        let Some(calm) = self.observed.calm else { return Vec::new() };
+        let ends = self.observed.rounds.iter().skip(1).chain([&calm.writes]);
+        self.observed
             .rounds
             .iter()
             .zip(ends)
@@ -163,44 +191,52 @@ impl<'a> Comparison<'a> {
         calm.any(|write| !self.is_in_background(write))
     }
 
-    /// Settles `effects` against their cause, which is one of `all`. `None` if the rounds without faults show no cause. If they show
+    /// Settles `effects` against their cause, which is one of `candidates`. `None` if the rounds without faults show no cause. If they show
     /// several, all must agree that something is wrong.
     fn account(
         &self,
         effects: &Series<'a>,
-        all: &[&Series<'a>],
+        candidates: &[&Series<'a>],
         rounds: &[Range<usize>],
     ) -> Option<Account<'a>> {
         // We sometimes have to guess who made a write. So if requests make it too, it shows a lost job, but no repeated one.
         let is_shared = self.is_shared(effects, rounds);
-        let effects = &effects.only(|it| !is_shared || self.is_in_background(it) || self.is_surplus(it));
+        let effects =
+            &effects.only(|write| !is_shared || self.is_in_background(write) || self.is_surplus(write));
         let effect = effects.first();
-        let mut causes = Vec::from_iter(all.iter().filter_map(|it| Some((*it, ratio(it, effects, rounds)?))));
+        let mut causes = Vec::from_iter(
+            candidates.iter().filter_map(|series| Some((*series, ratio(series, effects, rounds)?))),
+        );
         // The write to a queue that this service works on is a likelier cause than anything else that the tests do.
         let is_queue = |cause: &Write| {
             let mut own = self.done_in_background().filter(|write| write.caller == effect.caller);
             cause.change.nature != Nature::Call && own.any(|write| has_same_object(cause, write))
         };
-        if causes.iter().any(|(it, _)| is_queue(it.first())) {
-            causes.retain(|(it, _)| is_queue(it.first()));
+        if causes.iter().any(|(series, _)| is_queue(series.first())) {
+            causes.retain(|(series, _)| is_queue(series.first()));
         }
         let (cause, _) = causes.iter().rfind(|(_, ratio)| ratio.effects.is_multiple_of(ratio.causes))?;
-        let is_on_queue =
-            causes.iter().any(|(it, _)| is_queue(it.first()) && has_same_object(it.first(), effect));
-        let since = rounds.first()?.start;
-        let tried = effects.tried(&(since..rounds.last()?.end));
-        let least = causes
+        let is_on_queue = causes
             .iter()
-            .map(|(it, ratio)| balance(&it.causes(since, |it| self.is_certain(it)), &tried, *ratio));
-        let missing_since =
-            least.map(|it| it.owed_since).collect::<Option<Vec<_>>>().and_then(|it| it.into_iter().max());
-        let traces = self.leaving_traces(effects, since, is_on_queue, cause.first());
-        let most = Vec::from_iter(
-            causes.iter().map(|(it, ratio)| balance(&it.causes(since, |_| true), &traces, *ratio)),
-        );
-        let surplus =
-            most.iter().map(|it| it.first_surplus.filter(|_| it.trailing < PERIODIC_WRITES && !is_shared));
-        let surplus_at = surplus.collect::<Option<Vec<_>>>().and_then(|it| it.into_iter().max());
+            .any(|(series, _)| is_queue(series.first()) && has_same_object(series.first(), effect));
+        let since = rounds.first()?.start;
+
+        // An effect is missing only if even the certain causes outweigh all effects that may have been made.
+        let tried = effects.tried(&(since..rounds.last()?.end));
+        let missing_since = latest_if_all_agree(causes.iter().map(|(series, ratio)| {
+            let certain_causes = series.causes(since, |write| self.is_certain(write));
+            balance(&certain_causes, &tried, *ratio).owed_since
+        }));
+
+        // An effect is repeated only if the harmful ones outweigh all causes that may have been made.
+        let harmful = self.harmful_if_repeated(effects, since, is_on_queue, cause.first());
+        let surplus_at = latest_if_all_agree(causes.iter().map(|(series, ratio)| {
+            let possible_causes = series.causes(since, |_| true);
+            let settled = balance(&possible_causes, &harmful, *ratio);
+            let is_periodic = PERIODIC_WRITES <= settled.surplus_since_last_cause;
+            if is_periodic || is_shared { None } else { settled.first_surplus_at }
+        }));
+
         let effect =
             effects.writes.iter().copied().find(|write| Some(write.at) == surplus_at).unwrap_or(effect);
         Some(Account { effect, cause: cause.first(), is_on_queue, missing_since, surplus_at })
@@ -213,7 +249,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// The effects that do harm if they are made once too often.
-    fn leaving_traces(
+    fn harmful_if_repeated(
         &self,
         effects: &Series<'a>,
         since: usize,
@@ -235,7 +271,8 @@ impl<'a> Comparison<'a> {
     /// Finds an unfinished job among the accounts of one service. A repeatable write outside the queue may be a cursor or a summary,
     /// which one write brings up to date for many jobs, so it counts only if all results of the job are missing.
     fn unfinished(&self, accounts: &[Account<'a>]) -> Option<Deviation> {
-        let lacks_all_results = accounts.iter().all(|it| it.is_on_queue || it.missing_since.is_some());
+        let lacks_all_results =
+            accounts.iter().all(|account| account.is_on_queue || account.missing_since.is_some());
         let is_missing = |account: &&Account<'_>| {
             let may_sum_up = matches!(
                 account.effect.change.nature,
@@ -248,6 +285,7 @@ impl<'a> Comparison<'a> {
         })
     }
 
+    /// Reports the account with the earliest `time_of`, together with the others that have the same cause.
     fn deviation<'s>(
         &self,
         effect: Effect,
@@ -267,14 +305,14 @@ impl<'a> Comparison<'a> {
             service: first.effect.caller.to_string(),
             work: cause.key.as_ref().map_or(cause.label.clone(), |key| key.label(&key_pattern(&key.name))),
             began_at,
-            setback: self.end_near(first, began_at, &effect, &writes),
+            setback: self.service_end_near(first, began_at, &effect, &writes),
             effect,
             writes: counts_of(writes),
         })
     }
 
     /// The end of a service just after a job has begun, or just before it was repeated.
-    fn end_near(
+    fn service_end_near(
         &self,
         account: &Account<'a>,
         time: Time,
@@ -282,25 +320,33 @@ impl<'a> Comparison<'a> {
         writes: &Tally<'a>,
     ) -> Option<Setback> {
         let service = &*account.effect.caller;
-        let mut ends = self.all.ends.iter().filter(|(_, ended)| **ended == *service).map(|(at, _)| *at);
+        let mut ends = self.observed.ends.iter().filter(|(_, ended)| **ended == *service).map(|(at, _)| *at);
         let at = if *effect == Effect::RepeatedJob {
             ends.rfind(|at| *at <= time)?
         } else {
             ends.find(|at| time <= *at)
                 .filter(|at| !self.has_done_later_job(account.cause, writes, time..*at))?
         };
-        let last = self.done_in_background().filter(|it| *it.caller == *service && it.at <= at).last();
+        let last =
+            self.done_in_background().filter(|write| *write.caller == *service && write.at <= at).last();
+        // If the service ended after the job began, a write from before the job isn't worth naming.
         let is_of_job = |write: &&Write| at < time || time <= write.at;
         Some(Setback::WentDown { at, after: last.filter(is_of_job).map(|write| write.change.label.clone()) })
     }
 
     /// Whether another job began in this period and made all these `writes`. An end after that doesn't explain the earlier job.
     fn has_done_later_job(&self, cause: &Write, writes: &Tally<'a>, period: Range<Time>) -> bool {
-        let is_later_cause = |it: &&Write| series_of(it) == series_of(cause) && period.start < it.at;
-        let Some(later) = self.all.writes.iter().find(is_later_cause) else { return false };
-        let made = self.done_in_background().filter(|it| later.number < it.number && it.at < period.end);
+        let is_later_cause = |write: &&Write| series_of(write) == series_of(cause) && period.start < write.at;
+        let Some(later) = self.observed.writes.iter().find(is_later_cause) else { return false };
+        let made =
+            self.done_in_background().filter(|write| later.number < write.number && write.at < period.end);
         writes.keys().all(|name| made.clone().any(|write| name_of(write) == *name))
     }
+}
+
+/// The latest of the times, or `None` if any of them is missing.
+fn latest_if_all_agree(times: impl Iterator<Item = Option<Time>>) -> Option<Time> {
+    times.collect::<Option<Vec<_>>>()?.into_iter().max()
 }
 
 fn series_of(write: &Write) -> SeriesName<'_> {

@@ -16,8 +16,19 @@ const CALL_DEPTH_MAX: u32 = 8;
 /// A service, and a kind of request that it handles.
 pub(super) type Kind<'a> = (&'a str, &'a str);
 
+/// What a kind of request writes when it succeeds.
+#[derive(Default)]
+pub(super) struct UsualWrites<'c, 'a> {
+    /// The name of the kind in reports.
+    pub(super) kind_name: String,
+    /// The different sets of writes that its successful requests have made.
+    pub(super) tallies: Vec<&'c Tally<'a>>,
+}
+
+/// The requests and writes of a run, and what they show about its usual behaviour. A request is known by its position in
+/// `observed.requests`.
 pub(super) struct Comparison<'a> {
-    pub(super) all: &'a Requests,
+    pub(super) observed: &'a Requests,
     pub(super) harmless: HarmlessWrites<'a>,
     /// The writes of each request.
     writes: Vec<Vec<&'a Write>>,
@@ -34,11 +45,11 @@ pub(super) struct Comparison<'a> {
 }
 
 impl<'a> Comparison<'a> {
-    pub(super) fn new(all: &'a Requests) -> Self {
+    pub(super) fn new(observed: &'a Requests) -> Self {
         let mut comparison = Self {
-            all,
-            harmless: HarmlessWrites::of(all),
-            writes: vec![Vec::new(); all.requests.len()],
+            observed,
+            harmless: HarmlessWrites::of(observed),
+            writes: vec![Vec::new(); observed.requests.len()],
             background: Vec::new(),
             examples: BTreeMap::new(),
             successes: BTreeMap::new(),
@@ -46,12 +57,12 @@ impl<'a> Comparison<'a> {
             queries: BTreeSet::new(),
         };
         comparison.sort_writes();
-        for (position, request) in all.requests.iter().enumerate() {
+        for (position, request) in observed.requests.iter().enumerate() {
             // A request that does nothing, such as a health check, must not hide what all the others have in common.
             let does_something = !request.calls.is_empty() || !comparison.writes[position].is_empty();
             let had_no_trouble = request.broken_after.is_none() && request.absent.is_empty();
             let is_typical = does_something && had_no_trouble && has_succeeded(request);
-            if let Some(kind) = kind_of(request).filter(|_| is_typical) {
+            if is_typical && let Some(kind) = kind_of(request) {
                 comparison.examples.entry(kind).or_default().push(position);
             }
         }
@@ -64,30 +75,35 @@ impl<'a> Comparison<'a> {
         comparison
     }
 
+    /// Assigns each write of a service either to its request or to the background.
     fn sort_writes(&mut self) {
-        let all = self.all;
-        let writes = Vec::from_iter(all.writes.iter().filter(|it| !it.caller.is_empty() && self.matters(it)));
+        let observed = self.observed;
+        let writes = Vec::from_iter(
+            observed.writes.iter().filter(|write| !write.caller.is_empty() && self.matters(write)),
+        );
         let is_for_request = |write: &Write| {
-            write.owner.is_some_and(|owner| match &all.requests[owner.request] {
-                Request { end: Some((End::Answered(Answer::Success), end)), .. } if *end <= write.number => {
-                    false
-                }
-                request => !(owner.is_guess && request.is_read),
-            })
+            let Some(owner) = write.owner else { return false };
+            let request = &observed.requests[owner.request];
+            let is_after_success =
+                matches!(request.end, Some((End::Answered(Answer::Success), end)) if end <= write.number);
+            let is_guessed_for_read = owner.is_guess && request.is_read;
+            !is_after_success && !is_guessed_for_read
         };
         // A timer may continue a request or a job, so a write that jobs make without faults is taken for a job's.
-        let calm = all.end_of_setup()..all.end_of_calm();
-        let of_jobs = writes.iter().filter(|it| calm.contains(&it.number) && !is_for_request(it));
+        let calm = observed.end_of_setup()..observed.end_of_calm();
+        let of_jobs = writes.iter().filter(|write| calm.contains(&write.number) && !is_for_request(write));
         let of_jobs = BTreeSet::from_iter(of_jobs.map(|write| (&write.caller, name_of(write))));
         for write in writes {
             let is_of_job = of_jobs.contains(&(&write.caller, name_of(write)));
-            match write.owner.filter(|owner| is_for_request(write) && !(owner.is_guess && is_of_job)) {
-                Some(owner) => self.writes[owner.request].push(write),
-                None => self.background.push(write),
+            match write.owner {
+                Some(owner) if owner.is_guess && is_of_job => self.background.push(write),
+                Some(owner) if is_for_request(write) => self.writes[owner.request].push(write),
+                _ => self.background.push(write),
             }
         }
     }
 
+    /// Whether a write may change the application's data.
     pub(super) fn matters(&self, write: &Write) -> bool {
         !self.harmless.holds_no_data(write) && !self.queries.contains(&name_of(write))
     }
@@ -98,8 +114,11 @@ impl<'a> Comparison<'a> {
             outcome => outcome == Outcome::Done,
         };
         let tally = |position: &usize| tally_of(self.writes_of(*position).filter(is_usual));
-        self.successes =
-            self.examples.iter().map(|(kind, all)| (*kind, all.iter().map(tally).collect())).collect();
+        self.successes = self
+            .examples
+            .iter()
+            .map(|(kind, positions)| (*kind, positions.iter().map(tally).collect()))
+            .collect();
     }
 
     /// Finds the kinds of requests that a service treats as reads: it stores something for other requests, but only returns a result
@@ -108,40 +127,47 @@ impl<'a> Comparison<'a> {
         let mut answered = BTreeSet::new();
         let mut writing = BTreeSet::new();
         let mut storing_services = BTreeSet::new();
-        for (position, request) in self.all.requests.iter().enumerate() {
+        for (position, request) in self.observed.requests.iter().enumerate() {
             let Some(kind) = kind_of(request) else { continue };
             let has_write = self.writes_of(position).next().is_some();
-            answered.extend(has_succeeded(request).then_some(kind));
-            writing.extend((has_write || request.is_acknowledged).then_some(kind));
-            storing_services.extend(has_write.then_some(kind.0));
+            if has_succeeded(request) {
+                answered.insert(kind);
+            }
+            if has_write || request.is_acknowledged {
+                writing.insert(kind);
+            }
+            if has_write {
+                storing_services.insert(&*request.service);
+            }
         }
-        answered.retain(|kind| !writing.contains(kind) && storing_services.contains(kind.0));
+        answered.retain(|kind @ (service, _)| !writing.contains(kind) && storing_services.contains(*service));
         answered
     }
 
     /// The writes that a service makes once for every kind of request, or for most kinds including a `GET`.
     fn find_bookkeeping(&self) -> BTreeSet<(&'a str, WriteName<'a>)> {
-        let mut makers = BTreeMap::<_, Vec<&str>>::new();
+        let mut kinds_by_write = BTreeMap::<_, Vec<&str>>::new();
         let mut repeated = BTreeSet::new();
         for ((service, kind), tallies) in &self.successes {
             for (name, count) in tallies.iter().flatten() {
-                let kinds = makers.entry((*service, *name)).or_default();
+                let kinds = kinds_by_write.entry((*service, *name)).or_default();
                 if kinds.last() != Some(kind) {
                     kinds.push(kind);
                 }
-                repeated.extend((1 < *count).then_some((*service, *name)));
+                if 1 < *count {
+                    repeated.insert((*service, *name));
+                }
             }
         }
-        makers.retain(|key @ (service, _), kinds| {
+        kinds_by_write.retain(|key @ (service, _), kinds| {
             let all_kinds = self.successes.keys().filter(|(other, _)| other == service).count();
             let has_read = kinds.iter().any(|kind| kind.starts_with("GET "));
-            let is_common = match has_read {
-                true => all_kinds.max(2) < 2 * kinds.len(),
-                false => all_kinds.max(KINDS_FOR_BOOKKEEPING) <= kinds.len(),
-            };
+            let is_made_by_most = 1 < kinds.len() && all_kinds < 2 * kinds.len();
+            let is_made_by_all = all_kinds.max(KINDS_FOR_BOOKKEEPING) <= kinds.len();
+            let is_common = if has_read { is_made_by_most } else { is_made_by_all };
             is_common && !repeated.contains(key)
         });
-        makers.into_keys().collect()
+        kinds_by_write.into_keys().collect()
     }
 
     pub(super) fn is_in_background(&self, write: &Write) -> bool {
@@ -155,17 +181,20 @@ impl<'a> Comparison<'a> {
     /// Whether a write was counted for a request that has made more of them than some successful one. It may well be a job's.
     pub(super) fn is_surplus(&self, write: &Write) -> bool {
         let Some(position) = write.request() else { return false };
-        let Some(kind) = kind_of(&self.all.requests[position]) else { return false };
-        let count = self.made_by(position).filter(|it| name_of(it) == name_of(write)).count() as u32;
-        self.usual_writes(kind).1.iter().any(|usual| usual.get(&name_of(write)).copied().unwrap_or(0) < count)
+        let Some(kind) = kind_of(&self.observed.requests[position]) else { return false };
+        let count = self.done_writes_of(position).filter(|it| name_of(it) == name_of(write)).count() as u32;
+        let tallies = self.usual_writes(kind).tallies;
+        tallies.iter().any(|usual| usual.get(&name_of(write)).copied().unwrap_or(0) < count)
     }
 
     /// The text of a call that has arrived, which its repetitions share.
     pub(super) fn content_of(&self, call: &Write) -> Option<&'a str> {
-        let request = &self.all.requests[call.handled_by?];
-        request.kind.as_ref().map(|_| request.content.as_str())
+        let request = &self.observed.requests[call.handled_by?];
+        let is_text = request.kind.is_some();
+        is_text.then_some(request.content.as_str())
     }
 
+    /// The writes of a request, whatever their outcome, without bookkeeping and queries.
     pub(super) fn writes_of(&self, position: usize) -> impl Iterator<Item = &'a Write> + Clone {
         self.writes[position].iter().copied().filter(|write| {
             !self.bookkeeping.contains(&(&*write.caller, name_of(write)))
@@ -173,7 +202,7 @@ impl<'a> Comparison<'a> {
         })
     }
 
-    pub(super) fn made_by(&self, position: usize) -> impl Iterator<Item = &'a Write> + Clone {
+    pub(super) fn done_writes_of(&self, position: usize) -> impl Iterator<Item = &'a Write> + Clone {
         self.writes_of(position).filter(|write| write.outcome == Outcome::Done)
     }
 
@@ -184,13 +213,15 @@ impl<'a> Comparison<'a> {
 
     /// A call that has failed has done nothing if its callee always stores something for it, and has not even tried.
     fn outcome_of(&self, write: &Write) -> Outcome {
-        let Some(position) = write.handled_by.filter(|_| write.outcome == Outcome::Possible) else {
+        let (Outcome::Possible, Some(position)) = (write.outcome, write.handled_by) else {
             return write.outcome;
         };
-        let request = &self.all.requests[position];
+        let request = &self.observed.requests[position];
         let examples = kind_of(request).and_then(|kind| self.examples.get(&kind));
         let has_tried = |position: &usize| {
-            self.writes[*position].iter().any(|it| !matches!(it.outcome, Outcome::Sent | Outcome::Refused))
+            self.writes[*position]
+                .iter()
+                .any(|write| !matches!(write.outcome, Outcome::Sent | Outcome::Refused))
         };
         let has_done_nothing = request.end.is_some()
             && !has_tried(&position)
@@ -203,16 +234,19 @@ impl<'a> Comparison<'a> {
         let mut traces = Vec::new();
         let mut level = vec![write];
         for _ in 0..CALL_DEPTH_MAX {
-            // A request that fails may leave a temporary file behind.
-            let is_abandoned = |it: &Write| {
-                let has_failed = it.request().is_some_and(|it| !has_succeeded(&self.all.requests[it]));
-                it.change.nature == Nature::NewFile && has_failed
-            };
-            let shows = |it: &&Write| it.is_kept() && !is_abandoned(it) && it.change.nature.accumulates();
-            traces.extend(level.iter().copied().filter(shows));
-            level = level.iter().filter_map(|it| it.handled_by).flat_map(|it| self.writes_of(it)).collect();
+            traces.extend(level.iter().copied().filter(|write| self.shows_if_repeated(write)));
+            let callee_requests = level.iter().filter_map(|call| call.handled_by);
+            level = callee_requests.flat_map(|position| self.writes_of(position)).collect();
         }
         traces
+    }
+
+    fn shows_if_repeated(&self, write: &Write) -> bool {
+        let has_failed =
+            write.request().is_some_and(|position| !has_succeeded(&self.observed.requests[position]));
+        // A request that fails may leave a temporary file behind.
+        let is_abandoned_file = write.change.nature == Nature::NewFile && has_failed;
+        write.is_kept() && !is_abandoned_file && write.change.nature.accumulates()
     }
 
     /// The successful requests of a kind.
@@ -224,27 +258,30 @@ impl<'a> Comparison<'a> {
     ///
     /// An id without digits makes each request a kind of its own. So a kind that has never succeeded takes the writes of the kinds that
     /// differ from it in one and the same segment of the path.
-    pub(super) fn usual_writes(&self, (service, kind): Kind<'a>) -> (String, Vec<&Tally<'a>>) {
+    pub(super) fn usual_writes(&self, (service, kind): Kind<'a>) -> UsualWrites<'_, 'a> {
         if let Some(tallies) = self.successes.get(&(service, kind)) {
-            return (kind.to_owned(), tallies.iter().collect());
+            return UsualWrites { kind_name: kind.to_owned(), tallies: tallies.iter().collect() };
         }
-        let masked = |kind: &str, place: usize| {
-            let segments =
-                kind.split('/').enumerate().map(|(other, it)| if other == place { "#" } else { it });
-            Vec::from_iter(segments).join("/")
-        };
         // The method and the first segment are never ids.
-        let of_siblings = (2..kind.split('/').count()).find_map(|place| {
-            let pattern = masked(kind, place);
-            let siblings = self
-                .successes
-                .iter()
-                .filter(|((it, other), _)| *it == service && masked(other, place) == pattern);
+        for place in 2..kind.split('/').count() {
+            let pattern = mask_segment(kind, place);
+            let siblings = self.successes.iter().filter(|((other_service, other_kind), _)| {
+                *other_service == service && mask_segment(other_kind, place) == pattern
+            });
             let siblings = Vec::from_iter(siblings.map(|(_, tallies)| tallies));
-            (1 < siblings.len()).then(|| (pattern, siblings.into_iter().flatten().collect()))
-        });
-        of_siblings.unwrap_or_default()
+            if 1 < siblings.len() {
+                return UsualWrites { kind_name: pattern, tallies: siblings.into_iter().flatten().collect() };
+            }
+        }
+        UsualWrites::default()
     }
+}
+
+/// Replaces one segment of a kind's path with `#`.
+fn mask_segment(kind: &str, place: usize) -> String {
+    let segments =
+        kind.split('/').enumerate().map(|(index, segment)| if index == place { "#" } else { segment });
+    Vec::from_iter(segments).join("/")
 }
 
 pub(super) fn kind_of(request: &Request) -> Option<Kind<'_>> {

@@ -49,10 +49,11 @@ impl Requests {
         let is_in_use = suffix.is_some() || has_companion(JOURNAL) || has_companion(WAL);
         let id = call.id_of(database);
         let is_open = self.files.transactions.contains_key(&id);
-        if !is_in_use || !is_open && !sqlite::is_database(files, database) {
+        let is_sqlite = is_in_use && (is_open || sqlite::is_database(files, database));
+        if !is_sqlite {
             return None;
         }
-        let begin =
+        let new_transaction =
             || Transaction { host: call.party.host, old_pages: BTreeMap::new(), stored_by: Vec::new() };
         match (suffix, call.call) {
             (Some(JOURNAL), _) if is_open && ends_journal(call.call) => {
@@ -60,10 +61,11 @@ impl Requests {
                 return Some(true);
             }
             (Some(JOURNAL), Call::Write { .. }) if !is_open && !ends_journal(call.call) => {
-                self.files.transactions.insert(id, begin());
+                self.files.transactions.insert(id, new_transaction());
             }
             (Some(WAL), Call::Write { file, offset, data }) => {
-                self.files.transactions.entry(id).or_insert_with(begin).stored_by.push(call.change_of(*file));
+                let transaction = self.files.transactions.entry(id).or_insert_with(new_transaction);
+                transaction.stored_by.push(call.change_of(*file));
                 let Some(changes) = wal::committed_changes(files, database, (*file, *offset, data)) else {
                     return Some(false);
                 };
@@ -71,10 +73,13 @@ impl Requests {
                 return Some(true);
             }
             (None, Call::Write { file, offset, data })
-                if let Some(it) = self.files.transactions.get_mut(&id) =>
+                if let Some(transaction) = self.files.transactions.get_mut(&id) =>
             {
-                it.stored_by.push(call.change_of(*file));
-                it.old_pages.entry(*offset).or_insert_with(|| files.read(*file, *offset, data.len() as u64));
+                transaction.stored_by.push(call.change_of(*file));
+                transaction
+                    .old_pages
+                    .entry(*offset)
+                    .or_insert_with(|| files.read(*file, *offset, data.len() as u64));
             }
             _ => {}
         }
@@ -83,14 +88,17 @@ impl Requests {
 
     /// Returns whether the host had open transactions. Each of them has written its database by now.
     fn commit_attached(&mut self, call: &FileCall<'_>, owner: Option<Owner>) -> bool {
-        let own = self
-            .files
-            .transactions
-            .iter()
-            .filter(|(id, it)| it.host == call.party.host && **id == call.id_of(id.1));
-        let databases =
-            Vec::from_iter(own.filter(|(_, it)| !it.old_pages.is_empty()).map(|((_, file), _)| *file));
-        databases.iter().for_each(|database| self.commit_with_journal(call, owner, *database));
+        let mut databases = Vec::new();
+        for (&id, transaction) in &self.files.transactions {
+            let (_, database) = id;
+            let is_on_same_disk = id == call.id_of(database);
+            if transaction.host == call.party.host && is_on_same_disk && !transaction.old_pages.is_empty() {
+                databases.push(database);
+            }
+        }
+        for database in &databases {
+            self.commit_with_journal(call, owner, *database);
+        }
         !databases.is_empty()
     }
 

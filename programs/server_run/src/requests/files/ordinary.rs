@@ -21,38 +21,44 @@ impl Requests {
         let files = call.files;
         match call.call {
             Call::Create { directory, name, file, kind: FileKind::File, .. } => {
-                let change = change_of("write", &files.path_in(*directory, name), Nature::NewFile, Some(0));
+                let change =
+                    describe_change("write", &files.path_in(*directory, name), Nature::NewFile, Some(0));
                 self.note_change(call, owner, *file, change, Vec::new());
                 false
             }
             Call::Write { file, offset, data } => {
-                let number = self.follow_write(call, owner, (*file, *offset, data));
+                let number = self.follow_write(call, owner, *file, *offset, data);
                 let write = &self.writes[number];
                 // A fault just after a line of a log would test nothing new.
                 !write.is_append || self.files.with_data.contains(&write.change.object)
             }
             Call::Resize { file, size: 0 } if 0 < files.size(*file) => {
-                let change = change_of("truncate", &files.path(*file), Nature::Repeatable, None);
+                let change = describe_change("truncate", &files.path(*file), Nature::Repeatable, None);
                 self.note_change(call, owner, *file, change, Vec::new());
                 false
             }
             Call::Rename { directory, name, to_directory, to_name } => {
                 let Some(file) = files.file_named(*directory, name) else { return false };
-                self.follow_new_name(call, owner, file, (*to_directory, to_name));
+                self.follow_new_name(call, owner, file, *to_directory, to_name);
                 true
             }
             Call::Link { directory, name, file } => {
-                self.follow_new_name(call, owner, *file, (*directory, name));
+                self.follow_new_name(call, owner, *file, *directory, name);
                 true
             }
             Call::Remove { directory, name } => {
                 let Some(file) = files.file_named(*directory, name) else { return false };
                 // After a link, the file lives on under its new name.
                 let is_last_name = files.place(file) == Some((*directory, name));
-                if !is_last_name || !self.withdraw_own_writes(call, owner, file).is_empty() {
+                if !is_last_name {
                     return false;
                 }
-                let change = change_of("remove", &files.path(file), Nature::Repeatable, Some(0));
+                // A file that this work has both written and removed was only temporary.
+                let withdrawn = self.withdraw_own_writes(call, owner, file);
+                if !withdrawn.is_empty() {
+                    return false;
+                }
+                let change = describe_change("remove", &files.path(file), Nature::Repeatable, Some(0));
                 self.note_change(call, owner, file, change, Vec::new());
                 true
             }
@@ -65,14 +71,17 @@ impl Requests {
         &mut self,
         call: &FileCall<'_>,
         owner: Option<Owner>,
-        (file, offset, data): (u64, u64, &[u8]),
+        file: u64,
+        offset: u64,
+        data: &[u8],
     ) -> usize {
         let path = call.files.path(file);
         let latest = self.own_writes(call, owner, file).last().map(|number| &self.writes[*number]);
         let is_appended = call.files.size(file) <= offset;
-        let change = match latest.is_none() && is_appended {
-            true => change_of("write", &path, Nature::Cumulative, Some(data.len())),
-            false => change_of("write", &path, Nature::Repeatable, None),
+        let change = if latest.is_none() && is_appended {
+            describe_change("write", &path, Nature::Cumulative, Some(data.len()))
+        } else {
+            describe_change("write", &path, Nature::Repeatable, None)
         };
         let Some(number) = latest.filter(|write| write.change.label == change.label).map(|it| it.number)
         else {
@@ -96,16 +105,25 @@ impl Requests {
     }
 
     /// A file that this work has written under a temporary name counts as a write to its new name.
-    fn follow_new_name(&mut self, call: &FileCall<'_>, owner: Option<Owner>, file: u64, to: (u64, &str)) {
+    fn follow_new_name(
+        &mut self,
+        call: &FileCall<'_>,
+        owner: Option<Owner>,
+        file: u64,
+        directory: u64,
+        name: &str,
+    ) {
         let files = call.files;
-        let path = call.files.path_in(to.0, to.1);
+        let path = files.path_in(directory, name);
         let stored_by = self.withdraw_own_writes(call, owner, file);
         let content = |file| files.read(file, 0, COMPARED_BYTES_MAX);
-        let change = match files.file_named(to.0, to.1) {
-            _ if stored_by.is_empty() => change_of("move to", &path, Nature::Take, Some(0)),
-            None => change_of("write", &path, Nature::NewFile, Some(files.size(file) as usize)),
-            Some(old) if content(old) == content(file) => change_of("write", &path, Nature::Repeatable, None),
-            Some(_) => change_of("write", &path, Nature::Rewrite, None),
+        let change = match files.file_named(directory, name) {
+            _ if stored_by.is_empty() => describe_change("move to", &path, Nature::Take, Some(0)),
+            None => describe_change("write", &path, Nature::NewFile, Some(files.size(file) as usize)),
+            Some(old) if content(old) == content(file) => {
+                describe_change("write", &path, Nature::Repeatable, None)
+            }
+            Some(_) => describe_change("write", &path, Nature::Rewrite, None),
         };
         self.note_change(call, owner, file, change, stored_by);
     }
@@ -113,13 +131,12 @@ impl Requests {
     /// The writes that the current piece of work has made to a file.
     fn own_writes(&self, call: &FileCall<'_>, owner: Option<Owner>, file: u64) -> &[usize] {
         let numbers = self.files.latest_writes.get(&call.id_of(file)).map_or(&[][..], Vec::as_slice);
-        let is_own = numbers.last().map(|number| &self.writes[*number]).is_some_and(|write| {
-            let is_recent = call.now <= write.at + PAUSE_MAX && write.host == call.party.host;
-            match (write.owner, owner) {
-                (Some(earlier), Some(now)) => earlier.request == now.request,
-                _ => is_recent,
-            }
-        });
+        let Some(last_number) = numbers.last() else { return &[] };
+        let last = &self.writes[*last_number];
+        let is_own = match (last.owner, owner) {
+            (Some(earlier), Some(current)) => earlier.request == current.request,
+            _ => call.now <= last.at + PAUSE_MAX && last.host == call.party.host,
+        };
         if is_own { numbers } else { &[] }
     }
 
@@ -153,8 +170,10 @@ impl Requests {
         change: Change,
         mut stored_by: Vec<FileChange>,
     ) -> usize {
-        // A file that comes back after a power loss is no lost write.
-        stored_by.extend((!matches!(call.call, Call::Remove { .. })).then(|| call.change_of(file)));
+        // Don't track the durability of a removal: a file that comes back after a power loss is no lost write.
+        if !matches!(call.call, Call::Remove { .. }) {
+            stored_by.push(call.change_of(file));
+        }
         let mut own = self.own_writes(call, owner, file).to_vec();
         let write = self.note_file_write(call, owner, change, stored_by);
         write.is_append = write.change.nature == Nature::Cumulative;
@@ -170,24 +189,36 @@ impl Requests {
     }
 }
 
-fn change_of(verb: &str, path: &str, nature: Nature, size: Option<usize>) -> Change {
+fn describe_change(verb: &str, path: &str, nature: Nature, size: Option<usize>) -> Change {
     let object = path_pattern(path);
     Change { label: format!("{verb} {object}"), object, nature, size, ..Change::default() }
 }
 
 /// `/data/orders/*.json` for `/data/orders/17.json`.
 pub(super) fn path_pattern(path: &str) -> String {
-    let pattern = |name: &str| {
-        let has_digit = |text: &str| text.contains(|it: char| it.is_ascii_digit());
-        let is_extension =
-            |text: &str| !text.is_empty() && !has_digit(&text[..text.floor_char_boundary(text.len() - 1)]);
-        match name.rsplit_once('.').filter(|(_, it)| is_extension(it) && !it.starts_with(char::is_numeric)) {
-            Some((stem, extension)) if has_digit(stem) => format!("*.{extension}"),
-            None if has_digit(name) => "*".to_owned(),
-            _ => name.to_owned(),
-        }
-    };
-    Vec::from_iter(path.split('/').map(pattern)).join("/")
+    Vec::from_iter(path.split('/').map(name_pattern)).join("/")
+}
+
+/// Replaces a name that has a digit with `*`, but keeps its extension.
+fn name_pattern(name: &str) -> String {
+    match name.rsplit_once('.').filter(|(_, suffix)| is_extension(suffix)) {
+        Some((stem, extension)) if has_digit(stem) => format!("*.{extension}"),
+        None if has_digit(name) => "*".to_owned(),
+        _ => name.to_owned(),
+    }
+}
+
+/// An extension may have a digit only at its end, as `mp3` does.
+fn is_extension(suffix: &str) -> bool {
+    if suffix.is_empty() || suffix.starts_with(char::is_numeric) {
+        return false;
+    }
+    let without_last_character = &suffix[..suffix.floor_char_boundary(suffix.len() - 1)];
+    !has_digit(without_last_character)
+}
+
+fn has_digit(text: &str) -> bool {
+    text.contains(|it: char| it.is_ascii_digit())
 }
 
 #[cfg(test)]

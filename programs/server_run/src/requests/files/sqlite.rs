@@ -8,8 +8,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use xxhash_rust::xxh3::xxh3_64;
 
 const MAGIC: &[u8] = b"SQLite format 3\0";
-const FILE_HEADER: usize = 100;
+const FILE_HEADER_BYTES: usize = 100;
+const PAGE_SIZE_OFFSET: u64 = 16;
+const PAGE_SIZE_MIN: u64 = 512;
 pub(super) const PAGE_SIZE_MAX: u64 = 1 << 16;
+
+/// The page that begins with the file's header, and is the root of the schema.
+const FIRST_PAGE: u32 = 1;
+const PAGE_NUMBER_BYTES: usize = 4;
+
+// The layout of a page's header.
+const CELL_COUNT_OFFSET: usize = 3;
+const LAST_CHILD_OFFSET: usize = 8;
+const LEAF_HEADER_BYTES: usize = 8;
+const INNER_HEADER_BYTES: usize = 12;
 
 /// The most overflow pages that are read for one row. In a damaged file they may form a circle.
 const OVERFLOW_PAGES_MAX: usize = 1_000;
@@ -33,7 +45,7 @@ pub(super) fn is_database(files: &ServerFiles, file: u64) -> bool {
 
 /// Reads the page size from the header. The field has two bytes, so the largest size is stored as 1.
 pub(super) fn page_size(files: &ServerFiles, database: u64) -> u64 {
-    number(&files.read(database, 16, 2), 0, 2).filter(|size| 1 < *size).unwrap_or(PAGE_SIZE_MAX)
+    number(&files.read(database, PAGE_SIZE_OFFSET, 2), 0, 2).filter(|size| 1 < *size).unwrap_or(PAGE_SIZE_MAX)
 }
 
 pub(super) fn offset_of(page: u32, page_size: u64) -> u64 {
@@ -61,8 +73,8 @@ fn changes_on(
     let mut changes = Vec::new();
     for (table, pages) in tables(after)? {
         let old_pages = old_tables.remove(&table).unwrap_or_default();
-        let old = rows(before, old_pages.iter().filter(|it| may_differ(**it) || !pages.contains(it)))?;
-        let new = rows(after, pages.iter().filter(|it| may_differ(**it) || !old_pages.contains(it)))?;
+        let old = rows(before, old_pages.iter().filter(|page| may_differ(**page) || !pages.contains(page)))?;
+        let new = rows(after, pages.iter().filter(|page| may_differ(**page) || !old_pages.contains(page)))?;
         let added = new.keys().filter(|id| !old.contains_key(id)).count();
         let removed = old.keys().filter(|id| !new.contains_key(id)).count();
         let changed = new.iter().filter(|(id, record)| old.get(id).is_some_and(|it| it != *record)).count();
@@ -87,8 +99,9 @@ fn changes_on(
 
 /// The numbers of the pages of each table.
 fn tables(pages: Pages<'_>) -> Option<BTreeMap<String, BTreeSet<u32>>> {
-    let schema = rows(pages, tree(pages, 1)?.iter())?;
-    let roots = schema.values().filter_map(|record| table_in(record)).chain([(SCHEMA.to_owned(), 1)]);
+    let schema = rows(pages, tree(pages, FIRST_PAGE)?.iter())?;
+    let roots =
+        schema.values().filter_map(|record| table_in(record)).chain([(SCHEMA.to_owned(), FIRST_PAGE)]);
     roots.map(|(name, root)| Some((name, tree(pages, root)?))).collect()
 }
 
@@ -100,9 +113,12 @@ fn tree(pages: Pages<'_>, root: u32) -> Option<BTreeSet<u32>> {
         let mut children = Vec::new();
         for position in level {
             let page = Page::read(pages, position)?;
-            children.push(number(&page.bytes, page.header + 8, 4)? as u32);
-            children.extend(page.cells()?.into_iter().filter_map(|cell| Some(number(cell, 0, 4)? as u32)));
+            children.push(number(&page.bytes, page.header + LAST_CHILD_OFFSET, PAGE_NUMBER_BYTES)? as u32);
+            children.extend(
+                page.cells()?.into_iter().filter_map(|cell| Some(number(cell, 0, PAGE_NUMBER_BYTES)? as u32)),
+            );
         }
+        // Go on with the new pages only, so that a circle in a damaged file ends.
         children.retain(|child| tree.insert(*child));
         level = children;
     }
@@ -113,19 +129,28 @@ fn rows<'a>(pages: Pages<'_>, positions: impl Iterator<Item = &'a u32>) -> Optio
     let mut rows = Rows::new();
     for position in positions {
         let page = Page::read(pages, *position)?;
+        let cells = page.cells()?;
         // In a table without ids, the inner pages have rows too, each after the number of a child.
-        for cell in page.cells()?.into_iter().filter(|_| page.is_leaf || !page.has_ids) {
-            let mut cell = cell.get(if page.is_leaf { 0 } else { 4 }..)?;
+        let has_rows = page.is_leaf || !page.has_ids;
+        if !has_rows {
+            continue;
+        }
+        let row_offset = if page.is_leaf { 0 } else { PAGE_NUMBER_BYTES };
+        for cell in cells {
+            let mut cell = cell.get(row_offset..)?;
             let length = varint(&mut cell)?;
             let id = if page.has_ids { Some(varint(&mut cell)?) } else { None };
             let local = local_length(page.bytes.len() as u64, length, page.has_ids)? as usize;
             let mut record = cell.get(..local)?.to_vec();
-            let mut next = number(cell, local, 4);
+            let mut next_overflow = number(cell, local, PAGE_NUMBER_BYTES);
             for _ in 0..OVERFLOW_PAGES_MAX {
-                let Some(position) = next.filter(|_| (record.len() as u64) < length) else { break };
+                if length <= record.len() as u64 {
+                    break;
+                }
+                let Some(position) = next_overflow else { break };
                 let overflow = pages(position as u32);
-                next = number(&overflow, 0, 4);
-                record.extend(overflow.iter().skip(4).take(length as usize - record.len()));
+                next_overflow = number(&overflow, 0, PAGE_NUMBER_BYTES);
+                record.extend(overflow.iter().skip(PAGE_NUMBER_BYTES).take(length as usize - record.len()));
             }
             rows.insert(id.unwrap_or(xxh3_64(&record)), record);
         }
@@ -146,7 +171,8 @@ impl Page {
     /// A page beyond the end of the file counts as an empty leaf.
     fn read(pages: Pages<'_>, position: u32) -> Option<Self> {
         let bytes = pages(position);
-        let header = if position == 1 { FILE_HEADER } else { 0 };
+        let header = if position == FIRST_PAGE { FILE_HEADER_BYTES } else { 0 };
+        // The first byte of the header is the type of the page.
         let (is_leaf, has_ids) = match bytes.get(header) {
             Some(0x0d) | None => (true, true),
             Some(0x05) => (false, true),
@@ -159,21 +185,31 @@ impl Page {
 
     /// The bytes from the start of each cell on.
     fn cells(&self) -> Option<Vec<&[u8]>> {
-        let offsets = self.header + if self.is_leaf { 8 } else { 12 };
-        let places = 0..number(&self.bytes, self.header + 3, 2).unwrap_or(0) as usize;
-        places.map(|place| self.bytes.get(number(&self.bytes, offsets + 2 * place, 2)? as usize..)).collect()
+        let cell_count = number(&self.bytes, self.header + CELL_COUNT_OFFSET, 2).unwrap_or(0) as usize;
+        // The header is followed by the offset of each cell, in two bytes.
+        let end_of_header = self.header + if self.is_leaf { LEAF_HEADER_BYTES } else { INNER_HEADER_BYTES };
+        let cell = |index: usize| {
+            let offset = number(&self.bytes, end_of_header + 2 * index, 2)?;
+            self.bytes.get(offset as usize..)
+        };
+        (0..cell_count).map(cell).collect()
     }
 }
 
-/// How many bytes of a record are on the page of its cell. The others are on overflow pages.
+/// How many bytes of a record are on the page of its cell. The others are on overflow pages. The formulas and their numbers are
+/// those of the format's section "B-tree Pages".
 fn local_length(page_size: u64, length: u64, has_ids: bool) -> Option<u64> {
-    let space = page_size.checked_sub(12).filter(|_| 512 <= page_size)?;
+    if page_size < PAGE_SIZE_MIN {
+        return None;
+    }
+    let space = page_size - 12;
     let most = if has_ids { page_size - 35 } else { space * 64 / 255 - 23 };
     if length <= most {
         return Some(length);
     }
     let least = space * 32 / 255 - 23;
-    Some(Some(least + (length - least) % (page_size - 4)).filter(|it| *it <= most).unwrap_or(least))
+    let with_full_overflow_pages = least + (length - least) % (page_size - PAGE_NUMBER_BYTES as u64);
+    Some(if with_full_overflow_pages <= most { with_full_overflow_pages } else { least })
 }
 
 /// The name and the root page of the user's table that a record of the schema describes.
@@ -181,16 +217,17 @@ fn table_in(record: &[u8]) -> Option<(String, u32)> {
     let mut types = record;
     let mut values = record.get(varint(&mut types)? as usize..)?;
     let mut column = || {
+        // The types up to 4 are null and the integers of that many bytes. Those from 12 on are blobs and texts.
         let length = match varint(&mut types)? {
-            kind @ 0..=4 => kind,
-            kind => kind.checked_sub(12)? / 2,
+            serial_type @ 0..=4 => serial_type,
+            serial_type => serial_type.checked_sub(12)? / 2,
         };
         values.split_off(..length as usize)
     };
     let [kind, name, _, root] = [column()?, column()?, column()?, column()?];
     let root = number(root, 0, root.len().min(4))? as u32;
-    (kind == b"table" && 0 < root && !name.starts_with(b"sqlite_"))
-        .then(|| (String::from_utf8_lossy(name).into_owned(), root))
+    let is_user_table = kind == b"table" && 0 < root && !name.starts_with(b"sqlite_");
+    is_user_table.then(|| (String::from_utf8_lossy(name).into_owned(), root))
 }
 
 /// The big-endian number in some of these bytes.
@@ -198,6 +235,7 @@ pub(super) fn number(bytes: &[u8], offset: usize, length: usize) -> Option<u64> 
     Some(bytes.get(offset..offset + length)?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte)))
 }
 
+/// Takes a number off the front of `bytes`. Up to eight bytes give seven bits each and say whether more follow, and a ninth gives eight.
 fn varint(bytes: &mut &[u8]) -> Option<u64> {
     let mut value = 0;
     for _ in 0..8 {

@@ -10,6 +10,16 @@ const OPERATION_KEYS: [&str; 6] = ["operationName", "method", "action", "op", "c
 /// A longer segment of a path is taken for an id.
 const NAME_MAX: usize = 30;
 
+/// A longer text is not taken for the name of an operation.
+const OPERATION_NAME_MAX: usize = 2 * NAME_MAX;
+
+/// An operation that a JSON body names.
+struct Operation {
+    name: String,
+    /// Whether it is a query of GraphQL, which only reads.
+    is_query: bool,
+}
+
 /// What the beginning of a request says about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RequestText {
@@ -42,23 +52,29 @@ pub(crate) enum Answer {
 pub(crate) fn read_request(data: &[u8]) -> Option<RequestText> {
     let first_line = data.split(|byte| *byte == b'\n').next()?;
     let is_control = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
-    // HTTP/2 begins with a line of text too.
-    if first_line.iter().any(is_control) || !data.first()?.is_ascii() || data.starts_with(b"PRI * ") {
+    let is_text = !first_line.iter().any(is_control) && data.first()?.is_ascii();
+    // HTTP/2 is binary, although it begins with a line of text.
+    let is_http2 = data.starts_with(b"PRI * ");
+    if !is_text || is_http2 {
         return None;
     }
     let text = String::from_utf8_lossy(data);
     let line = text.lines().next().unwrap_or_default();
     let mut words = line.split(' ');
     let method = words.next().unwrap_or_default();
-    let Some(target) = words.next().filter(|it| METHODS.contains(&method) && it.contains('/')) else {
-        let kind = operation(&text).map_or_else(|| leading_name(line).to_owned(), |(name, _)| name);
+    let target = words.next().unwrap_or_default();
+    let is_http = METHODS.contains(&method) && target.contains('/');
+    if !is_http {
+        let kind = operation(&text).map_or_else(|| leading_name(line).to_owned(), |operation| operation.name);
         return Some(RequestText { kind, is_http: false, change: None, content: text.into_owned() });
-    };
+    }
     let body = body_of(&text);
     let path = path_pattern(target);
-    let (kind, is_query) = match operation(body).filter(|_| is_endpoint(&path, body)) {
-        Some((name, is_query)) => (format!("{method} {path} {name}"), is_query),
-        None => (format!("{method} {path}"), false),
+    let (kind, is_query) = match operation(body) {
+        Some(Operation { name, is_query }) if serves_many_operations(&path, body) => {
+            (format!("{method} {path} {name}"), is_query)
+        }
+        _ => (format!("{method} {path}"), false),
     };
     let is_read = is_query || matches!(method, "GET" | "HEAD" | "OPTIONS");
     let change =
@@ -100,21 +116,24 @@ fn has_error(body: &str) -> bool {
 }
 
 /// Whether one path serves many operations. Elsewhere, a key such as `method` is data, as in a payment by card.
-fn is_endpoint(path: &str, body: &str) -> bool {
+fn serves_many_operations(path: &str, body: &str) -> bool {
     let is_collection = path.ends_with('s');
     !path.contains('#') && (!is_collection || json_value(body, "jsonrpc").is_some())
 }
 
-/// The operation that a JSON body names, and whether it is a query of GraphQL.
-fn operation(body: &str) -> Option<(String, bool)> {
+fn operation(body: &str) -> Option<Operation> {
     let string = |key: &str| json_value(body, key)?.strip_prefix('"')?.split('"').next();
     if let Some(query) = string("query").filter(|query| query.contains('{')) {
         let query = query.replace("\\n", " ");
         let (keywords, fields) = query.split_once('{')?;
-        return Some((leading_name(fields).to_owned(), leading_name(keywords) != "mutation"));
+        return Some(Operation {
+            name: leading_name(fields).to_owned(),
+            is_query: leading_name(keywords) != "mutation",
+        });
     }
-    let name = OPERATION_KEYS.iter().find_map(|key| string(key)).filter(|name| name.len() <= 2 * NAME_MAX)?;
-    Some((name.to_owned(), false))
+    let name =
+        OPERATION_KEYS.iter().find_map(|key| string(key)).filter(|name| name.len() <= OPERATION_NAME_MAX)?;
+    Some(Operation { name: name.to_owned(), is_query: false })
 }
 
 /// The text that follows a key and its colon.
@@ -123,17 +142,21 @@ fn json_value<'a>(body: &'a str, key: &str) -> Option<&'a str> {
     Some(rest.trim_start().strip_prefix(':')?.trim_start())
 }
 
+/// The letters and underscores with which a text begins. Empty if they are too many for a name.
 fn leading_name(text: &str) -> &str {
     let name =
         text.trim_start().split(|it: char| !it.is_alphabetic() && it != '_').next().unwrap_or_default();
-    if name.len() <= 2 * NAME_MAX { name } else { "" }
+    if name.len() <= OPERATION_NAME_MAX { name } else { "" }
 }
 
 /// The path of a request's target, with `#` for each segment that looks like an id.
 fn path_pattern(target: &str) -> String {
-    let is_version = |it: &str| it.len() <= 3 && it.starts_with('v');
-    let is_id =
-        |it: &str| NAME_MAX < it.len() || it.contains(|it: char| it.is_ascii_digit() || "%@".contains(it));
     let segments = target.split('?').next().unwrap_or_default().split('/');
-    Vec::from_iter(segments.map(|it| if is_id(it) && !is_version(it) { "#" } else { it })).join("/")
+    Vec::from_iter(segments.map(|segment| if is_id(segment) { "#" } else { segment })).join("/")
+}
+
+fn is_id(segment: &str) -> bool {
+    let is_version = segment.starts_with('v') && segment.len() <= "v10".len();
+    let has_id_character = segment.contains(|it: char| it.is_ascii_digit() || "%@".contains(it));
+    !is_version && (NAME_MAX < segment.len() || has_id_character)
 }

@@ -17,6 +17,32 @@ const VERSION: u32 = 3;
 /// How much of a query is read. Only a query with very many statements can have a write after that.
 const QUERY_MAX: usize = 1 << 20;
 
+/// How much is read of a message that names a portal and a prepared statement.
+const NAMES_MAX: usize = 256;
+
+/// How much is read of a message with a command's tag or the status of the transaction.
+const STATUS_MAX: usize = 64;
+
+/// A startup message begins with its length and its code, in four bytes each.
+const STARTUP_HEADER_BYTES: usize = 8;
+const STARTUP_CODE_OFFSET: usize = 4;
+
+// The types of the client's messages.
+const QUERY: u8 = b'Q';
+const PARSE: u8 = b'P';
+const BIND: u8 = b'B';
+const EXECUTE: u8 = b'E';
+const SYNC: u8 = b'S';
+const COPY_DONE: u8 = b'c';
+const COPY_FAIL: u8 = b'f';
+
+// The types of the server's messages.
+const COMMAND_COMPLETE: u8 = b'C';
+const EMPTY_QUERY_RESPONSE: u8 = b'I';
+const PORTAL_SUSPENDED: u8 = b's';
+const ERROR_RESPONSE: u8 = b'E';
+const READY_FOR_QUERY: u8 = b'Z';
+
 #[derive(Debug, Default)]
 pub(crate) struct Postgres {
     stage: Stage,
@@ -62,7 +88,7 @@ impl Postgres {
     /// Whether a connection that begins with these bytes speaks this protocol.
     pub(super) fn begins_with(data: &[u8]) -> bool {
         let is_known = |code| ENCRYPTION_REQUESTS.contains(&code) || code >> 16 == VERSION;
-        data.starts_with(&[0, 0]) && number_at(data, 4).is_some_and(is_known)
+        data.starts_with(&[0, 0]) && number_at(data, STARTUP_CODE_OFFSET).is_some_and(is_known)
     }
 
     pub(super) fn is_encrypted(&self) -> bool {
@@ -80,34 +106,37 @@ impl Postgres {
 
     pub(super) fn read_reply(&mut self, data: &[u8], decoded: &mut Decoded) {
         if self.stage == Stage::AsksForEncryption {
-            self.stage = if data.starts_with(b"N") { Stage::Startup } else { Stage::Encrypted };
+            let is_declined = data.starts_with(b"N");
+            self.stage = if is_declined { Stage::Startup } else { Stage::Encrypted };
             return;
         }
         self.replies.push(data);
         while self.read_server_message(decoded).is_some() {}
     }
 
+    /// Reads a login or a request for encryption. `None` if the message is not complete yet.
+    fn read_startup_message(&mut self, decoded: &mut Decoded) -> Option<()> {
+        let length = (number_at(self.requests.unread(), 0)? as usize).max(STARTUP_HEADER_BYTES);
+        let header = self.requests.take(length, STARTUP_HEADER_BYTES)?;
+        let code = number_at(&header, STARTUP_CODE_OFFSET)?;
+        if ENCRYPTION_REQUESTS.contains(&code) {
+            self.stage = Stage::AsksForEncryption;
+        } else {
+            self.stage = Stage::Queries;
+            self.pending.push_back(Pending::Ready);
+            decoded.statements.push(Statement { label: None, text: "login".into(), effect: Effect::Read });
+        }
+        Some(())
+    }
+
     /// `None` if no complete message is left.
     fn read_client_message(&mut self, decoded: &mut Decoded) -> Option<()> {
         if self.stage != Stage::Queries {
-            let length = number_at(self.requests.unread(), 0)?.max(8);
-            let code = number_at(&self.requests.take(length as usize, 8)?, 4)?;
-            if ENCRYPTION_REQUESTS.contains(&code) {
-                self.stage = Stage::AsksForEncryption;
-            } else {
-                self.stage = Stage::Queries;
-                self.pending.push_back(Pending::Ready);
-                decoded.statements.push(Statement {
-                    label: None,
-                    text: "login".into(),
-                    effect: Effect::Read,
-                });
-            }
-            return Some(());
+            return self.read_startup_message(decoded);
         }
         let kept = |kind| match kind {
-            b'Q' | b'P' => QUERY_MAX,
-            b'B' | b'E' => 256,
+            QUERY | PARSE => QUERY_MAX,
+            BIND | EXECUTE => NAMES_MAX,
             _ => 0,
         };
         let (kind, body) = next_message(&mut self.requests, kept)?;
@@ -115,16 +144,26 @@ impl Postgres {
         let first = strings.next().unwrap_or_default().into_owned();
         let second = strings.next().unwrap_or_default();
         match kind {
-            b'Q' => {
-                statements(&first).into_iter().for_each(|sql| self.execute(sql, decoded));
+            QUERY => {
+                for sql in statements(&first) {
+                    self.execute(sql, decoded);
+                }
                 self.pending.push_back(Pending::Ready);
             }
-            b'P' => match statements(&second).pop() {
-                Some(sql) => _ = self.prepared.insert(first, sql),
-                None => _ = self.prepared.remove(&first),
-            },
-            b'B' => self.portals.extend(self.prepared.get(&*second).map(|sql| (first, sql.clone()))),
-            b'E' => match self.portals.remove(&first) {
+            PARSE => {
+                let (name, query) = (first, second);
+                match statements(&query).pop() {
+                    Some(sql) => self.prepared.insert(name, sql),
+                    None => self.prepared.remove(&name),
+                };
+            }
+            BIND => {
+                let (portal, statement_name) = (first, second);
+                if let Some(sql) = self.prepared.get(&*statement_name) {
+                    self.portals.insert(portal, sql.clone());
+                }
+            }
+            EXECUTE => match self.portals.remove(&first) {
                 Some(sql) => {
                     self.is_copying = sql.awaits_rows;
                     self.execute(sql, decoded);
@@ -132,8 +171,8 @@ impl Postgres {
                 // The client fetches more rows, or the statement is empty.
                 None => self.pending.push_back(Pending::Statement(SqlKind::Other)),
             },
-            b'S' if !self.is_copying => self.pending.push_back(Pending::Ready),
-            b'c' | b'f' => self.is_copying = false,
+            SYNC if !self.is_copying => self.pending.push_back(Pending::Ready),
+            COPY_DONE | COPY_FAIL => self.is_copying = false,
             _ => {}
         }
         Some(())
@@ -165,6 +204,7 @@ impl Postgres {
             SqlKind::Commit => {
                 self.in_transaction = false;
                 decoded.committing.extend(self.sent_writes.iter().map(|(number, _)| *number));
+                // Name the commit after its certain writes, if it has any.
                 if self.sent_writes.iter().any(|(_, change)| !change.needs_proof) {
                     self.sent_writes.retain(|(_, change)| !change.needs_proof);
                 }
@@ -177,10 +217,15 @@ impl Postgres {
                 self.in_transaction = false;
                 self.sent_writes.clear();
             }
-            SqlKind::Prepare(name, sql) => _ = self.prepared.insert(name.clone(), (**sql).clone()),
+            SqlKind::Prepare(name, sql) => {
+                self.prepared.insert(name.clone(), (**sql).clone());
+            }
             SqlKind::Savepoint(_) | SqlKind::RollbackTo(_) => {}
             // Statements without a table, such as `SET` or a pool's `SELECT 1`, are housekeeping.
-            SqlKind::Execute(_) | SqlKind::Other => statement.label = label.contains(' ').then_some(label),
+            SqlKind::Execute(_) | SqlKind::Other => {
+                let names_table = label.contains(' ');
+                statement.label = names_table.then_some(label);
+            }
         }
         self.pending.push_back(if numbers.is_empty() {
             Pending::Statement(kind)
@@ -192,18 +237,23 @@ impl Postgres {
 
     /// `None` if no complete message is left.
     fn read_server_message(&mut self, decoded: &mut Decoded) -> Option<()> {
-        let kept = |kind| if matches!(kind, b'C' | b'Z') { 64 } else { 0 };
+        let kept = |kind| if matches!(kind, COMMAND_COMPLETE | READY_FOR_QUERY) { STATUS_MAX } else { 0 };
         let (kind, body) = next_message(&mut self.replies, kept)?;
         match kind {
-            // CommandComplete, EmptyQueryResponse and PortalSuspended each end one execution.
-            b'C' | b'I' | b's' if !matches!(self.pending.front(), Some(Pending::Ready)) => {
+            // Each of these ends one execution.
+            COMMAND_COMPLETE | EMPTY_QUERY_RESPONSE | PORTAL_SUSPENDED
+                if !matches!(self.pending.front(), Some(Pending::Ready)) =>
+            {
                 self.complete(&body, decoded);
             }
-            b'E' => {
+            ERROR_RESPONSE => {
                 self.has_failed = true;
                 self.is_copying = false;
             }
-            b'Z' => self.become_ready(body == b"I", decoded),
+            READY_FOR_QUERY => {
+                let is_idle = body == b"I";
+                self.become_ready(is_idle, decoded);
+            }
             _ => {}
         }
         Some(())
@@ -216,12 +266,13 @@ impl Postgres {
                 let tag = String::from_utf8_lossy(tag);
                 let rows = tag.trim_end_matches('\0').rsplit(' ').next().and_then(|it| it.parse().ok());
                 for (number, is_counted) in writes {
-                    match rows.filter(|_| is_counted) {
-                        Some(0) => decoded.settle([number], Outcome::NoEffect),
-                        rows => {
-                            decoded.sizes.extend(rows.map(|rows| (number, rows)));
+                    match rows {
+                        Some(0) if is_counted => decoded.settle([number], Outcome::NoEffect),
+                        Some(rows) if is_counted => {
+                            decoded.sizes.push((number, rows));
                             self.uncommitted.push(number);
                         }
+                        _ => self.uncommitted.push(number),
                     }
                 }
             }
@@ -235,7 +286,8 @@ impl Postgres {
             Some(Pending::Statement(SqlKind::RollbackTo(name))) => {
                 if let Some(place) = self.savepoints.iter().rposition(|(it, _)| *it == name) {
                     self.savepoints.truncate(place + 1);
-                    decoded.settle(self.uncommitted.split_off(self.savepoints[place].1), Outcome::Refused);
+                    let (_, earlier_writes) = self.savepoints[place];
+                    decoded.settle(self.uncommitted.split_off(earlier_writes), Outcome::Refused);
                 }
             }
             _ => {}
@@ -259,14 +311,15 @@ impl Postgres {
     }
 
     fn end_transaction(&mut self, is_committed: bool, decoded: &mut Decoded) {
-        decoded
-            .settle(self.uncommitted.drain(..), if is_committed { Outcome::Done } else { Outcome::Refused });
+        let outcome = if is_committed { Outcome::Done } else { Outcome::Refused };
+        decoded.settle(self.uncommitted.drain(..), outcome);
         self.savepoints.clear();
     }
 }
 
 /// The type of the next message, and as much of its body as `kept` asks for that type.
 fn next_message(reader: &mut Reader, kept: impl Fn(u8) -> usize) -> Option<(u8, Vec<u8>)> {
+    // The header is one byte for the type, and four for the length, which doesn't count the type.
     const HEADER: usize = 5;
     let kind = *reader.unread().first()?;
     let length = (number_at(reader.unread(), 1)? as usize).saturating_add(1).max(HEADER);

@@ -44,8 +44,9 @@ struct Values {
 impl Redis {
     /// Whether a connection that begins with these bytes speaks this protocol.
     pub(super) fn begins_with(data: &[u8], port: u16) -> bool {
-        matches!(data, [b'*', b'1'..=b'9', ..])
-            || port == PORT && data.first().is_some_and(u8::is_ascii_alphabetic)
+        let is_array = matches!(data, [b'*', b'1'..=b'9', ..]);
+        let is_plain_line = data.first().is_some_and(u8::is_ascii_alphabetic);
+        is_array || (is_plain_line && port == PORT)
     }
 
     pub(super) fn is_in_transaction(&self) -> bool {
@@ -55,7 +56,8 @@ impl Redis {
     pub(super) fn read_request(&mut self, data: &[u8], decoded: &mut Decoded) {
         self.requests.reader.push(data);
         while let Some((head, mut arguments)) = self.requests.next_value() {
-            if !head.starts_with('*') {
+            let is_array = head.starts_with('*');
+            if !is_array {
                 arguments = head.split_whitespace().map(str::to_owned).collect();
             }
             if let Some((name, arguments)) = arguments.split_first() {
@@ -67,20 +69,25 @@ impl Redis {
     pub(super) fn read_reply(&mut self, data: &[u8], decoded: &mut Decoded) {
         self.replies.reader.push(data);
         while let Some((head, _)) = self.replies.next_value() {
-            // The server pushes such a value unasked.
-            if !head.starts_with('>') {
-                let (writes, reply) = self.pending.pop_front().unwrap_or_default();
-                if let (Reply::Counter, Some(count)) = (reply, head.strip_prefix(':')) {
-                    decoded.counts.extend(writes.first().map(|write| (*write, count.to_owned())));
-                }
-                decoded.settle(writes, reply.outcome(&head));
+            // A value that the server pushes unasked answers no command.
+            let is_push = head.starts_with('>');
+            if is_push {
+                continue;
             }
+            let (writes, reply) = self.pending.pop_front().unwrap_or_default();
+            if let Reply::Counter = reply
+                && let Some(count) = head.strip_prefix(':')
+                && let Some(write) = writes.first()
+            {
+                decoded.counts.push((*write, count.to_owned()));
+            }
+            decoded.settle(writes, reply.outcome(&head));
         }
     }
 
     fn execute(&mut self, command: Command<'_>, decoded: &mut Decoded) {
         let key = command.key();
-        // A client sends the text of a script only if the server does not know its hash yet.
+        // Treat both forms as one command, because a client sends the text of a script only if the server does not know its hash yet.
         let name = if command.name == "EVALSHA" { "EVAL" } else { command.name };
         let changed_key = Key { command: name.to_owned(), name: key.to_owned() };
         let label = changed_key.label(&key_pattern(key));
@@ -90,7 +97,9 @@ impl Redis {
             effect: Effect::Read,
         };
         let mut carried_out = Vec::new();
-        decoded.expiries.extend(command.lifetime().map(|lifetime| (key.to_owned(), lifetime)));
+        if let Some(lifetime) = command.lifetime() {
+            decoded.expiries.push((key.to_owned(), lifetime));
+        }
         match name {
             "MULTI" => self.queued = Some(Vec::new()),
             "DISCARD" => self.queued = None,
@@ -103,7 +112,8 @@ impl Redis {
             }
             _ if command.is_lasting_write() => {
                 let object = key_pattern(key);
-                let size = command.size(object == key);
+                let has_fixed_key = object == key;
+                let size = command.size(has_fixed_key);
                 let number = decoded.add(Change {
                     label: label.clone(),
                     object,
@@ -134,19 +144,22 @@ impl Values {
             let line_length = self.reader.unread().iter().position(|byte| *byte == b'\n')? + 1;
             let line = String::from_utf8_lossy(&self.reader.unread()[..line_length]).trim_end().to_owned();
             let count = line.get(1..).and_then(|digits| digits.parse::<u32>().ok()).map(|it| it as usize);
-            let mut parts = 0;
+            let mut new_parts = 0;
             match (line.as_bytes().first(), count) {
+                // A string or an error of `length` bytes follows this line, and ends with a line break of its own.
                 (Some(b'$' | b'=' | b'!'), Some(length)) => {
                     let kept = line_length + length.min(ARGUMENT_BYTES_MAX);
-                    let string = self.reader.take(length.saturating_add(line_length + 2), kept)?;
+                    let string = self.reader.take(length.saturating_add(line_length + "\r\n".len()), kept)?;
                     if self.strings.len() < ARGUMENTS_MAX {
                         self.strings.push(String::from_utf8_lossy(&string[line_length..]).into_owned());
                     }
                 }
                 (kind, count) => {
                     self.reader.take(line_length, 0)?;
-                    parts = match kind {
+                    new_parts = match kind {
+                        // An array, a set or a push.
                         Some(b'*' | b'~' | b'>') => count.unwrap_or(0),
+                        // A map has a key and a value for each entry.
                         Some(b'%') => count.unwrap_or(0).saturating_mul(2),
                         _ => 0,
                     };
@@ -155,7 +168,7 @@ impl Values {
             if self.missing == 0 {
                 self.head = line;
             }
-            self.missing = self.missing.saturating_sub(1).saturating_add(parts);
+            self.missing = self.missing.saturating_sub(1).saturating_add(new_parts);
             if self.missing == 0 {
                 return Some((std::mem::take(&mut self.head), std::mem::take(&mut self.strings)));
             }

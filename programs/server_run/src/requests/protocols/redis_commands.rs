@@ -110,8 +110,8 @@ impl<'a> Command<'a> {
     /// See [`Change::size`](super::Change::size). `has_fixed_key` says whether all work uses the same key.
     pub(super) fn size(self, has_fixed_key: bool) -> Option<usize> {
         let replaces_all = has_fixed_key && is_among(self.name, "SET DEL UNLINK LTRIM XTRIM RENAME");
-        let takes_many =
-            self.has_option(1, "COUNT") || is_among(self.name, "LPOP RPOP SPOP") && 1 < self.arguments.len();
+        let is_pop_with_count = is_among(self.name, "LPOP RPOP SPOP") && 1 < self.arguments.len();
+        let takes_many = is_pop_with_count || self.has_option(1, "COUNT");
         (!replaces_all && !takes_many).then_some(self.arguments.len())
     }
 
@@ -138,11 +138,10 @@ impl Reply {
     pub(super) fn outcome(self, head: &str) -> Outcome {
         let is_error = head.starts_with(['-', '!']);
         let is_nil = matches!(head, "$-1" | "*-1" | "_");
+        // An error that names a place in the user's script, and not from compiling it, may follow some of its writes.
+        let has_script_run = || head.contains("user_") && !head.contains("compiling");
         match self {
-            // The server says where in the script an error happened.
-            Self::OfScript if is_error && head.contains("user_") && !head.contains("compiling") => {
-                Outcome::Possible
-            }
+            Self::OfScript if is_error && has_script_run() => Outcome::Possible,
             _ if is_error => Outcome::Refused,
             Self::Found if is_nil || matches!(head, "*0" | "~0") => Outcome::NoEffect,
             Self::Count if head == ":0" => Outcome::NoEffect,
@@ -158,9 +157,10 @@ fn is_write(name: &str) -> bool {
 
 /// A script only reads if it spells out each command that it calls, and none of them writes.
 fn may_write(script: &str) -> bool {
-    let mut calls = script.split("call").skip(1).map(|call| {
+    let mut called_names = script.split("call").skip(1).map(|call| {
         let name = call.trim_start().strip_prefix('(')?.trim_start().strip_prefix(['"', '\''])?;
         name.split(['"', '\'']).next()
     });
-    ARGUMENT_BYTES_MAX <= script.len() || calls.any(|name| name.is_none_or(is_write))
+    let may_be_cut_off = ARGUMENT_BYTES_MAX <= script.len();
+    may_be_cut_off || called_names.any(|name| name.is_none_or(is_write))
 }

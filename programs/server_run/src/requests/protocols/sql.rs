@@ -2,6 +2,7 @@
 
 use super::{Change, Nature};
 use seaworthy_log_parsers::log_template::is_among;
+use std::ops::Range;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Sql {
@@ -42,33 +43,49 @@ const FILTERS: &str = "WHERE JOIN USING LIMIT OFFSET HAVING CONFLICT EXCEPT INTE
 /// In a `DO` block, a statement can also begin after one of these tokens.
 const BEFORE_STATEMENTS: &str = "( ) BEGIN THEN ELSE LOOP IN";
 
+/// The positions at which the `SET` of an `UPDATE` can be, after the table and its alias.
+const PLACES_OF_SET: Range<usize> = 2..6;
+
+/// Whether the quoted body of a `DO` block is split into tokens, or left out like any other string.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Blocks {
+    Read,
+    Skip,
+}
+
+/// A clause such as `WITH name AS (body)`.
+struct WithClause<'a> {
+    name: &'a String,
+    body: &'a [String],
+}
+
 /// The statements in a query.
 pub(super) fn statements(query: &str) -> Vec<Sql> {
-    let tokens = tokens(query, true);
+    let tokens = tokenize(query, Blocks::Read);
     tokens.split(|token| token == ";").filter(|tokens| !tokens.is_empty()).map(statement).collect()
 }
 
-fn statement(nested: &[String]) -> Sql {
-    let tokens = &without_parentheses(nested)[..];
+fn statement(with_parentheses: &[String]) -> Sql {
+    let tokens = &without_parentheses(with_parentheses)[..];
     let is_word = |token: &&str| token.starts_with(is_name_start);
     let words = Vec::from_iter(tokens.iter().map(String::as_str).filter(is_word));
     let verb = words.first().map(|word| word.to_ascii_uppercase()).unwrap_or_default();
     let last_word = || words.last().copied().unwrap_or_default().to_lowercase();
-    let kind = match (verb.as_str(), find(nested, "as")) {
+    let kind = match (verb.as_str(), find(with_parentheses, "as")) {
         ("BEGIN" | "START", _) => SqlKind::Begin,
         ("COMMIT" | "END", _) => SqlKind::Commit,
         ("ROLLBACK", _) if find(tokens, "to").is_some() => SqlKind::RollbackTo(last_word()),
         ("ROLLBACK" | "ABORT", _) => SqlKind::Rollback,
         ("SAVEPOINT", _) => SqlKind::Savepoint(last_word()),
         ("PREPARE", Some(place)) if 1 < tokens.len() => {
-            SqlKind::Prepare(tokens[1].clone(), Box::new(statement(&nested[place + 1..])))
+            SqlKind::Prepare(tokens[1].clone(), Box::new(statement(&with_parentheses[place + 1..])))
         }
         ("EXECUTE", _) if 1 < tokens.len() => SqlKind::Execute(tokens[1].clone()),
         _ => {
             let writes = match verb.as_str() {
-                "DO" => writes_of_block(nested),
-                "SELECT" => Vec::from_iter(function_call(nested)),
-                _ => writes(nested),
+                "DO" => writes_of_block(with_parentheses),
+                "SELECT" => Vec::from_iter(function_call(with_parentheses)),
+                _ => writes(with_parentheses),
             };
             if writes.is_empty() { SqlKind::Other } else { SqlKind::Writes(writes) }
         }
@@ -86,7 +103,10 @@ fn statement(nested: &[String]) -> Sql {
 /// A `SELECT` of nothing but a function, which may write.
 fn function_call(tokens: &[String]) -> Option<Write> {
     let place = find(tokens, "from").map_or(1, |from| from + 1);
-    let name = tokens.get(place).filter(|_| tokens.get(place + 1).is_some_and(|next| next == "("))?;
+    let name = tokens.get(place)?;
+    if tokens.get(place + 1)? != "(" {
+        return None;
+    }
     let label = format!("SELECT {name}");
     let change = Change { label, object: name.clone(), needs_proof: true, ..Change::default() };
     Some(Write { change, is_counted: false })
@@ -97,25 +117,27 @@ fn writes(tokens: &[String]) -> Vec<Write> {
     let mut clauses = Vec::new();
     let mut main = tokens;
     if tokens.first().is_some_and(|first| is_among(first, "WITH")) {
-        while let Some((name, body, rest)) = next_clause(main) {
-            clauses.push((name, body));
+        while let Some((clause, rest)) = next_clause(main) {
+            clauses.push(clause);
             main = rest;
         }
     }
     let plain = without_parentheses(main);
     let passes_on_all_rows =
         |name: &String| plain.contains(name) && !plain.iter().any(|it| is_among(it, FILTERS));
-    let of_clauses = clauses.into_iter().filter_map(|(name, body)| {
+    let of_clauses = clauses.into_iter().filter_map(|WithClause { name, body }| {
         Some(Write { change: change(&without_parentheses(body))?, is_counted: passes_on_all_rows(name) })
     });
     of_clauses.chain(change(&plain).map(|change| Write { change, is_counted: true })).collect()
 }
 
-/// If these tokens begin with a clause such as `WITH name AS (…)`, its name, its body, and the tokens after it.
-fn next_clause(tokens: &[String]) -> Option<(&String, &[String], &[String])> {
+/// The clause with which these tokens begin, and the tokens after it. `None` if they begin with the main statement.
+fn next_clause(tokens: &[String]) -> Option<(WithClause<'_>, &[String])> {
     let start = tokens.iter().position(|token| !is_among(token, "WITH RECURSIVE"))?;
-    let name = Some(&tokens[start])
-        .filter(|it| !is_among(it, "SELECT INSERT UPDATE DELETE MERGE VALUES TABLE ("))?;
+    let name = &tokens[start];
+    if is_among(name, "SELECT INSERT UPDATE DELETE MERGE VALUES TABLE (") {
+        return None;
+    }
     let definition = &tokens[find(tokens, "as")?..];
     let inside = &definition[find(definition, "(")? + 1..];
     let mut depth = 1;
@@ -123,7 +145,7 @@ fn next_clause(tokens: &[String]) -> Option<(&String, &[String], &[String])> {
         depth += i32::from(token == "(") - i32::from(token == ")");
         depth == 0
     })?;
-    Some((name, &inside[..end], &inside[end + 1..]))
+    Some((WithClause { name, body: &inside[..end] }, &inside[end + 1..]))
 }
 
 /// The writes that a `DO` block contains. The server does not say which of them it reached.
@@ -133,6 +155,7 @@ fn writes_of_block(tokens: &[String]) -> Vec<Write> {
         let starts = starts.filter(|at| is_among(&tokens[*at], "INSERT UPDATE DELETE MERGE TRUNCATE CALL"));
         Vec::from_iter(starts.filter_map(|at| change(&without_parentheses(&tokens[at..]))))
     };
+    // `tokens_of_body` has put a comma between the statements.
     let changes = tokens.split(|token| token == ",").flat_map(of_statement);
     changes.map(|change| Write { change, is_counted: false }).collect()
 }
@@ -143,33 +166,34 @@ fn without_parentheses(tokens: &[String]) -> Vec<String> {
 
 /// The change that begins with the first of these tokens.
 fn change(tokens: &[String]) -> Option<Change> {
-    let is =
+    let has_keyword =
         |place: usize, keyword: &str| tokens.get(place).is_some_and(|it| it.eq_ignore_ascii_case(keyword));
     let name_at = |place: usize| {
-        let place = place + usize::from(is(place, "only") || is(place, "table"));
+        let place = place + usize::from(has_keyword(place, "only") || has_keyword(place, "table"));
         tokens.get(place).filter(|name| name.starts_with(is_name_start))
     };
     let verb = tokens.first()?.to_ascii_uppercase();
     let sums = sums(tokens);
-    let of_assignments = if sums.is_empty() { Nature::Repeatable } else { Nature::Cumulative };
+    let nature_of_update = if sums.is_empty() { Nature::Repeatable } else { Nature::Cumulative };
     let (label, object, nature) = match verb.as_str() {
-        "INSERT" | "MERGE" if is(1, "into") => {
+        "INSERT" | "MERGE" if has_keyword(1, "into") => {
             let table = name_at(2)?;
             // The reply counts the new rows, unless the statement may update rows instead.
-            let nature = if find(tokens, "update").is_some() { of_assignments } else { Nature::Cumulative };
+            let nature = if find(tokens, "update").is_some() { nature_of_update } else { Nature::Cumulative };
             (format!("{verb} INTO {table}"), table, nature)
         }
-        "DELETE" if is(1, "from") => {
+        "DELETE" if has_keyword(1, "from") => {
             (format!("DELETE FROM {}", name_at(2)?), name_at(2)?, Nature::Repeatable)
         }
         // Without a `SET` soon after, it is the end of `SELECT ... FOR UPDATE`.
         "UPDATE" => {
             let table = name_at(1)?;
-            let column = tokens.get((2..6).find(|place| is(*place, "set"))? + 1)?;
+            let place_of_set = PLACES_OF_SET.into_iter().find(|place| has_keyword(*place, "set"))?;
+            let column = tokens.get(place_of_set + 1)?;
             // The sign tells a debit from a credit.
             let sum =
                 sums.iter().find(|(it, _)| it == column).map(|(_, sign)| format!(" = {column} {sign} …"));
-            (format!("UPDATE {table} SET {column}{}", sum.unwrap_or_default()), table, of_assignments)
+            (format!("UPDATE {table} SET {column}{}", sum.unwrap_or_default()), table, nature_of_update)
         }
         "COPY" if find(tokens, "stdin").is_some() => {
             (format!("COPY {}", name_at(1)?), name_at(1)?, Nature::Cumulative)
@@ -191,11 +215,10 @@ fn sums(tokens: &[String]) -> Vec<(&str, &str)> {
     let sums = parts.array_windows().filter_map(|[before, value]| {
         let column = before.last()?.as_str();
         let is_new_value = |name: &&String| name.to_lowercase().starts_with("excluded.");
-        value
-            .iter()
-            .filter(|name| !is_new_value(name))
-            .find(|name| name.rsplit('.').next() == Some(column))?;
-        Some((column, value.iter().find(|token| is_among(token, "+ -"))?.as_str()))
+        let mut names = value.iter().filter(|name| !is_new_value(name));
+        let uses_old_value = names.any(|name| name.rsplit('.').next() == Some(column));
+        let sign = value.iter().find(|token| is_among(token, "+ -"))?;
+        uses_old_value.then_some((column, sign.as_str()))
     });
     sums.collect()
 }
@@ -208,22 +231,23 @@ fn is_name_start(character: char) -> bool {
     character.is_alphabetic() || character == '_'
 }
 
-/// The keywords, the names without their quotes, and the signs `;`, `=`, `+`, `-`, `(` and `)`. Strings are left out, except for
-/// the body of a `DO` block if `reads_blocks`.
-fn tokens(mut rest: &str, reads_blocks: bool) -> Vec<String> {
+/// The keywords, the names without their quotes, and the signs `;`, `=`, `+`, `-`, `(` and `)`. Strings, numbers and comments
+/// are left out.
+fn tokenize(mut rest: &str, blocks: Blocks) -> Vec<String> {
     let mut tokens = Vec::new();
     while let Some(first) = rest.chars().next() {
         // The length of a token that has `opening` bytes before the text that `closing` ends.
-        let until = |opening: usize, closing: &str| {
+        let length_until = |opening: usize, closing: &str| {
             rest[opening..].find(closing).map_or(rest.len(), |place| opening + place + closing.len())
         };
         let length = match first {
-            '-' if rest.starts_with("--") => until(2, "\n"),
-            '/' if rest.starts_with("/*") => until(2, "*/"),
-            '\'' => until(1, "'"),
+            '-' if rest.starts_with("--") => length_until(2, "\n"),
+            '/' if rest.starts_with("/*") => length_until(2, "*/"),
+            '\'' => length_until(1, "'"),
             '$' if rest[1..].starts_with(|next| next == '$' || is_name_start(next)) => {
-                let tag = until(1, "$");
-                until(tag, &rest[..tag])
+                // A string such as `$tag$text$tag$`.
+                let tag_length = length_until(1, "$");
+                length_until(tag_length, &rest[..tag_length])
             }
             ';' | '=' | '+' | '-' | '(' | ')' => {
                 tokens.push(first.to_string());
@@ -232,12 +256,14 @@ fn tokens(mut rest: &str, reads_blocks: bool) -> Vec<String> {
             _ if first == '"' || first == '_' || first.is_alphanumeric() => {
                 let is_part = |it: char| it.is_alphanumeric() || matches!(it, '_' | '.' | '"');
                 let length = rest.find(|it| !is_part(it)).unwrap_or(rest.len());
-                tokens.extend((!first.is_ascii_digit()).then(|| rest[..length].replace('"', "")));
+                if !first.is_ascii_digit() {
+                    tokens.push(rest[..length].replace('"', ""));
+                }
                 length
             }
             _ => first.len_utf8(),
         };
-        if reads_blocks && matches!(first, '\'' | '$') && awaits_body(&tokens) {
+        if blocks == Blocks::Read && matches!(first, '\'' | '$') && awaits_body(&tokens) {
             tokens.extend(tokens_of_body(&rest[..length]));
         }
         rest = &rest[length..];
@@ -257,5 +283,8 @@ fn tokens_of_body(quoted: &str) -> Vec<String> {
         Some((tag, rest)) => rest.strip_suffix(&format!("${tag}$")).unwrap_or(rest),
         None => quoted.trim_matches('\''),
     };
-    tokens(body, false).into_iter().map(|token| if token == ";" { ",".to_owned() } else { token }).collect()
+    tokenize(body, Blocks::Skip)
+        .into_iter()
+        .map(|token| if token == ";" { ",".to_owned() } else { token })
+        .collect()
 }
