@@ -14,6 +14,16 @@ use std::collections::BTreeSet;
 /// The most characters in the name of a request or a write.
 const NAME_MAX: usize = 100;
 
+/// The texts that describe the effect of a deviation.
+struct Wording {
+    /// The word for the effect in an id.
+    template: Option<&'static str>,
+    /// The rest of a sentence that begins with the service's name.
+    account: String,
+    /// A further sentence.
+    details: String,
+}
+
 impl<R: Replica> ServerJudge<'_, R> {
     /// Builds the violation for a deviation. Its templates name the work, what went wrong and each write, so that
     /// accepting one id doesn't accept any other deviation.
@@ -26,7 +36,7 @@ impl<R: Replica> ServerJudge<'_, R> {
     ) -> Violation {
         let name = run.name_of(deviation.host);
         let work = printable(&deviation.work, NAME_MAX);
-        let (template, account, details) = Self::describe(run, deviation, &work);
+        let Wording { template, account, details } = Self::describe(run, deviation, &work);
         let setback = deviation.setback.as_ref().map(|it| setback_text(it, &name)).unwrap_or_default();
         let wait =
             waited.map(|time| format!(" Nothing repaired that in another {}.", time.in_whole_millis()));
@@ -40,35 +50,32 @@ impl<R: Replica> ServerJudge<'_, R> {
         violation.with_dual_templates(DualTemplates { current, released })
     }
 
-    /// Returns three texts: the word for the effect in an id, the rest of a sentence that begins with the service's
-    /// name, and a further sentence.
-    fn describe(
-        run: &ServerWorldView<'_, R>,
-        deviation: &Deviation,
-        work: &str,
-    ) -> (Option<&'static str>, String, String) {
+    fn describe(run: &ServerWorldView<'_, R>, deviation: &Deviation, work: &str) -> Wording {
         let name = run.name_of(deviation.host);
         let writes = writes_text(&deviation.writes);
         let time = time_text(deviation.began_at);
         let arrival = format!("The request arrived at {time}");
         match &deviation.effect {
-            Effect::HalfDone { failure, made, possible } => (
-                None,
-                format!("left `{work}` half done: it made {}", part_text(made, possible, &deviation.writes)),
-                format!("{arrival}, and {name} {}", failure_text(*failure)),
-            ),
-            Effect::Missing => (
-                Some("missing"),
-                format!("answered `{work}` with success, but {writes} never took effect"),
-                format!("{arrival}, and a fault kept it from reaching another service"),
-            ),
-            Effect::Doubled => (
-                Some("doubled"),
-                format!(
+            Effect::HalfDone { failure, made, possible } => Wording {
+                template: None,
+                account: format!(
+                    "left `{work}` half done: it made {}",
+                    part_text(made, possible, &deviation.writes)
+                ),
+                details: format!("{arrival}, and {name} {}", failure_text(*failure)),
+            },
+            Effect::Missing => Wording {
+                template: Some("missing"),
+                account: format!("answered `{work}` with success, but {writes} never took effect"),
+                details: format!("{arrival}, and a fault kept it from reaching another service"),
+            },
+            Effect::Doubled => Wording {
+                template: Some("doubled"),
+                account: format!(
                     "repeated a call for `{work}`, which caused {writes}. That is more than without faults"
                 ),
-                format!("{arrival}, and the first call had taken effect without a successful reply"),
-            ),
+                details: format!("{arrival}, and the first call had taken effect without a successful reply"),
+            },
             Effect::Destroyed { at, store } => {
                 let store = run.name_of(*store);
                 let details = format!(
@@ -78,20 +85,22 @@ impl<R: Replica> ServerJudge<'_, R> {
                 );
                 let account =
                     format!("answered `{work}` with success, and a power loss then destroyed {writes}");
-                (Some("destroyed"), account, details)
+                Wording { template: Some("destroyed"), account, details }
             }
-            Effect::UnfinishedJob => (
-                Some("unfinished job"),
-                format!("left out work of a job: without faults, each `{work}` is followed by {writes}"),
-                format!("The first `{work}` that lacks it was at {time}"),
-            ),
-            Effect::RepeatedJob => (
-                Some("repeated job"),
-                format!(
+            Effect::UnfinishedJob => Wording {
+                template: Some("unfinished job"),
+                account: format!(
+                    "left out work of a job: without faults, each `{work}` is followed by {writes}"
+                ),
+                details: format!("The first `{work}` that lacks it was at {time}"),
+            },
+            Effect::RepeatedJob => Wording {
+                template: Some("repeated job"),
+                account: format!(
                     "repeated work of a job: it made {writes} more often than `{work}` causes without faults"
                 ),
-                format!("The first extra write was at {time}"),
-            ),
+                details: format!("The first extra write was at {time}"),
+            },
         }
     }
 }

@@ -59,23 +59,25 @@ fn explain<R: Replica>(run: &ServerWorldView<'_, R>, host: &Host<R>) -> Explanat
     let process = &run.machine(host).process;
     let faults = &host.disk.faults;
     let recent = |time: Option<Span>| time.filter(|time| *time <= REACTION_TIME);
-    let since_sync = recent(process.fault_times.since_failed_sync(run.now));
-    let since_read = recent(process.fault_times.since_failed_read(run.now));
-    let since_full =
-        faults.is_full.then_some(Span::ZERO).or(recent(process.fault_times.since_freed_space(run.now)));
-    let since_met = since_full.filter(|_| process.has_met_full_disk);
+    let since_failed_sync = recent(process.fault_times.since_failed_sync(run.now));
+    let since_failed_read = recent(process.fault_times.since_failed_read(run.now));
+    let since_full = if faults.is_full {
+        Some(Span::ZERO)
+    } else {
+        recent(process.fault_times.since_freed_space(run.now))
+    };
+    // If both a full disk and a failed sync are recent, the later one is named.
+    let blames_full_disk = process.has_met_full_disk
+        && since_full.is_some_and(|full| since_failed_sync.is_none_or(|sync| full < sync));
     // Damage lasts, and a server may read the damaged block at any time.
     let explains_any_end = faults.is_damaged || run.declaration.unchecked.names(rule::EXIT_FOLLOWS_FAULT);
     Explanation::Fault(match process.disk_fault {
         _ if host.is_stopping => EndExcuse::Stop,
         None if faults.is_damaged => EndExcuse::DamagedDisk,
         None => return Explanation::None,
-        // If both a full disk and a failed sync are recent, the later one is named.
-        Some(_) if since_met.is_some_and(|full| since_sync.is_none_or(|sync| full < sync)) => {
-            EndExcuse::FullDisk
-        }
-        Some(_) if since_sync.is_some() => EndExcuse::FailedSync,
-        Some(_) if since_read.is_some() => EndExcuse::FailedRead,
+        Some(_) if blames_full_disk => EndExcuse::FullDisk,
+        Some(_) if since_failed_sync.is_some() => EndExcuse::FailedSync,
+        Some(_) if since_failed_read.is_some() => EndExcuse::FailedRead,
         Some(DiskFailure::Sync) if explains_any_end => EndExcuse::FailedSync,
         Some(DiskFailure::Read) if explains_any_end => EndExcuse::FailedRead,
         Some(_) if explains_any_end => EndExcuse::FullDisk,
@@ -112,9 +114,9 @@ pub(super) fn is_loop_excused<R: Replica>(run: &ServerWorldView<'_, R>) -> bool 
 /// instead.
 fn is_regular_exit<R: Replica>(run: &ServerWorldView<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
     let roles = run.declaration.roles;
-    (end.kind, end.code) == (EndKind::Exit, Some(0))
-        && roles.deployment_of(node).supervised == Some(true)
-        && !(run.declaration.has_clients && roles.has_clients_at(node))
+    let has_exited_with_zero = end.kind == EndKind::Exit && end.code == Some(0);
+    let serves_clients = run.declaration.has_clients && roles.has_clients_at(node);
+    has_exited_with_zero && roles.deployment_of(node).supervised == Some(true) && !serves_clients
 }
 
 /// Whether an exit with an error is plausible although no call failed. No call fails for a process that was paused past
@@ -125,9 +127,11 @@ fn may_exit_without_failed_call<R: Replica>(
     node: NodeId,
     excuse: EndExcuse,
 ) -> bool {
-    excuse == EndExcuse::Supervised && run.declaration.roles.deployment_of(node).supervised.is_none()
-        || run.machines[position(node)].process.fault_times.was_paused_within(run.now, REACTION_TIME)
-        || run.is_other_starting(node)
+    let exits_on_purpose =
+        excuse == EndExcuse::Supervised && run.declaration.roles.deployment_of(node).supervised.is_none();
+    let was_paused =
+        run.machines[position(node)].process.fault_times.was_paused_within(run.now, REACTION_TIME);
+    exits_on_purpose || was_paused || run.is_other_starting(node)
 }
 
 /// Builds the violation for the end of a process. Without a `rule`, it counts as a panic.
@@ -158,8 +162,11 @@ fn violation_by<R: Replica>(
 
 /// What a program blames for its end. Without a message of its own, that is the last error that it printed.
 pub(super) fn reason_of(end: &ProcessEnd) -> Reason {
-    let last_error = end.templates.iter().flatten().last().filter(|_| end.reason.trim().is_empty());
-    Reason::read(last_error.unwrap_or(&end.reason).trim_start())
+    let text = match end.templates.iter().flatten().last() {
+        Some(last_error) if end.reason.trim().is_empty() => last_error,
+        _ => &end.reason,
+    };
+    Reason::read(text.trim_start())
 }
 
 /// The templates that distinguish this end from others in the id of a suspect.
@@ -186,28 +193,35 @@ impl<R: Replica> ServerJudge<'_, R> {
         let kind = end.kind;
         let name = run.name_of(id);
         let violation = violation_by(run, end, None, id, &format!("{name} has ended"));
-        let Some(node) = id.node().filter(|_| kind != EndKind::SetupError) else { return Err(violation) };
+        let Some(node) = id.node() else { return Err(violation) };
+        if kind == EndKind::SetupError {
+            return Err(violation);
+        }
         let host = &run.hosts[position(node)];
         let unchecked = &run.declaration.unchecked;
         let deployment = run.declaration.roles.deployment_of(node);
-        let used_limit = deployment
+        let exhausted_restart_limit = deployment
             .restart
             .and_then(RestartPolicy::limit)
             .filter(|limit| *limit <= run.machine(host).process.restarts);
-        let is_explained_exception = used_limit.is_none() && self.may_explain_panic(run, node, end);
+        let is_explained_exception =
+            exhausted_restart_limit.is_none() && self.may_explain_panic(run, node, end);
         // A node that cannot reach the cluster yet, or learns of its removal, may give up. The operator starts it again.
         let supervisor = match &run.declaration.server {
             _ if host.standing == Standing::Changing => {
                 Some((EndExcuse::MembershipChange, Excuse::MembershipChange))
             }
             _ if is_explained_exception => Some((EndExcuse::ExceptionDuringFault, Excuse::Supervised)),
-            Some(server) if used_limit.is_none() && deployment.supervised.unwrap_or(server.is_supervised) => {
+            Some(server)
+                if exhausted_restart_limit.is_none()
+                    && deployment.supervised.unwrap_or(server.is_supervised) =>
+            {
                 Some((EndExcuse::Supervised, Excuse::Supervised))
             }
             _ => None,
         };
-        let is_supervised = supervisor.is_some() && kind == EndKind::Exit || is_explained_exception;
-        let (exit, reason, excuse) = match (explain(run, host), supervisor) {
+        let is_supervised = (supervisor.is_some() && kind == EndKind::Exit) || is_explained_exception;
+        let (exit, end_excuse, run_excuse) = match (explain(run, host), supervisor) {
             (Explanation::Fault(fault), _) if is_forbidden_crash(run, end) => {
                 let what = format!("{name} has crashed {}", fault.words());
                 return Err(violation_by(run, end, Some(rule::NO_CRASH_AFTER_FAULT), id, &what));
@@ -216,41 +230,36 @@ impl<R: Replica> ServerJudge<'_, R> {
                 return self.on_stopped(run, host, end).map(|()| Exit::Stopped);
             }
             (Explanation::Fault(fault), _) => {
-                (exit_after_disk_fault(fault, is_supervised), Some(fault), Some(Excuse::DiskFault))
+                (exit_after_disk_fault(fault, is_supervised), fault, Some(Excuse::DiskFault))
             }
-            (_, Some((reason, excuse))) if is_supervised || unchecked.names(rule::SUPERVISED_NODE_EXITS) => {
-                (Exit::Supervised, Some(reason), Some(excuse))
+            (_, Some((end_excuse, run_excuse)))
+                if is_supervised || unchecked.names(rule::SUPERVISED_NODE_EXITS) =>
+            {
+                (Exit::Supervised, end_excuse, Some(run_excuse))
             }
             (_, None) if unchecked.names(rule::NODE_KEEPS_RUNNING) => {
-                (Exit::Supervised, Some(EndExcuse::Supervised), None)
+                (Exit::Supervised, EndExcuse::Supervised, None)
             }
-            _ if let Some(limit) = used_limit => {
+            _ if let Some(limit) = exhausted_restart_limit => {
                 let what = format!("{name} has used up the restarts of `on-failure:{limit}`, and has ended");
                 return Err(violation_by(run, end, None, id, &what));
             }
             (Explanation::Unrelated(why), _) => {
-                return Err(violation_by(
-                    run,
-                    end,
-                    Some(rule::EXIT_FOLLOWS_FAULT),
-                    id,
-                    &format!("{name} has ended {why}"),
-                ));
+                let what = format!("{name} has ended {why}");
+                return Err(violation_by(run, end, Some(rule::EXIT_FOLLOWS_FAULT), id, &what));
             }
             (Explanation::None, _) => return Err(violation),
         };
         if exit == Exit::Supervised && is_regular_exit(run, node, end) {
             self.checks.exits.supervised.remove(&node);
         } else if exit == Exit::Supervised {
-            if excuse == Some(Excuse::Supervised) && end.code != Some(0) {
+            if run_excuse == Some(Excuse::Supervised) && end.code != Some(0) {
                 self.note_failure(run, host, &violation);
             }
             self.checks.exits.supervised.insert(node, violation);
         }
-        if let Some(reason) = reason {
-            self.excuse_or_suspect(run, node, end, reason)?;
-        }
-        self.checks.exits.excuse = self.checks.exits.excuse.or(excuse);
+        self.excuse_or_suspect(run, node, end, end_excuse)?;
+        self.checks.exits.excuse = self.checks.exits.excuse.or(run_excuse);
         Ok(exit)
     }
 
@@ -287,8 +296,8 @@ impl<R: Replica> ServerJudge<'_, R> {
             }
             _ => end.kind == EndKind::Panic,
         };
-        if !reports_failure || is_allowed_by_user || self.failure_context(run, node).excuse(&reason).is_some()
-        {
+        let needs_failed_call = reports_failure && !is_allowed_by_user;
+        if !needs_failed_call || self.failure_context(run, node).excuse(&reason).is_some() {
             self.checks.exits.excused.count(excuse, &end.place, 1);
             return Ok(());
         }
@@ -318,13 +327,10 @@ impl<R: Replica> ServerJudge<'_, R> {
             }
             Some((node, excuse)) => self.excuse_or_suspect(run, node, end, excuse),
             None if is_allowed => Ok(()),
-            None => Err(violation_by(
-                run,
-                end,
-                Some(rule::NO_FAILED_CHILD),
-                id,
-                &format!("a process of {} has ended", run.name_of(id)),
-            )),
+            None => {
+                let what = format!("a process of {} has ended", run.name_of(id));
+                Err(violation_by(run, end, Some(rule::NO_FAILED_CHILD), id, &what))
+            }
         }
     }
 
@@ -362,14 +368,15 @@ impl<R: Replica> ServerJudge<'_, R> {
 
     /// Once the time to recover is over, reports a node that still keeps exiting.
     pub(crate) fn check_exit_loops(&self, run: &ServerWorldView<'_, R>) -> Result<(), Violation> {
-        let loops = run
-            .hosts
-            .iter()
-            .filter(|host| run.machine(host).supervisor.is_in_loop(run.now) && !is_loop_excused(run));
-        match loops.filter_map(|host| self.checks.exits.supervised.get(&host.id)).next() {
-            Some(last) => Err(exit_loop(last)),
-            None => Ok(()),
+        for host in run.hosts.iter() {
+            if run.machine(host).supervisor.is_in_loop(run.now)
+                && !is_loop_excused(run)
+                && let Some(last_exit) = self.checks.exits.supervised.get(&host.id)
+            {
+                return Err(exit_loop(last_exit));
+            }
         }
+        Ok(())
     }
 }
 

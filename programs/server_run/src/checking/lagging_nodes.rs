@@ -28,6 +28,9 @@ const OTHER_READS_WIDTH: usize = 100;
 /// The process that makes the second reads, in the checker's history.
 const SECOND_READER: u64 = u64::MAX;
 
+/// The position of the read with the wrong answer in [`DoubtedLoss::reads`].
+const WRONG_READ: usize = 0;
+
 /// A reported loss that may only be a lagging node.
 pub(crate) struct DoubtedLoss {
     loss: Violation,
@@ -113,22 +116,30 @@ impl<R: Replica> ServerJudge<'_, R> {
         let past = self.common.operations.late_answers.as_deref()?;
         let carrier = self.carrier()?;
         let new_checker = || checker_without(run.declaration, |rule| unchecked.excuses(rule));
-        let whole = replay(past, carrier, new_checker(), &|_| false);
-        let operations = describe(past, carrier, &whole);
+        let whole_history = replay(past, carrier, new_checker(), &|_| false);
+        let operations = past_operations(past, carrier, &whole_history);
         let wrong = &operations[loss.evidence.operations.first()?.0 as usize];
-        let (node, answer) = wrong.node.zip(wrong.answer.clone()).filter(|_| wrong.is_behind)?;
+        if !wrong.is_behind {
+            return None;
+        }
+        let node = wrong.node?;
+        let answer = wrong.answer.clone()?;
         let mut workloads = run.declaration.workloads().iter();
         let may_lag = unchecked.names(row_of(rule_of_delay))
-            || workloads.any(|it| Some(it.kind) == wrong.command.kind() && it.may_lag());
+            || workloads.any(|workload| Some(workload.kind) == wrong.command.kind() && workload.may_lag());
         let time_limit = run.declaration.final_reads_time_limit(run.scenario.time_to_recover());
         let later_write = later_write(&operations, loss, node);
         let mut reads = reads_to_repeat(&operations, &wrong.command);
-        reads.extend(later_write.as_ref().map(|it| it.read.clone()).filter(|read| !reads.contains(read)));
+        if let Some(write) = &later_write
+            && !reads.contains(&write.read)
+        {
+            reads.push(write.read.clone());
+        }
         Some(DoubtedLoss {
             loss: loss.clone(),
             rule_of_lag,
             rule_of_delay: (!may_lag).then_some(rule_of_delay),
-            whole_history: whole,
+            whole_history,
             current_history: replay(past, carrier, new_checker(), &|number| operations[number].is_behind),
             names: run.hosts.iter().map(|host| run.name_of(host.id.into())).collect(),
             client: wrong.client,
@@ -136,7 +147,7 @@ impl<R: Replica> ServerJudge<'_, R> {
             reads,
             later_write,
             deadline: if may_lag { run.now } else { run.now + time_limit },
-            answers: vec![SecondRead { read: 0, node, answer, at: wrong.began, is_behind: true }],
+            answers: vec![SecondRead { read: WRONG_READ, node, answer, at: wrong.began, is_behind: true }],
             operations,
         })
     }
@@ -157,9 +168,11 @@ fn replay<A: Application>(
             CheckerInput::Client(HistoryEvent::Completed { operation, completion, .. }) => {
                 let number = operation.0 as usize;
                 let command = (carrier.unpack_command)(&past.operations[number].command);
-                let known = carrier.unpack_completion(&command, completion).ok();
-                let known = known.filter(|_| !left_out(number));
-                checker.end(number, known.unwrap_or(Completion::Unknown).checked());
+                let completion = match carrier.unpack_completion(&command, completion) {
+                    Ok(completion) if !left_out(number) => completion,
+                    _ => Completion::Unknown,
+                };
+                checker.end(number, completion.checked());
             }
             CheckerInput::Expired(take) => checker.expire(take.0 as usize),
             CheckerInput::Waived(rule) => checker.switch_off(*rule),
@@ -171,12 +184,12 @@ fn replay<A: Application>(
 }
 
 /// Lists the operations of the run, each with its answer and with whether that was out of date.
-fn describe<A: Application>(
+fn past_operations<A: Application>(
     past: &LateAnswers<A>,
     carrier: &Carrier<A>,
     checker: &Checker,
 ) -> Vec<PastOperation> {
-    let describe = |input: &CheckerInput<A>| {
+    let invoked_operation = |input: &CheckerInput<A>| {
         let CheckerInput::Client(HistoryEvent::Invoked { operation, client, command, at, .. }) = input else {
             return None;
         };
@@ -200,7 +213,7 @@ fn describe<A: Application>(
             is_behind,
         })
     };
-    let mut operations = Vec::from_iter(past.inputs.iter().filter_map(describe));
+    let mut operations = Vec::from_iter(past.inputs.iter().filter_map(invoked_operation));
     for input in &past.inputs {
         if let CheckerInput::Client(HistoryEvent::Completed { operation, at, .. }) = input {
             operations[operation.0 as usize].ended = Some(*at);
@@ -217,7 +230,9 @@ fn reads_to_repeat(operations: &[PastOperation], wrong: &Command) -> Vec<Command
     for operation in operations.iter().rev().filter(|it| it.node.is_some()) {
         if !seen.contains(&&operation.command) {
             seen.push(&operation.command);
-            reads.extend(operation.is_behind.then(|| operation.command.clone()));
+            if operation.is_behind {
+                reads.push(operation.command.clone());
+            }
         }
     }
     reads
@@ -237,7 +252,11 @@ fn later_write(operations: &[PastOperation], loss: &Violation, lagging: NodeId) 
     let (earlier, later) = operations.split_at(operations.partition_point(|it| it.began <= proven_at));
     later.iter().rev().find_map(|operation| {
         let Command::Write { key, value } = &operation.command else { return None };
-        let node = operation.node.filter(|node| *node != lagging && operation.answer.is_some())?;
+        let node = operation.node?;
+        if node == lagging || operation.answer.is_none() {
+            return None;
+        }
+        // A lagging node could return the value if an earlier operation wrote it too.
         let is_new = earlier.iter().all(|other| other.command != operation.command);
         is_new.then(|| LaterWrite {
             read: Command::Read { key: key.clone() },
@@ -281,7 +300,8 @@ impl DoubtedLoss {
         if !self.do_most_nodes_keep_updates() || self.current_history.finish().is_err() {
             return None;
         }
-        let lagging = self.answers.iter().filter(|it| it.read == 0 && it.is_behind);
+        // Blame the node that gave the wrong answer if it is still behind, and otherwise the first one that is.
+        let lagging = self.answers.iter().filter(|it| it.read == WRONG_READ && it.is_behind);
         let (rule, node, detail) = match lagging.min_by_key(|it| (it.node != self.node, it.node)) {
             Some(last) if self.has_skipped_update(last.node) => return None,
             Some(last) => (self.rule_of_lag, last.node, self.lag_text(last)),
@@ -295,13 +315,21 @@ impl DoubtedLoss {
     /// acknowledged the write.
     fn has_skipped_update(&self, node: NodeId) -> bool {
         let Some(write) = self.later_write.as_ref().filter(|write| write.node != node) else { return false };
-        self.answers
-            .iter()
-            .any(|it| it.node == node && self.reads[it.read] == write.read && it.answer == write.answer)
+        self.answers.iter().any(|second| {
+            second.node == node && self.reads[second.read] == write.read && second.answer == write.answer
+        })
     }
 
-    fn nodes(&self, read: usize, is_behind: bool) -> Vec<NodeId> {
-        let answers = self.answers.iter().filter(|it| it.read == read && it.is_behind == is_behind);
+    fn lagging_nodes(&self, read: usize) -> Vec<NodeId> {
+        self.nodes_where(|second| second.read == read && second.is_behind)
+    }
+
+    fn current_nodes(&self, read: usize) -> Vec<NodeId> {
+        self.nodes_where(|second| second.read == read && !second.is_behind)
+    }
+
+    fn nodes_where(&self, is_wanted: impl Fn(&SecondRead) -> bool) -> Vec<NodeId> {
+        let answers = self.answers.iter().filter(|second| is_wanted(second));
         let mut nodes = Vec::from_iter(answers.map(|it| it.node));
         nodes.sort();
         nodes
@@ -313,8 +341,8 @@ impl DoubtedLoss {
         let has_vouched =
             |node: &NodeId| proofs(&self.loss, &self.operations).any(|(_, proof)| proof.node == Some(*node));
         (0..self.reads.len()).all(|read| {
-            let current = self.nodes(read, false);
-            let lagging = self.nodes(read, true);
+            let current = self.current_nodes(read);
+            let lagging = self.lagging_nodes(read);
             match lagging.len().cmp(&current.len()) {
                 Ordering::Less => true,
                 Ordering::Equal => !current.is_empty() && !lagging.iter().any(has_vouched),
@@ -330,33 +358,32 @@ impl DoubtedLoss {
     /// Words the violation for the node that was still behind at its `last` read.
     fn lag_text(&self, last: &SecondRead) -> String {
         let name = &self.names[position(last.node)];
-        let read = self.reads[0].checked();
-        let current = self.nodes(0, false);
+        let read = self.reads[WRONG_READ].checked();
         let mut sentences = vec![format!(
             "{name} is behind the other nodes: it still answered `{read}` with {} at {}",
             shown(&last.answer),
             seconds(last.at)
         )];
-        // For a counter, the checker only knows that some addition is missing.
-        let update = proofs(&self.loss, &self.operations)
-            .find(|(_, it)| !it.command.is_read() && self.rule_of_lag != rule::COUNTER_BEHIND);
-        sentences.extend(update.map(|(number, update)| {
-            format!(
+        // Name the missing update, except for a counter: there the checker only knows that some addition is missing.
+        if self.rule_of_lag != rule::COUNTER_BEHIND
+            && let Some((number, update)) =
+                proofs(&self.loss, &self.operations).find(|(_, proof)| !proof.command.is_read())
+        {
+            sentences.push(format!(
                 "It lacks `{}` (operation {number}), which began at {}",
                 update.command.checked(),
                 seconds(update.began)
-            )
-        }));
-        let own = self
-            .operations
-            .iter()
-            .rev()
-            .filter(|it| it.node == Some(last.node) && it.command == self.reads[0]);
-        let first = own.take_while(|it| it.is_behind).last();
-        sentences.extend(
-            first.map(|first| format!("Its answers have been out of date since {}", seconds(first.began))),
-        );
-        let others = (1..self.reads.len()).filter(|read| self.nodes(*read, true).contains(&last.node));
+            ));
+        }
+        let own_reads_from_last = self.operations.iter().rev().filter(|operation| {
+            operation.node == Some(last.node) && operation.command == self.reads[WRONG_READ]
+        });
+        if let Some(first_outdated) = own_reads_from_last.take_while(|it| it.is_behind).last() {
+            sentences
+                .push(format!("Its answers have been out of date since {}", seconds(first_outdated.began)));
+        }
+        let others =
+            (WRONG_READ + 1..self.reads.len()).filter(|read| self.lagging_nodes(*read).contains(&last.node));
         let others = Vec::from_iter(others.map(|read| format!("`{}`", self.reads[read].checked())));
         if !others.is_empty() {
             sentences.push(format!(
@@ -364,27 +391,30 @@ impl DoubtedLoss {
                 first_items(&others, OTHER_READS_WIDTH, "")
             ));
         }
-        let also_lagging = Vec::from_iter(self.nodes(0, true).into_iter().filter(|node| *node != last.node));
+        let also_lagging =
+            Vec::from_iter(self.lagging_nodes(WRONG_READ).into_iter().filter(|node| *node != last.node));
         if !also_lagging.is_empty() {
             sentences.push(format!("The same update is missing on {}", self.names(also_lagging)));
         }
-        let example =
-            self.answers.iter().find(|it| it.read == 0 && !it.is_behind).expect("most nodes have the update");
-        let answers =
-            match self.answers.iter().all(|it| it.read != 0 || it.is_behind || it.answer == example.answer) {
-                true => format!("returned {}", shown(&example.answer)),
-                false => "returned it".to_owned(),
-            };
+        let mut current = self.answers.iter().filter(|second| second.read == WRONG_READ && !second.is_behind);
+        let example = current.next().expect("most nodes have the update");
+        let do_all_agree = current.all(|second| second.answer == example.answer);
+        let answers = if do_all_agree {
+            format!("returned {}", shown(&example.answer))
+        } else {
+            "returned it".to_owned()
+        };
         sentences.push(format!(
             "The data is not lost, since {} {answers} when asked after the run",
-            self.names(current)
+            self.names(self.current_nodes(WRONG_READ))
         ));
         sentences.join(". ")
     }
 
+    /// Words the violation for a node that has caught up after its wrong answer.
     fn delay_text(&self) -> Option<String> {
         let wrong = &self.operations[self.loss.evidence.operations[0].0 as usize];
-        let later = self.answers.iter().find(|it| (it.read, it.node) == (0, self.node))?;
+        let later = self.answers.iter().find(|it| (it.read, it.node) == (WRONG_READ, self.node))?;
         Some(format!(
             "{} answered `{}` with {} at {}, which was out of date. The update is not lost, since the same node returned {} at {}, \
              when asked after the run",

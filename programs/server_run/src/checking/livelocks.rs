@@ -26,6 +26,9 @@ const LONG_TIME: Span = Span::seconds(10);
 /// simulate.
 const RAGING_REPETITIONS: u64 = 500;
 
+/// "Much faster" means more than this many repetitions per heartbeat.
+const RAGING_REPETITIONS_PER_HEARTBEAT: u64 = 10;
+
 /// The most pieces of work that a message names.
 const NAMED_MAX: usize = 3;
 
@@ -47,7 +50,8 @@ impl<R: Replica> ServerJudge<'_, R> {
                 || ServerLimits::in_force().data.bytes / 2 <= work.total_bytes();
             work.is_unusual && is_persistent && self.is_unexplained(run, work)
         };
-        let Some(livelock) = all.iter().find(is_livelock).filter(|_| is_checked) else {
+        let livelock = if is_checked { all.iter().find(is_livelock) } else { None };
+        let Some(livelock) = livelock else {
             let clause = format!("after the last fault, {}", text(run, &mut all.iter()));
             return (!all.is_empty()).then_some(AtLimit::Undecided(clause));
         };
@@ -62,7 +66,8 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Whether a livelock is going on that would take most of a sweep's time, if it ran until the time to recover is over.
     pub(crate) fn has_raging_livelock(&self, run: &ServerWorldView<'_, R>) -> bool {
         let is_raging = |work: &RepeatedWork| {
-            let is_fast = work.duration() * 10 < run.scenario.cluster.heartbeat_interval * work.count();
+            let is_fast = work.duration() * RAGING_REPETITIONS_PER_HEARTBEAT
+                < run.scenario.cluster.heartbeat_interval * work.count();
             work.is_unusual
                 && RAGING_REPETITIONS <= work.fruitless_count()
                 && is_fast
@@ -114,7 +119,8 @@ impl<R: Replica> ServerJudge<'_, R> {
         // Test commands, and programs that test themselves, make requests that we cannot tell from the server's own work.
         let shows_requests = run.declaration.has_clients && !run.server_counts.has_started_test;
         let may_await_operator = |host: &Host<R>| {
-            host.disk.faults.is_damaged || host.has_had_disk_fault && !run.declaration.operates_after_faults()
+            host.disk.faults.is_damaged
+                || (host.has_had_disk_fault && !run.declaration.operates_after_faults())
         };
         let is_hindered = |node| {
             let host = &run.hosts[position(node)];

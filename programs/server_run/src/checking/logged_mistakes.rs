@@ -42,7 +42,7 @@ pub(super) struct LoggedMistakes {
     /// The panics that a fault explains, each with its template.
     excused: Vec<(EndExcuse, String)>,
     /// The processes that have panicked or crashed, or whose exit is a suspect.
-    ends: Vec<(NodeId, Time, ProcessEnd)>,
+    ends: Vec<JudgedEnd>,
     /// Whether a crash became a suspect because the run had another violation.
     has_further_crash: bool,
 }
@@ -58,36 +58,69 @@ pub(crate) struct Moment {
 #[derive(Default)]
 struct Output {
     text: String,
-    /// For each excerpt, where it ends in `text`, when it arrived, and what had happened to the process by then.
-    arrivals: Vec<(usize, Moment, FailureContext)>,
+    /// One for each excerpt.
+    arrivals: Vec<Arrival>,
+}
+
+struct Arrival {
+    /// Where the excerpt ends in [`Output::text`].
+    end: usize,
+    moment: Moment,
+    /// What had happened to the process by then.
+    failure_context: FailureContext,
+}
+
+/// The end of a process, which the rules for exits have judged.
+struct JudgedEnd {
+    node: NodeId,
+    at: Time,
+    end: ProcessEnd,
+}
+
+#[derive(Clone, Copy)]
+struct Occurrence<'a> {
+    moment: Moment,
+    node: NodeId,
+    mistake: &'a Mistake,
+}
+
+impl Occurrence<'_> {
+    fn is_same_event_as(&self, other: &Self) -> bool {
+        let distance = self.moment.at.max(other.moment.at) - self.moment.at.min(other.moment.at);
+        self.node == other.node && self.mistake.phrase == other.mistake.phrase && distance <= SAME_EVENT
+    }
 }
 
 impl LoggedMistakes {
     /// Finds the mistakes in a node's output, and keeps the earliest of each kind that no fault excuses.
     fn parse(&mut self, node: NodeId, output: &Output) {
         let mut lines = Vec::new();
-        let mut ends = Vec::new();
+        let mut line_ends = Vec::new();
         let mut end = 0;
         for line in output.text.split_inclusive('\n') {
             end += line.len();
             if !line.trim().is_empty() {
                 lines.push(without_colors(line.trim_end()));
-                ends.push(end);
+                line_ends.push(end);
             }
         }
         for mistake in mistakes(&Vec::from_iter(lines.iter().map(String::as_str))) {
-            let arrival = output.arrivals.partition_point(|(end, ..)| *end < ends[mistake.line]);
-            let (_, moment, ref failure_context) = output.arrivals[arrival];
-            let key = (node, templates_of(&mistake));
-            let is_first = self.found.get(&key).is_none_or(|(known, _)| moment < *known);
+            // A mistake counts as logged when the excerpt that completes its line arrives.
+            let excerpt = output.arrivals.partition_point(|arrival| arrival.end < line_ends[mistake.line]);
+            let Arrival { moment, ref failure_context, .. } = output.arrivals[excerpt];
             if self.has_ended_process(node, moment.at, &mistake) {
                 continue;
             }
+            let templates = templates_of(&mistake);
             if mistake.kind == MistakeKind::Panic
                 && let Some(excuse) = failure_context.excuse(&Reason::read(&mistake.reason))
             {
-                self.excused.push((excuse, key.1.concat()));
-            } else if is_first {
+                self.excused.push((excuse, templates.concat()));
+                continue;
+            }
+            let key = (node, templates);
+            let is_earliest = self.found.get(&key).is_none_or(|(known, _)| moment < *known);
+            if is_earliest {
                 self.found.insert(key, (moment, mistake));
             }
         }
@@ -105,16 +138,17 @@ impl LoggedMistakes {
                 end.kind != EndKind::Exit && end.text.contains(mistake.phrase)
             }
         };
-        self.ends.iter().any(|(ended, at, end)| {
-            *ended == node
-                && (logged_at..=logged_at + SAME_EVENT).contains(at)
-                && (end.kind == EndKind::Crash || is_reason(end))
+        self.ends.iter().any(|judged| {
+            let is_soon_after = (logged_at..=logged_at + SAME_EVENT).contains(&judged.at);
+            judged.node == node
+                && is_soon_after
+                && (judged.end.kind == EndKind::Crash || is_reason(&judged.end))
         })
     }
 
     /// Keeps the message with which a process ended from being reported a second time.
     pub(super) fn note_judged_end(&mut self, node: NodeId, at: Time, end: &ProcessEnd) {
-        self.ends.push((node, at, end.clone()));
+        self.ends.push(JudgedEnd { node, at, end: end.clone() });
     }
 
     fn parse_rest(&mut self) {
@@ -124,19 +158,17 @@ impl LoggedMistakes {
     }
 
     /// Every different mistake of the run, the earliest first.
-    fn all(&self) -> Vec<(Moment, NodeId, &Mistake)> {
-        let mut all = Vec::from_iter(self.found.iter().map(|((node, _), (moment, it))| (*moment, *node, it)));
-        // Programs often report one mistake twice, once with its stack and once without.
-        let with_site = Vec::from_iter(all.iter().copied().filter(|(.., mistake)| mistake.site.is_some()));
-        all.retain(|(moment, node, mistake)| {
-            let repeats = |(other_moment, other_node, other): &(Moment, NodeId, &Mistake)| {
-                other_node == node
-                    && other.phrase == mistake.phrase
-                    && moment.at.max(other_moment.at) - moment.at.min(other_moment.at) <= SAME_EVENT
-            };
-            mistake.site.is_some() || !with_site.iter().any(repeats)
+    fn all(&self) -> Vec<Occurrence<'_>> {
+        let mut all = Vec::new();
+        for (&(node, _), &(moment, ref mistake)) in &self.found {
+            all.push(Occurrence { moment, node, mistake });
+        }
+        // Programs often report one mistake twice, once with its stack and once without. Keep only the report with the stack.
+        let with_site = Vec::from_iter(all.iter().copied().filter(|it| it.mistake.site.is_some()));
+        all.retain(|report| {
+            report.mistake.site.is_some() || !with_site.iter().any(|other| other.is_same_event_as(report))
         });
-        all.sort_by_key(|(moment, node, mistake)| (*moment, *node, mistake.line));
+        all.sort_by_key(|it| (it.moment, it.node, it.mistake.line));
         all
     }
 }
@@ -169,14 +201,14 @@ impl<R: Replica> ServerJudge<'_, R> {
         let key = (node, run.hosts[position(node)].incarnation, excerpt.source);
         let mut output = logged.unparsed.remove(&key).unwrap_or_default();
         // A stack is usually printed in one go, so a pause is the safest place to cut.
-        let has_paused = output.arrivals.last().is_some_and(|(_, last, _)| last.at < run.now);
-        if excerpt.follows_gap
-            || has_paused && output.text.ends_with('\n') && UNPARSED_BYTES_MAX < output.text.len()
-        {
+        let has_paused = output.arrivals.last().is_some_and(|last| last.moment.at < run.now);
+        let is_safe_to_cut = has_paused && output.text.ends_with('\n');
+        if excerpt.follows_gap || (is_safe_to_cut && UNPARSED_BYTES_MAX < output.text.len()) {
             logged.parse(node, &std::mem::take(&mut output));
         }
         output.text += &excerpt.text;
-        output.arrivals.push((output.text.len(), Moment { at: run.now, step: run.step }, failure_context));
+        let moment = Moment { at: run.now, step: run.step };
+        output.arrivals.push(Arrival { end: output.text.len(), moment, failure_context });
         logged.unparsed.insert(key, output);
     }
 
@@ -188,8 +220,10 @@ impl<R: Replica> ServerJudge<'_, R> {
             self.checks.logged_mistakes.unparsed.iter_mut().filter(|((other, ..), _)| *other == node);
         for (_, output) in outputs {
             let from_this_step =
-                output.arrivals.iter_mut().rev().take_while(|(_, moment, _)| moment.step == run.step);
-            from_this_step.for_each(|(.., failure_context)| failure_context.clone_from(&current));
+                output.arrivals.iter_mut().rev().take_while(|arrival| arrival.moment.step == run.step);
+            for arrival in from_this_step {
+                arrival.failure_context.clone_from(&current);
+            }
         }
     }
 
@@ -200,7 +234,9 @@ impl<R: Replica> ServerJudge<'_, R> {
         node: Option<NodeId>,
         end: &ProcessEnd,
     ) {
-        if let Some(node) = node.filter(|_| end.kind != EndKind::Exit) {
+        if end.kind != EndKind::Exit
+            && let Some(node) = node
+        {
             self.checks.logged_mistakes.note_judged_end(node, run.now, end);
         }
     }
@@ -214,16 +250,18 @@ impl<R: Replica> ServerJudge<'_, R> {
         let mut failed_at = None;
         let mut logged = std::mem::take(&mut self.checks.logged_mistakes);
         logged.parse_rest();
-        logged.excused.iter().for_each(|(excuse, place)| self.checks.exits.excused.count(*excuse, place, 1));
-        let own_failure =
+        for (excuse, place) in &logged.excused {
+            self.checks.exits.excused.count(*excuse, place, 1);
+        }
+        let reported_detail =
             if let Stop::Violation(violation) = &stop { violation.detail.clone() } else { String::new() };
-        for (moment, node, mistake) in logged.all() {
+        for Occurrence { moment, node, mistake } in logged.all() {
             let is_allowed =
                 mistake.is_certain() && run.declaration.unchecked.excuses(rule::NO_SURVIVED_CRASH);
             // Many crashes have the same message, so the place must agree too.
-            let is_own_failure = own_failure.contains(&mistake.message)
-                && mistake.site.as_ref().is_none_or(|site| own_failure.contains(&site.place));
-            if !self.common.is_checking() || is_allowed || is_own_failure {
+            let is_already_reported = reported_detail.contains(&mistake.message)
+                && mistake.site.as_ref().is_none_or(|site| reported_detail.contains(&site.place));
+            if !self.common.is_checking() || is_allowed || is_already_reported {
                 continue;
             }
             if mistake.is_certain() && matches!(stop, Stop::Ended | Stop::Cutoff(_)) {

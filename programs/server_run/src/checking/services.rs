@@ -64,15 +64,16 @@ impl<R: Replica> ServerJudge<'_, R> {
             let Some(end) = run.machine(host).process.ended_after_fault else { continue };
             // The run without faults can't judge a test that a `first_` released, or a process that lived for very
             // long.
-            if run.machine(host).process.is_released_test
-                || ONE_SHOT_TIME.0 / 2 < (end - run.machine(host).process.started_at).0
-            {
+            let process = &run.machine(host).process;
+            if process.is_released_test || ONE_SHOT_TIME / 2 < end - process.started_at {
                 continue;
             }
             if !self.checks.doubted_ends.contains(&host.id) {
                 self.checks.doubted_ends.push(host.id);
             }
-            if declaration.fault_free_ends.of(&(run.scenario.fault_free_cluster(), host.id)) == Some(false) {
+            let ends_without_faults =
+                declaration.fault_free_ends.of(&(run.scenario.fault_free_cluster(), host.id));
+            if ends_without_faults == Some(false) {
                 let detail = format!(
                     "{} exited with 0 at {} and stayed down, although it keeps running without faults",
                     run.name_of(host.id.into()),
@@ -117,6 +118,7 @@ impl<R: Replica> ServerJudge<'_, R> {
         if !declaration.has_machine() {
             return Vec::new();
         }
+        // The argument is `None` if the rule doesn't apply to this system.
         let after_recovery = |was_exercised: Option<bool>| {
             let was_exercised = was_exercised.ok_or(Excuse::NotApplicable)?;
             self.common.was_recovery_judged(run, stop)?;

@@ -61,7 +61,11 @@ pub(crate) enum Shortfall {
 
 impl TestFailure {
     pub(crate) fn of(code: i32, tally: TestTally) -> Option<Self> {
-        if code == 0 { (0 < tally.failed).then_some(Self::Reported) } else { Some(Self::Exit(code)) }
+        match code {
+            0 if tally.failed == 0 => None,
+            0 => Some(Self::Reported),
+            _ => Some(Self::Exit(code)),
+        }
     }
 }
 
@@ -106,7 +110,8 @@ impl FailedAttempts {
         if failures == count {
             return format!("failed {count} times after them");
         }
-        let rate = match (count + failures / 2) / failures {
+        let rounded_attempts_per_failure = (count + failures / 2) / failures;
+        let rate = match rounded_attempts_per_failure {
             1 => "most of the time".to_owned(),
             period => format!("1 in {period}"),
         };
@@ -125,11 +130,12 @@ impl<R: Replica> ServerJudge<'_, R> {
         run: &ServerWorldView<'_, R>,
         node: NodeId,
         command: String,
-        (failure, output): (Option<&TestFailure>, &str),
+        failure: Option<&TestFailure>,
+        output: &str,
         crash: Option<&str>,
     ) -> Result<(), Violation> {
         let Some(failure) = failure else { return self.on_assertion(run, node.into(), command, None) };
-        self.on_assertion(run, node.into(), command, Some("")).map_err(|violation| {
+        self.fail_assertion_of_command(run, node, command).map_err(|violation| {
             let crash = crash.map_or_else(String::new, |text| format!(", where {text}"));
             let name = run.name_of(node.into());
             Violation {
@@ -137,6 +143,16 @@ impl<R: Replica> ServerJudge<'_, R> {
                 ..with_output_of_command(violation, output)
             }
         })
+    }
+
+    /// Fails the assertion with the command's name. It has no message, because the caller words the violation.
+    fn fail_assertion_of_command(
+        &mut self,
+        run: &ServerWorldView<'_, R>,
+        node: NodeId,
+        command: String,
+    ) -> Result<(), Violation> {
+        self.on_assertion(run, node.into(), command, Some(""))
     }
 
     /// Reports a suspect for a command in which a process crashed, although the command did not fail the run.
@@ -161,15 +177,16 @@ impl<R: Replica> ServerJudge<'_, R> {
         run: &ServerWorldView<'_, R>,
         node: NodeId,
         attempts: &FailedAttempts,
-        (failure, output): (&TestFailure, &str),
+        failure: &TestFailure,
+        output: &str,
     ) -> Result<(), Violation> {
-        self.on_assertion(run, node.into(), SUITE.to_owned(), Some("")).map_err(|violation| {
+        self.fail_assertion_of_command(run, node, SUITE.to_owned()).map_err(|violation| {
             let history = format!(
                 "suite passed before the faults, and {}. It {failure} on {}",
                 attempts.text(&|node| run.name_of(node.into())),
                 run.name_of(node.into())
             );
-            let detail = match failing_test(output) {
+            let detail = match summary_of_failed_tests(output) {
                 Some(test) => format!("{test}\nThe {history}.{}", list_of_tests(output)),
                 None => format!("the {history}{}{}", quoted(output), list_of_tests(output)),
             };
@@ -184,11 +201,10 @@ impl<R: Replica> ServerJudge<'_, R> {
     /// Explains why a run is undecided when its suite failed without a fault. `end` is the failure, or else the time
     /// limit that the suite exceeded.
     pub(crate) fn failed_trial(is_first: bool, end: Result<&TestFailure, Span>, output: &str) -> String {
-        let what = match is_first {
-            true => "the suite fails without any fault, so it cannot judge the application",
-            false => {
-                "the suite passes once, and then fails without any fault. Let it use new data, or clean up first"
-            }
+        let what = if is_first {
+            "the suite fails without any fault, so it cannot judge the application"
+        } else {
+            "the suite passes once, and then fails without any fault. Let it use new data, or clean up first"
         };
         format!("{what}. It {}{}", end_of_suite(end), failures_of_suite(output))
     }
@@ -209,13 +225,15 @@ impl<R: Replica> ServerJudge<'_, R> {
     pub(crate) fn overdue_test(
         run: &ServerWorldView<'_, R>,
         node: NodeId,
-        (command, kind): (&str, TestKind),
+        command: &str,
+        kind: TestKind,
         limit: Span,
         output: &str,
     ) -> Violation {
-        let (rule, circumstances) = match kind.meets_faults() {
-            true => (rule::DRIVERS_END, ", although it began after the last fault"),
-            false => (rule::CHECKS_END, ""),
+        let (rule, circumstances) = if kind.meets_faults() {
+            (rule::DRIVERS_END, ", although it began after the last fault")
+        } else {
+            (rule::CHECKS_END, "")
         };
         let name = run.name_of(node.into());
         let output_text = quoted(output);
@@ -258,14 +276,14 @@ fn end_of_suite(end: Result<&TestFailure, Span>) -> String {
 
 /// The end of a sentence about a suite that has failed without a fault. Such a run gets no explanation, so its output follows here.
 fn failures_of_suite(output: &str) -> String {
-    let gist = failing_test(output).map_or_else(|| quoted(output), |test| format!(": {test}"));
+    let gist = summary_of_failed_tests(output).map_or_else(|| quoted(output), |test| format!(": {test}"));
     let lines = String::from_iter(kept_lines(output).iter().map(|line| format!("\n> {line}")));
     format!("{gist}{}{lines}", list_of_tests(output))
 }
 
 /// Summarizes the failed tests, as in `test_runs fails: AssertionError: 409 != 200 (test_api.py:7)`. Returns `None` if
 /// the output names none.
-fn failing_test(output: &str) -> Option<String> {
+fn summary_of_failed_tests(output: &str) -> Option<String> {
     let tests = failed_tests(output);
     let name = printable(tests.first()?, NAME_CHARACTERS_MAX);
     let assertion = failed_assertion(output).map(|text| printable(&text, QUOTED_CHARACTERS_MAX));

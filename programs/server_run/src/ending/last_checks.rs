@@ -89,6 +89,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(now)
     }
 
+    /// Whether some node's `ready` command has yet to succeed. Fails once the time to recover is over.
     fn awaits_health(&mut self, began_at: Time) -> Result<bool, Stop> {
         let unhealthy = self.servers().last_checks.unhealthy;
         let limit = self.time_to_recover();
@@ -107,9 +108,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     fn awaits_clear_checks(&mut self, began_at: Time) -> Result<bool, Stop> {
         let error = self.world.nodes.counts.last_checks.iter().find(|((node, property), code)| {
             let host = &self.world.hosts[position(*node)];
-            !matches!(code, Some(0 | 1))
-                && host.replica.is_some()
-                && !self.world.nodes.machines[position(*node)].is_done(host)
+            let has_clear_result = matches!(code, Some(0 | 1));
+            let is_running =
+                host.replica.is_some() && !self.world.nodes.machines[position(*node)].is_done(host);
+            !has_clear_result
+                && is_running
                 && !host.has_had_disk_fault
                 && !self.world.declaration.unchecked.has_custom(property)
         });

@@ -9,6 +9,13 @@ use seaworthy_engine::engine::event::Event;
 use seaworthy_engine::engine::world::{StepResult, Stop};
 use seaworthy_engine::interface::replica::Replica;
 
+/// The least time by which the deadline is moved while work is still going on.
+const EXTENSION_MIN: Span = Span::seconds(1);
+
+/// The final reads may take this many of their time limits. That is enough for a server that lags, after subscribers and slow nodes have
+/// taken their time.
+const TIME_LIMITS_FOR_FINAL_READS: u64 = 3;
+
 impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn check_settled(&mut self) -> StepResult {
         self.slow_down_livelock();
@@ -29,21 +36,21 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if self.extend_time_of_tests()? {
             return Ok(());
         }
-        let within = self.world.scenario.time_to_recover();
+        let time_to_recover = self.world.scenario.time_to_recover();
         if self.world.clients.are_in_final_reads() {
-            return self.move_deadline(self.world.now + within.max(Span::seconds(1)));
+            return self.move_deadline(self.world.now + time_to_recover.max(EXTENSION_MIN));
         }
         if !self.world.is_recovery_due()? {
             return Ok(());
         }
         // Each task of the operator gets its own time.
-        let due = self.last_success_of_operator().map(|time| time + within);
+        let due = self.last_success_of_operator().map(|time| time + time_to_recover);
         if let Some(due) = due.filter(|due| self.world.now < *due) {
             return self.move_deadline(due);
         }
         match self.check_recovery() {
             Ok(()) if ServerJudge::awaits_exit_loop(&self.world_view()) => {
-                self.move_deadline(self.world.now + Span::seconds(1))
+                self.move_deadline(self.world.now + EXTENSION_MIN)
             }
             Ok(()) => Err(Stop::Ended),
             Err(violation) => self.world.on_missed_recovery(violation).map_err(|stop| match stop {
@@ -63,12 +70,12 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     fn check_recovery(&mut self) -> Result<(), Violation> {
         let open_task = self.open_task_of_operator();
         let (judge, run) = self.judge();
-        let within = run.time_to_recover();
+        let time_to_recover = run.time_to_recover();
         let process_checks = judge.check_exit_loops(&run).and_then(|()| run.check_first_starts());
         process_checks.and_then(|()| self.world.check_recovery(open_task)).map_err(|violation| {
             let is_calm = self.world.scenario.enabled_faults().is_empty();
             let when = if is_calm { "the end of a run without faults" } else { "the last fault" };
-            Violation { detail: format!("{within} after {when}: {}", violation.detail), ..violation }
+            Violation { detail: format!("{time_to_recover} after {when}: {}", violation.detail), ..violation }
         })
     }
 
@@ -106,11 +113,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             && self.world.clients.open() == 0
             && !self.world.clients.are_in_final_reads()
         {
-            // Three time limits are enough for a server that lags, after subscribers and slow nodes have taken their
-            // time.
             let time_limit =
                 self.world.declaration.final_reads_time_limit(self.world.scenario.time_to_recover());
-            let end = self.world.now + Span(3 * time_limit.0);
+            let end = self.world.now + Span(TIME_LIMITS_FOR_FINAL_READS * time_limit.0);
             if self.world.clients.await_final_reads() {
                 let (judge, run) = self.judge();
                 judge.common.on_final_reads(&run);
@@ -152,8 +157,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// operator has a command for that, only a node that may refuse its damaged disk counts.
     fn nodes_that_may_await_operator(&self) -> NodeSet {
         let hosts = self.world.hosts.iter().filter(|host| {
-            !self.world.declaration.operates_after_faults()
-                || self.world.declaration.detects_damage() && host.disk.faults.is_damaged
+            let may_refuse_disk = self.world.declaration.detects_damage() && host.disk.faults.is_damaged;
+            may_refuse_disk || !self.world.declaration.operates_after_faults()
         });
         hosts.filter(|host| host.has_had_disk_fault).map(|host| only(host.id)).sum()
     }
@@ -164,9 +169,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if standstill.rule == Some(rule::OPERATIONS_END) {
             let name_of = |node| self.world.declaration.name_of(node, self.world.hosts.len());
             let waiting = self.world.clients.waiting_text(self.world.observers.judge.text.command, &name_of);
-            let waiting = waiting
-                .filter(|_| self.world.clients.await_final_reads() || !self.world.scenario.has_final_reads());
-            let (operation, waiting) = waiting.unzip();
+            let is_before_final_reads =
+                self.world.clients.await_final_reads() || !self.world.scenario.has_final_reads();
+            let (operation, waiting) = if is_before_final_reads { waiting.unzip() } else { (None, None) };
             standstill.evidence.unanswered = standstill.evidence.unanswered.or(operation);
             standstill.evidence.subjects.add(&[&waiting]);
             for sentence in waiting.map(|it| it.text).into_iter().chain(self.world.clients.missing_text()) {

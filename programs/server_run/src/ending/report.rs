@@ -1,19 +1,18 @@
 //! Finishes a server's run, and adds the server's own parts to the general report and recording.
 
+use super::second_reads::can_go_on_after;
 use crate::ServerRun;
 use crate::checking::Moment;
 use crate::recording::ServerRecording;
 use crate::server::ServerEffects;
 use seaworthy_engine::base::control_runs::suite_control::SuiteCourse;
+use seaworthy_engine::base::execution::internal_error;
 use seaworthy_engine::base::property::{Property, Violation};
 use seaworthy_engine::engine::judging::LastRequests;
 use seaworthy_engine::engine::report::{FoundViolation, Reached, RunReport};
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::engine::world::{StepResult, Stop};
 use seaworthy_engine::interface::replica::Replica;
-
-use super::second_reads::can_go_on_after;
-use seaworthy_engine::base::execution::internal_error;
 use seaworthy_wire::process_end::FINISHED;
 use std::mem::take;
 
@@ -35,7 +34,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             found.step = moment.step;
         }
         if report.cutoff.is_some() {
-            let detail = report.reached.cutoff_detail.take().filter(|_| report.reached.unsupported.is_none());
+            let detail =
+                if report.reached.unsupported.is_none() { report.reached.cutoff_detail.take() } else { None };
             report.reached.cutoff_detail =
                 detail.into_iter().chain(repeated_work).reduce(|one, next| format!("{one}; {next}"));
         }
@@ -143,7 +143,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let mut course = self.suite_course()?;
         let is_suspect = found.is_some_and(|found| found.property == Property::SUSPECT);
         let has_further_crash = self.judge().0.has_further_crash();
-        course.control.take_if(|_| is_suspect || has_further_crash);
+        if is_suspect || has_further_crash {
+            course.control = None;
+        }
         Some(course)
     }
 }

@@ -66,14 +66,16 @@ impl FinalPeriod {
         let goes_on = is_current || self.end <= *last + longest_gap + longest_gap;
         // A check may give up before the time to settle is over, and after a single request.
         let recurs_in_check = self.check_began.is_some_and(|began| began <= *last) && 1 < times.len();
-        REPETITIONS_MIN <= late.len() && goes_on || recurs_in_check && is_current
+        let recurs_after_settling = REPETITIONS_MIN <= late.len();
+        (recurs_after_settling && goes_on) || (recurs_in_check && is_current)
     }
 }
 
 /// Groups the warnings and errors among the lines of one node by their patterns.
 pub(super) fn alarms(lines: &[&(Time, String)]) -> Vec<Alarm> {
     let mut alarms = BTreeMap::<String, Alarm>::new();
-    for burst in lines.chunk_by(|one, next| one.0 == next.0) {
+    for burst in lines.chunk_by(|(time, _), (next_time, _)| time == next_time) {
+        let (time, _) = burst[0];
         let texts = Vec::from_iter(burst.iter().map(|(_, text)| text.as_str()));
         for Entry { template, weight, .. } in entries(&texts, Masks::Current) {
             if weight < Weight::Warning {
@@ -81,7 +83,7 @@ pub(super) fn alarms(lines: &[&(Time, String)]) -> Vec<Alarm> {
             }
             let pattern = without_connection_failures(&template);
             let mut times = alarms.remove(&pattern).map(|earlier| earlier.times).unwrap_or_default();
-            times.push(burst[0].0);
+            times.push(*time);
             alarms.insert(pattern.clone(), Alarm { pattern, template, weight, times });
         }
     }

@@ -101,15 +101,13 @@ impl Tests {
     }
 
     pub(crate) fn checks(&self) -> TestChecks {
-        let has_ended = |it: &&Start| 0 < self.counts.commands[&it.command].succeeded;
-        let mut alone = self.found.iter().filter(|it| !it.kind.meets_faults()).peekable();
+        let has_driver = self.found.iter().any(Start::can_be_repeated);
+        let has_repeated_driver = self.repetition.has_begun() && !self.repetition.is_excused;
+        let checks = || self.found.iter().filter(|start| !start.kind.meets_faults());
+        let has_run_check = checks().any(|check| 0 < self.counts.commands[&check.command].succeeded);
         TestChecks {
-            has_repeated_driver: self
-                .found
-                .iter()
-                .any(Start::can_be_repeated)
-                .then_some(self.repetition.has_begun() && !self.repetition.is_excused),
-            has_run_check: alone.peek().is_some().then(|| alone.any(|it| has_ended(&it))),
+            has_repeated_driver: has_driver.then_some(has_repeated_driver),
+            has_run_check: checks().next().is_some().then_some(has_run_check),
         }
     }
 
@@ -128,6 +126,14 @@ impl Tests {
         Ok(())
     }
 
+    /// Whether the suite, or a command of the same template, can create the load that `check` examines.
+    fn has_load_for(&self, check: &str) -> bool {
+        self.found.iter().any(|start| {
+            let drives = start.kind.meets_faults() || start.kind == TestKind::First;
+            start.kind == TestKind::Suite || (drives && template_of(&start.command) == template_of(check))
+        })
+    }
+
     fn choose_template(&mut self, scenario: &Scenario) {
         let has_suite = scenario.test_commands().any(|name| name == SUITE);
         let template = template_of_run(scenario);
@@ -142,7 +148,10 @@ impl Tests {
     fn add_missing_first(&mut self, scenario: &Scenario) {
         let is_named = scenario.test_commands().any(|name| TestKind::of(name) == Some(TestKind::First));
         let is_due = !is_named && !self.queue.has_begun(TestKind::First) && !self.queue.waiting.is_empty();
-        let template = template_of_run(scenario).filter(|_| is_due);
+        if !is_due {
+            return;
+        }
+        let template = template_of_run(scenario);
         let is_wanted =
             |it: &&Start| it.kind == TestKind::First && Some(template_of(&it.command)) == template;
         let first = self.found.iter().find(is_wanted).cloned();
@@ -150,7 +159,7 @@ impl Tests {
     }
 }
 
-/// The template of the scenario's commands, or `None` if it starts no command.
+/// The template of the scenario's commands, preferring any command to the suite. `None` if it starts no command.
 fn template_of_run(scenario: &Scenario) -> Option<&str> {
     scenario.test_commands().min_by_key(|name| *name == SUITE).map(template_of)
 }
@@ -275,13 +284,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         if let Some(limit) = ended.missed_limit {
             let violation =
-                ServerJudge::overdue_test(&self.world_view(), node, (&command, kind), limit, output);
-            return Err(
-                match self.world.declaration.unchecked.excuses(rule::CHECKS_END) && !kind.meets_faults() {
-                    true => self.undecided(violation.detail),
-                    false => violation.into(),
-                },
-            );
+                ServerJudge::overdue_test(&self.world_view(), node, &command, kind, limit, output);
+            let is_excused =
+                self.world.declaration.unchecked.excuses(rule::CHECKS_END) && !kind.meets_faults();
+            return Err(if is_excused { self.undecided(violation.detail) } else { violation.into() });
         }
         if ended.is_killed { Ok(()) } else { self.on_command_exit(ended, failure, output) }
     }
@@ -296,9 +302,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let Running { start, crash, began_at, .. } = ended;
         let Start { command, kind, node } = start.clone();
         // A driver may run ordinary tests as load, and exit with 0 because it expects the faults to fail them.
-        failure.take_if(|it| {
-            *it == TestFailure::Reported && kind.meets_faults() && self.was_disturbed_since(began_at)
-        });
+        if failure == Some(TestFailure::Reported) && kind.meets_faults() && self.was_disturbed_since(began_at)
+        {
+            failure = None;
+        }
         let tests = self.tests();
         tests.repetition.on_end(start);
         if failure.is_some() && tests.repetition.has_begun() && tests.queue.may_have_left_work_for(&command) {
@@ -309,9 +316,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             let counts = &mut self.tests().counts;
             counts.ended += u64::from(kind != TestKind::First);
             counts.commands.entry(command.clone()).or_default().succeeded += u64::from(failure.is_none());
-            counts.failed_or_ignored.extend(failure.is_some().then(|| command.clone()));
+            if failure.is_some() {
+                counts.failed_or_ignored.insert(command.clone());
+            }
             let (mut judge, run) = self.judge();
-            judge.on_test_end(&run, node, command.clone(), (failure.as_ref(), output), crash.as_deref())?;
+            judge.on_test_end(&run, node, command.clone(), failure.as_ref(), output, crash.as_deref())?;
         }
         let (mut judge, run) = self.judge();
         Ok(crash.map_or(Ok(()), |crash| judge.on_crash_in_test(&run, node, &command, &crash))?)
@@ -347,16 +356,17 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     fn is_setup_complete(&mut self) -> bool {
-        let has_ready_line = self.tests().has_ready_line;
-        let has_ready = self.world.declaration.server.as_ref().is_some_and(|server| server.has_ready_command);
+        let has_ready_command =
+            self.world.declaration.server.as_ref().is_some_and(|server| server.has_ready_command);
+        let needs_ready_line = self.world.scenario.setup.is_some_and(|setup| setup.ready_line);
         let mut founders = self.world.hosts.iter().filter(|host| {
             host.standing != Standing::Outside && !self.world.scenario.late_nodes.contains(&host.id.get())
         });
-        founders.all(|host| {
-            0 < host.incarnation
-                && (!has_ready
-                    || Some(Milestone::Ready) <= self.world.nodes.machines[position(host.id)].milestone)
-        }) && (has_ready_line || !self.world.scenario.setup.is_some_and(|setup| setup.ready_line))
+        let are_founders_ready = founders.all(|host| {
+            let is_ready = Some(Milestone::Ready) <= self.world.nodes.machines[position(host.id)].milestone;
+            0 < host.incarnation && (is_ready || !has_ready_command)
+        });
+        are_founders_ready && (self.tests().has_ready_line || !needs_ready_line)
     }
 
     /// Moves the tests to their next stage if they are ready for it, and starts the commands that may run.
@@ -380,9 +390,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.tests().enqueue_requests().map_err(|reason| self.undecided(reason))?;
         if self.tests().queue.awaits_first() {
             self.tests().add_missing_first(&scenario);
-        } else if self.tests().queue.suite_trials == 0
-            && std::mem::replace(&mut self.tests().stage, Stage::Drivers) == Stage::First
-        {
+        } else if self.tests().queue.suite_trials == 0 && self.tests().stage == Stage::First {
+            self.tests().stage = Stage::Drivers;
             self.hold_faults_for_tests();
             self.tests().end_of_setup = Some(self.world.now);
             self.note_for_survey(self.world.hosts[0].id, |_| SurveyEventKind::SetupEnded);
@@ -445,7 +454,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let is_early = self.world.now.0.saturating_sub(self.world.scenario.duration.0) < calm.0;
         let tests = &self.world.nodes.tests;
         let is_busy = !tests.requests.is_empty() || !tests.queue.running.is_empty();
-        is_busy || self.world.nodes.counts.has_started_test && (is_early || !tests.queue.waiting.is_empty())
+        is_busy || (self.world.nodes.counts.has_started_test && (is_early || !tests.queue.waiting.is_empty()))
     }
 
     pub(crate) fn undecided(&mut self, reason: String) -> Stop {
@@ -456,41 +465,36 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// The counts of the tests, or `None` if the verdict rests on no setup and no test command.
     pub(crate) fn test_counts(&self) -> Option<TestCounts> {
         let tests = &self.world.nodes.tests;
+        let rests_on_tests = tests.are_used() || (tests.exist() && !self.world.declaration.has_clients);
+        if !rests_on_tests {
+            return None;
+        }
         // A shrunk or kept failure may need no fault.
         let is_random = self.world.scenario.shared_start.is_some()
             && !self.world.scenario.is_shrunk()
             && !self.world.scenario.varied_times;
-        let is_asked = |it: &&Start| {
-            let is_sibling = |other: &&Start| template_of(&other.command) == template_of(&it.command);
-            let drives = |other: &Start| other.kind.meets_faults() || other.kind == TestKind::First;
-            let lacks_driver = !tests
-                .found
-                .iter()
-                .any(|other| other.kind == TestKind::Suite || is_sibling(&other) && drives(other));
-            let is_named = self.world.scenario.test_commands().any(|name| name == it.command);
-            is_random && lacks_driver || is_named && self.may_end_tests() && tests.queue.has_driven()
+        let is_due = |check: &&Start| {
+            let is_named = self.world.scenario.test_commands().any(|name| name == check.command);
+            let could_have_run = is_named && self.may_end_tests() && tests.queue.has_driven();
+            could_have_run || (is_random && !tests.has_load_for(&check.command))
         };
-        let checks = tests.found.iter().filter(|it| it.kind.is_last()).filter(is_asked);
-        let checks = checks
-            .map(|it| it.command.clone())
-            .filter(|name| !self.world.declaration.unchecked.has_custom(name));
-        let ignored =
-            tests.counts.commands.keys().filter(|name| self.world.declaration.unchecked.has_custom(name));
-        (tests.stage != Stage::Unused || tests.exist() && !self.world.declaration.has_clients).then(|| {
-            TestCounts {
-                incomplete_setups: (tests.stage == Stage::Setup).into(),
-                runs_for_faults: (is_random || self.planned_faults().next().is_some()).into(),
-                // A host reports only the first time that an assertion holds.
-                after_fault: tests.counts.after_fault
-                    + u64::from(tests.counts.has_main_process_checked && self.has_had_fault()),
-                due_checks: checks.collect(),
-                failed_or_ignored: tests.counts.failed_or_ignored.iter().chain(ignored).cloned().collect(),
-                has_only_suite: !self.world.declaration.has_clients
-                    && tests.found.iter().all(|it| it.kind == TestKind::Suite),
-                skipped_finally: tests.queue.has_skipped_finally.into(),
-                are_on_all_nodes: self.world.hosts.iter().all(|host| tests.are_at(host.id.into())),
-                ..tests.counts.clone()
-            }
+        let is_ignored = |name: &str| self.world.declaration.unchecked.has_custom(name);
+        let checks = tests.found.iter().filter(|it| it.kind.is_last()).filter(is_due);
+        let checks = checks.map(|it| it.command.clone()).filter(|name| !is_ignored(name));
+        let ignored = tests.counts.commands.keys().filter(|name| is_ignored(name));
+        Some(TestCounts {
+            incomplete_setups: (tests.stage == Stage::Setup).into(),
+            runs_for_faults: (is_random || self.planned_faults().next().is_some()).into(),
+            // A host reports only the first time that an assertion holds.
+            after_fault: tests.counts.after_fault
+                + u64::from(tests.counts.has_main_process_checked && self.has_had_fault()),
+            due_checks: checks.collect(),
+            failed_or_ignored: tests.counts.failed_or_ignored.iter().chain(ignored).cloned().collect(),
+            has_only_suite: !self.world.declaration.has_clients
+                && tests.found.iter().all(|it| it.kind == TestKind::Suite),
+            skipped_finally: tests.queue.has_skipped_finally.into(),
+            are_on_all_nodes: self.world.hosts.iter().all(|host| tests.are_at(host.id.into())),
+            ..tests.counts.clone()
         })
     }
 }

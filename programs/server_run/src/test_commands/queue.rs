@@ -59,6 +59,7 @@ impl Queue {
             && (!self.has_begun(TestKind::First) || 0 < self.count_running(|kind| kind == TestKind::First))
     }
 
+    /// Whether an `eventually_` or a `finally_` command has begun.
     pub(super) fn has_begun_last(&self) -> bool {
         self.begun.iter().any(|it| it.is_last())
     }
@@ -68,10 +69,11 @@ impl Queue {
     pub(super) fn has_driven(&self) -> bool {
         self.begun
             .iter()
-            .any(|kind| kind.meets_faults() || *kind == TestKind::First && !self.template_has_load)
+            .any(|kind| kind.meets_faults() || (*kind == TestKind::First && !self.template_has_load))
     }
 
-    /// Begins the first waiting command that may run beside the others.
+    /// Begins the first waiting command that may run beside the others, and returns it with its id. `may_end` says whether the
+    /// `eventually_` and `finally_` commands may run.
     pub(super) fn begin_next(
         &mut self,
         may_end: bool,
@@ -85,29 +87,34 @@ impl Queue {
         self.waiting = waiting;
         // Drivers keep their order, or else parallel ones would keep a serial one waiting.
         let next_driver = self.waiting.iter().position(|start| start.kind.is_driver() && is_up(start.node));
-        let may_begin = |position: &usize| {
-            let Start { kind, node, .. } = self.waiting[*position];
-            is_up(node)
-                && match kind {
-                    TestKind::First => true,
-                    _ if self.awaits_first() || RUNNING_MAX <= self.count_running(|it| it == kind) => false,
-                    _ if 0 < self.suite_trials => kind == TestKind::Suite && self.running.is_empty(),
-                    TestKind::Anytime => self.has_driven() || !self.template_has_driver,
-                    TestKind::Eventually | TestKind::Finally => {
-                        let is_alone =
-                            self.running.is_empty() && self.waiting.iter().all(|it| it.kind.is_last());
-                        may_end && self.has_driven() && is_alone
-                    }
-                    _ => {
-                        let excludes =
-                            |it: TestKind| it.is_driver() && [it, kind] != [TestKind::ParallelDriver; 2];
-                        next_driver == Some(*position) && self.count_running(excludes) == 0
-                    }
-                }
-        };
-        let position = (0..self.waiting.len()).find(may_begin)?;
+        let position = self.waiting.iter().enumerate().position(|(position, start)| {
+            let is_next_driver = next_driver == Some(position);
+            is_up(start.node) && self.may_begin(start.kind, is_next_driver, may_end)
+        })?;
         let start = self.waiting.remove(position);
         Some((self.begin(start.clone()), start))
+    }
+
+    fn may_begin(&self, kind: TestKind, is_next_driver: bool, may_end: bool) -> bool {
+        match kind {
+            TestKind::First => true,
+            _ if self.awaits_first() || RUNNING_MAX <= self.count_running(|it| it == kind) => false,
+            _ if 0 < self.suite_trials => kind == TestKind::Suite && self.running.is_empty(),
+            TestKind::Anytime => self.has_driven() || !self.template_has_driver,
+            TestKind::Eventually | TestKind::Finally => {
+                let is_alone = self.running.is_empty() && self.waiting.iter().all(|it| it.kind.is_last());
+                may_end && self.has_driven() && is_alone
+            }
+            // The other kinds are drivers, and only parallel ones may run beside each other.
+            _ => {
+                let conflicts = |running: TestKind| {
+                    let are_both_parallel =
+                        running == TestKind::ParallelDriver && kind == TestKind::ParallelDriver;
+                    running.is_driver() && !are_both_parallel
+                };
+                is_next_driver && self.count_running(conflicts) == 0
+            }
+        }
     }
 
     /// Marks a command as running, and returns its id.
@@ -127,18 +134,14 @@ impl Queue {
 
     /// Whether no command of this kind can begin in the rest of the run.
     fn rules_out(&self, kind: TestKind) -> bool {
-        self.has_begun_last()
-            || match kind {
-                TestKind::First => self.has_begun(TestKind::First),
-                TestKind::SingletonDriver => {
-                    self.begun.iter().any(|it| it.is_driver() && *it != TestKind::Suite)
-                }
-                TestKind::ParallelDriver | TestKind::SerialDriver => {
-                    self.has_begun(TestKind::SingletonDriver)
-                }
-                TestKind::Finally => !self.lost.is_empty(),
-                TestKind::Anytime | TestKind::Eventually | TestKind::Suite => false,
-            }
+        match kind {
+            _ if self.has_begun_last() => true,
+            TestKind::First => self.has_begun(TestKind::First),
+            TestKind::SingletonDriver => self.begun.iter().any(|it| it.is_driver() && *it != TestKind::Suite),
+            TestKind::ParallelDriver | TestKind::SerialDriver => self.has_begun(TestKind::SingletonDriver),
+            TestKind::Finally => !self.lost.is_empty(),
+            TestKind::Anytime | TestKind::Eventually | TestKind::Suite => false,
+        }
     }
 
     /// Whether a lost command may have left half-done work that makes this one fail. If the template has drivers, an
@@ -155,8 +158,8 @@ impl Queue {
     /// Drops all waiting commands except the last ones and a trial of the suite. Returns the node and the id of each
     /// running command to kill.
     pub(super) fn end_drivers(&mut self, may_kill: fn(TestKind) -> bool) -> Vec<(NodeId, u64)> {
-        self.waiting
-            .retain(|start| start.kind.is_last() || start.kind == TestKind::Suite && 0 < self.suite_trials);
+        let is_trial = |start: &Start| start.kind == TestKind::Suite && 0 < self.suite_trials;
+        self.waiting.retain(|start| start.kind.is_last() || is_trial(start));
         let mut killed = Vec::new();
         for running in self.running.iter_mut().filter(|it| !it.is_killed && may_kill(it.start.kind)) {
             running.is_killed = true;

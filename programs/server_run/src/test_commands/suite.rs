@@ -6,6 +6,7 @@
 use super::attempts::{Attempts, Pace};
 use super::queue::Running;
 use super::replicas::Replicas;
+use super::time_limits::OLDEST_RUNNING;
 use super::trials::Trials;
 use crate::ServerRun;
 use crate::checking::{FailedAttempts, ServerJudge, Shortfall, TestFailure};
@@ -47,8 +48,8 @@ pub(super) struct SuiteRuns {
     has_sent: bool,
     replicas: Replicas,
     attempts: Option<Attempts>,
-    /// The number and the start of the execution that first failed after the faults.
-    first_failure: Option<(u32, Time)>,
+    /// The execution that first failed after the faults.
+    first_failure: Option<Execution>,
     trials: Trials,
     /// Whether a process crashed in a trial, which means that the tests crash it on purpose.
     expects_crash: bool,
@@ -59,6 +60,12 @@ pub(super) struct SuiteRuns {
     /// Whether an unexplained failure began although no service lacked a connection.
     needs_time: bool,
     pub(super) course: SuiteCourse,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Execution {
+    number: u32,
+    began_at: Time,
 }
 
 impl SuiteRuns {
@@ -102,9 +109,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn show_arrival_to_suite(&mut self, packet: &Packet) {
         let Some(own) = self.tests().suite.node else { return };
         let is_work = 0 < packet.bytes || packet.kind == "Connect";
-        if let Some(receiver) = packet.to.0.node().filter(|node| is_work && self.world.is_up(*node)) {
+        let (from, _) = packet.from;
+        let (to, _) = packet.to;
+        if is_work
+            && let Some(receiver) = to.node()
+            && self.world.is_up(receiver)
+        {
             let suite = &mut self.tests().suite;
-            suite.has_sent |= packet.from.0.node() == Some(own);
+            suite.has_sent |= from.node() == Some(own);
             suite.replicas.on_data(receiver);
         }
     }
@@ -112,10 +124,12 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Returns whether the run must wait for the suite to pass.
     pub(crate) fn awaits_suite(&mut self) -> bool {
         let now = self.world.now;
-        let is_off = self.world.declaration.unchecked.has_custom(SUITE);
+        if self.world.declaration.unchecked.has_custom(SUITE) {
+            return false;
+        }
         let tests = self.tests();
         let start = tests.found.iter().find(|it| it.kind == TestKind::Suite).cloned();
-        let Some((start, usual)) = start.zip(tests.suite.usual_length).filter(|_| !is_off) else {
+        let Some((start, usual_length)) = start.zip(tests.suite.usual_length) else {
             return false;
         };
         if tests.suite.attempts.is_none() {
@@ -124,7 +138,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let time_limit = self.time_without_faults();
         let tests = self.tests();
         let Some(next) = tests.suite.attempts.and_then(|attempts| attempts.next_at) else { return false };
-        let is_overdue = tests.last_start + time_limit + usual <= now;
+        let is_overdue = tests.last_start + time_limit + usual_length <= now;
         match tests.queue.running.first() {
             None if next <= now => {
                 let id = tests.queue.begin(start.clone());
@@ -132,7 +146,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 self.order_start(id, start);
             }
             Some(running) if is_overdue && running.is_killed => return false,
-            Some(_) if is_overdue => self.kill_overdue_test(0),
+            Some(_) if is_overdue => self.kill_overdue_test(OLDEST_RUNNING),
             _ => {}
         }
         true
@@ -145,8 +159,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             self.world.counts.faults_of_nodes.keys().fold(0, |nodes, (node, _)| nodes | only(*node));
         let suite = &self.tests().suite;
         let is_steered = suite.attempts.is_some_and(|it| it.failures == 0 || it.have_passed_enough());
-        let nodes =
-            suite.replicas.worth_reaching(disturbed).filter(|_| is_steered).map(HostId::from).collect();
+        let nodes = if is_steered {
+            suite.replicas.worth_reaching(disturbed).map(HostId::from).collect()
+        } else {
+            Vec::new()
+        };
         if 1 < suite.replicas.most() {
             self.tell(node.into(), HostEvent::Preferred { nodes });
         }
@@ -157,7 +174,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let load = self.tests().counts.suite_as_load;
         let has_failed_as_load = load.succeeded < load.tried;
         let has_replicas = 1 < self.tests().suite.replicas.most();
-        let is_thorough = (has_failed_as_load || has_replicas) && self.has_had_fault() && self.is_thorough();
+        let is_thorough =
+            (has_failed_as_load || has_replicas) && self.has_had_fault() && self.draw_whether_thorough();
         let passes = if is_thorough && has_failed_as_load { THOROUGH_PASSES } else { 1 };
         let attempts = match self.world.declaration.suite_control {
             Some(SuiteControl::LateStart { wait, attempts }) => Attempts::begin(now + wait, attempts),
@@ -171,7 +189,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.end_drivers(|_| true);
     }
 
-    fn is_thorough(&mut self) -> bool {
+    fn draw_whether_thorough(&mut self) -> bool {
         !self.world.scenario.samples_thorough_runs()
             || self.world.random.below(Stream::Swarm, THOROUGH_ODDS) == 0
     }
@@ -190,7 +208,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if failure.is_none() && !ended.is_killed && attempts.is_some() {
             let trials = &mut tests.suite.trials;
             let shortfall = trials.shortfall(tally, is_whole_output(output)).map(TestFailure::Short);
-            failure = trials.has_new_failure(tally, output).then_some(TestFailure::Reported).or(shortfall);
+            failure =
+                if trials.has_new_failure(tally, output) { Some(TestFailure::Reported) } else { shortfall };
         }
         let has_passed = failure.is_none() && !ended.is_killed;
         tests.counts.commands.entry(SUITE.to_owned()).or_default().succeeded += u64::from(has_passed);
@@ -198,7 +217,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if 0 < tests.queue.suite_trials {
             return self.on_trial_end(ended, failure, tally, output);
         }
-        if let Some(crash) = ended.crash.as_ref().filter(|_| !tests.suite.expects_crash) {
+        if !tests.suite.expects_crash
+            && let Some(crash) = &ended.crash
+        {
             let (mut judge, run) = self.judge();
             judge.on_crash_in_test(&run, node, SUITE, crash)?;
         }
@@ -256,7 +277,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     fn on_overdue_attempt(&mut self, node: NodeId, limit: Span, output: &str) -> Stop {
         let violation =
-            ServerJudge::overdue_test(&self.world_view(), node, (SUITE, TestKind::Suite), limit, output);
+            ServerJudge::overdue_test(&self.world_view(), node, SUITE, TestKind::Suite, limit, output);
         if self.world.declaration.unchecked.excuses(rule::DRIVERS_END) {
             return self.undecided(violation.detail);
         }
@@ -281,10 +302,12 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let tests = self.tests();
         let suite = &mut tests.suite;
         suite.course.recovery.get_or_insert(suite.began_at.max(end_of_faults) - end_of_faults);
-        let goes_on = match control {
+        let needs_more_attempts = match control {
             _ if empty_pass.is_some() => false,
             Some(SuiteControl::WithoutFaults { executions, until }) => {
-                if executions <= suite.executions + 1 {
+                // A control run repeats the suite as often and as late as the run that failed, so its last execution waits for `until`.
+                let is_next_last = executions <= suite.executions + 1;
+                if is_next_last {
                     attempts.next_at = attempts.next_at.max(Some(until));
                 }
                 suite.executions < executions || suite.began_at < until
@@ -292,9 +315,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             _ if !needs_streak => false,
             _ => !attempts.have_passed_enough() || suite.replicas.need_attempt(attempts.streak),
         };
-        attempts.next_at.take_if(|_| !goes_on);
+        if !needs_more_attempts {
+            attempts.next_at = None;
+        }
         suite.attempts = Some(attempts);
-        if goes_on {
+        if needs_more_attempts {
             return Ok(());
         }
         if needs_streak {
@@ -323,10 +348,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let is_blamed = self.world.declaration.suite_control == Some(SuiteControl::NoExcuse);
         let tests = self.tests();
         let suite = &mut tests.suite;
-        let Some(((failure, output), (_, until))) = suite.unexplained.take().zip(suite.first_failure) else {
-            return Ok(());
-        };
-        let without_faults = SuiteControl::WithoutFaults { executions: suite.executions, until };
+        let Some((failure, output)) = suite.unexplained.take() else { return Ok(()) };
+        let Some(first_failure) = suite.first_failure else { return Ok(()) };
+        let without_faults =
+            SuiteControl::WithoutFaults { executions: suite.executions, until: first_failure.began_at };
         // Twice the time that the application seemed to need leaves room for chance.
         let wait = (suite.began_at - attempts.began_at) * 2;
         let late_start =
@@ -345,7 +370,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             has_passed: true,
         };
         let (mut judge, run) = self.judge();
-        Ok(judge.on_failed_suite(&run, node, &failed, (&failure, &output))?)
+        Ok(judge.on_failed_suite(&run, node, &failed, &failure, &output)?)
     }
 
     /// Why the execution that has just passed proves nothing, or `None` if it has really tested the application.
@@ -368,10 +393,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     ) -> Result<(), Stop> {
         let now = self.world.now;
         let end_of_faults = Time::ZERO + self.world.scenario.duration;
-        let (end, pace) = self.limit_and_pace(attempts.began_at);
+        let (deadline, pace) = self.deadline_and_pace(attempts.began_at);
         attempts.on_failure(now, pace);
         if let Pace::Slow = pace {
-            attempts.next_at = attempts.next_at.min(Some(end.max(now)));
+            attempts.next_at = attempts.next_at.min(Some(deadline.max(now)));
         }
         let tests = self.tests();
         let suite = &mut tests.suite;
@@ -384,14 +409,16 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         suite.course.recovery = None;
         suite.course.last_failure = Some(suite.began_at.max(end_of_faults) - end_of_faults);
-        let (first_failed_execution, first_failed_at) =
-            *suite.first_failure.get_or_insert((suite.executions, suite.began_at));
-        if suite.began_at < end || !attempts.have_failed_enough(suite.replicas.most()) {
+        let first_failure = *suite
+            .first_failure
+            .get_or_insert(Execution { number: suite.executions, began_at: suite.began_at });
+        if suite.began_at < deadline || !attempts.have_failed_enough(suite.replicas.most()) {
             return Ok(());
         }
         // A suite that fails by chance needs as many executions without faults to show that.
-        let executions = if attempts.relapses == 0 { first_failed_execution } else { suite.executions };
-        suite.course.control = Some(SuiteControl::WithoutFaults { executions, until: first_failed_at });
+        let executions = if attempts.relapses == 0 { first_failure.number } else { suite.executions };
+        suite.course.control =
+            Some(SuiteControl::WithoutFaults { executions, until: first_failure.began_at });
         attempts.next_at = None;
         suite.attempts = Some(attempts);
         tests.counts.ended += 1;
@@ -404,11 +431,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             has_passed: false,
         };
         let (mut judge, run) = self.judge();
-        Ok(judge.on_failed_suite(&run, node, &failed, (failure, output))?)
+        Ok(judge.on_failed_suite(&run, node, &failed, failure, output)?)
     }
 
     /// For attempts that began at `began_at`: until when they may fail, and how soon the latest failure is retried.
-    fn limit_and_pace(&mut self, began_at: Time) -> (Time, Pace) {
+    fn deadline_and_pace(&mut self, began_at: Time) -> (Time, Pace) {
         let usual_end = began_at + self.world_view().time_to_recover();
         let Some(SuiteControl::LongerWait { wait, watch_from }) = self.world.declaration.suite_control else {
             return (usual_end, Pace::Usual);

@@ -21,6 +21,9 @@ const TIME_LIMIT: Span = Span::seconds(600);
 /// The shortest time between two rounds of a [`Repetition`].
 const ROUND_TIME_MIN: Span = Span::seconds(10);
 
+/// The position of the oldest command among the running ones.
+pub(super) const OLDEST_RUNNING: usize = 0;
+
 /// The repetition of the drivers at the end of a run. While one of them has not ended, all parallel drivers run in
 /// further rounds, because it may be waiting for their work.
 #[derive(Debug, Default)]
@@ -71,9 +74,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let is_killed = *is_killed;
         let is_alone = !kind.meets_faults() || 0 < self.tests().queue.suite_trials;
         let suite_length = self.tests().suite.usual_length.unwrap_or_default();
-        let limit = match is_alone || is_killed {
-            true => self.time_without_faults(),
-            false => self.world_view().time_to_recover() + suite_length,
+        let limit = if is_alone || is_killed {
+            self.time_without_faults()
+        } else {
+            self.world_view().time_to_recover() + suite_length
         };
         if self.tests().last_start + limit <= self.world.now {
             if is_killed {
@@ -81,7 +85,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     "the test command `{command}` did not exit even after it was killed"
                 )));
             } else if is_alone {
-                self.kill_overdue_test(0);
+                self.kill_overdue_test(OLDEST_RUNNING);
             } else {
                 self.end_overdue_drivers();
             }
@@ -125,26 +129,34 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if is_off || queue.has_begun_last() || repetition.commands.is_empty() {
             return false;
         }
-        let began_at = *repetition.began_at.get_or_insert_with(|| {
+        if !repetition.has_begun() {
             repetition.open = repetition.commands.iter().map(|it| it.command.clone()).collect();
-            now
-        });
+        }
+        let began_at = *repetition.began_at.get_or_insert(now);
         if repetition.open.is_empty() {
             return false;
         }
         if began_at + limit <= now {
-            let overdue = queue.running.iter().position(|it| repetition.open.contains(&it.start.command));
-            let Some(position) = overdue.or((!queue.running.is_empty()).then_some(0)) else { return false };
+            if queue.running.is_empty() {
+                return false;
+            }
+            let overdue =
+                queue.running.iter().position(|running| repetition.open.contains(&running.start.command));
+            let position = overdue.unwrap_or(OLDEST_RUNNING);
             if !queue.running[position].is_killed {
                 self.kill_overdue_test(position);
             }
+            // The killed command gets the same time again to exit.
             return now < began_at + limit + limit;
         }
         if repetition.next_round <= now {
             repetition.next_round = now + (now - began_at).max(ROUND_TIME_MIN);
             let template = template_of(&repetition.commands[0].command);
-            let is_partner = |it: &&Start| {
-                began_at < now && it.kind == TestKind::ParallelDriver && template_of(&it.command) == template
+            let is_further_round = began_at < now;
+            let is_partner = |start: &&Start| {
+                is_further_round
+                    && start.kind == TestKind::ParallelDriver
+                    && template_of(&start.command) == template
             };
             // A serial driver comes last, because it holds up those behind it.
             let (serial, others): (Vec<_>, Vec<_>) =

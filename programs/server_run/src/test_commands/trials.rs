@@ -33,7 +33,9 @@ impl Trials {
 
     /// Notes data that the suite's node sends. The first line of a request is its kind.
     pub(super) fn on_send(&mut self, stream: u64, data: &[u8]) {
-        if let Some(line) = first_line(data).filter(|_| self.requests.len() < KINDS_MAX) {
+        if let Some(line) = first_line(data)
+            && self.requests.len() < KINDS_MAX
+        {
             let kind = self.unanswered.entry(stream).or_insert_with(|| template(line));
             self.requests.insert(kind.clone());
         }
@@ -50,9 +52,11 @@ impl Trials {
 
     pub(super) fn on_trial_end(&mut self, tally: TestTally, output: &str) {
         self.names_failures |= !failed_tests(output).is_empty();
-        match self.tallies.is_empty() {
-            true => self.missing_requests = std::mem::take(&mut self.requests),
-            false => self.missing_requests.retain(|kind| self.requests.contains(kind)),
+        let is_first_trial = self.tallies.is_empty();
+        if is_first_trial {
+            self.missing_requests = std::mem::take(&mut self.requests);
+        } else {
+            self.missing_requests.retain(|kind| self.requests.contains(kind));
         }
         self.tallies.push(tally);
     }
@@ -65,16 +69,16 @@ impl Trials {
     /// What the attempt that has just exited with 0 has left out. `is_whole` is false if the tally lacks the start of the output.
     pub(super) fn shortfall(&mut self, tally: TestTally, is_whole: bool) -> Option<Shortfall> {
         self.missing_requests.retain(|kind| !self.requests.contains(kind));
-        let passed = self.tallies.iter().map(|it| it.passed).min()?;
-        let skipped = self.tallies.iter().map(|it| it.skipped).max()?;
+        let fewest_passed = self.tallies.iter().map(|it| it.passed).min()?;
+        let most_skipped = self.tallies.iter().map(|it| it.skipped).max()?;
         // The number of tests may depend on the application's data.
-        let is_constant = is_whole && self.tallies.iter().all(|it| it.passed == passed);
+        let is_constant = is_whole && self.tallies.iter().all(|it| it.passed == fewest_passed);
         if 0 < tally.cached {
             None
-        } else if (tally.passed < passed || tally.hides_skips) && skipped < tally.skipped {
-            Some(Shortfall::Skipped(tally.skipped - skipped))
-        } else if tally.passed < passed && is_constant {
-            Some(Shortfall::Absent(passed - tally.passed))
+        } else if (tally.passed < fewest_passed || tally.hides_skips) && most_skipped < tally.skipped {
+            Some(Shortfall::Skipped(tally.skipped - most_skipped))
+        } else if tally.passed < fewest_passed && is_constant {
+            Some(Shortfall::Absent(fewest_passed - tally.passed))
         } else {
             self.missing_requests.first().cloned().map(Shortfall::Request)
         }

@@ -26,6 +26,12 @@ const REPETITIONS_MIN: u64 = 10;
 /// A periodic job may have been this many times slower before the first fault, when the server was busy with its clients.
 const ROUTINE_SLOWDOWN: u64 = 2;
 
+/// Another channel does similar work unless it has this many times fewer repetitions.
+const SIMILAR_COUNT_FACTOR: u64 = 2;
+
+/// The time before the first fault reveals a periodic job if it lasts for this many of its periods.
+const REVEALING_PERIODS: u64 = 2;
+
 const PATH_MAX: usize = 120;
 
 /// Where a node's data goes.
@@ -35,8 +41,8 @@ pub(super) enum Channel {
     Files(NodeId),
 }
 
-#[derive(Default)]
 /// Records what nodes send and write, before the first fault and after the last.
+#[derive(Default)]
 pub(crate) struct WorkLog {
     before_faults: BTreeMap<Channel, Tally>,
     /// When nodes wrote files from their beginning before the first fault, by node and by path without digits. This
@@ -66,7 +72,9 @@ impl WorkLog {
     pub(crate) fn on_client<A: Application>(&mut self, event: &HistoryEvent<A::Command, A::Answer>) {
         match event {
             HistoryEvent::Invoked { command, .. } if A::is_read(command) => {}
-            HistoryEvent::Invoked { client, .. } => _ = self.updating.insert(HostId::of_client(client.0)),
+            HistoryEvent::Invoked { client, .. } => {
+                self.updating.insert(HostId::of_client(client.0));
+            }
             HistoryEvent::Completed { client, completion, .. } => {
                 self.updating.remove(&HostId::of_client(client.0));
                 self.prompts += u64::from(matches!(completion, Completion::Ok(_)));
@@ -126,37 +134,42 @@ impl WorkLog {
 
     /// The work that nodes are repeating now, transfers first.
     pub(super) fn repeated<R: Replica>(&self, run: &ServerWorldView<'_, R>) -> Vec<RepeatedWork> {
-        let current =
-            self.after_faults.iter().filter_map(|(at, tally)| Some((*at, tally.repetition(run.now)?)));
+        let current = self
+            .after_faults
+            .iter()
+            .filter_map(|(channel, tally)| Some((*channel, tally.repetition(run.now)?)));
         let current = BTreeMap::from_iter(current);
         let running = Vec::from_iter(run.hosts.iter().filter(|it| it.replica.is_some()).map(|it| it.id));
         let mut found: Vec<RepeatedWork> = Vec::new();
         for (&channel, repetition) in current.iter().filter(|(_, it)| REPETITIONS_MIN <= it.unprompted) {
             let count = repetition.rhythm.count;
-            let is_alike =
-                |other: Channel| current.get(&other).is_some_and(|it| count <= 2 * it.rhythm.count);
-            let siblings = channel.siblings(&running);
-            let is_shared = !siblings.is_empty() && siblings.iter().all(|other| is_alike(*other));
-            let works_alike = |node: &NodeId| {
-                current
-                    .keys()
-                    .any(|other| other.node() == *node && other.kind() == channel.kind() && is_alike(*other))
+            let does_similar_work = |other: Channel| {
+                current.get(&other).is_some_and(|it| count <= SIMILAR_COUNT_FACTOR * it.rhythm.count)
             };
-            let is_everywhere = 1 < running.len() && running.iter().all(works_alike);
+            let siblings = channel.siblings(&running);
+            let is_on_all_siblings =
+                !siblings.is_empty() && siblings.iter().all(|other| does_similar_work(*other));
+            let has_similar_channel = |node: &NodeId| {
+                current.keys().any(|other| {
+                    other.node() == *node && other.kind() == channel.kind() && does_similar_work(*other)
+                })
+            };
+            let is_on_all_nodes = 1 < running.len() && running.iter().all(has_similar_channel);
             // A node that stores what it receives is only as unusual as that transfer. Links come first in the map.
             let source = found.iter().find(|work| {
                 matches!(work.channel, Channel::Link { to, .. } if channel == Channel::Files(to))
-                    && is_alike(work.channel)
+                    && does_similar_work(work.channel)
             });
-            let is_routine = is_shared
-                || is_everywhere
+            let is_routine = is_on_all_siblings
+                || is_on_all_nodes
                 || source.is_some_and(|work| work.is_routine)
                 || self.was_done_before_faults(channel, repetition);
-            let was_calm_for_long = repetition.rhythm.period() * 2 <= self.calm_until.since_start();
+            let was_calm_for_long =
+                repetition.rhythm.period() * REVEALING_PERIODS <= self.calm_until.since_start();
             let is_unusual = !is_routine
                 && was_calm_for_long
                 && source.is_none_or(|work| work.is_unusual)
-                && siblings.iter().any(|other| !is_alike(*other));
+                && siblings.iter().any(|other| !does_similar_work(*other));
             found.push(RepeatedWork { channel, repetition: repetition.clone(), is_routine, is_unusual });
         }
         found
@@ -238,7 +251,8 @@ impl RepeatedWork {
     /// Describes the work, such as `n1 sent n3 the same 264 KiB 593 times in 12.4s`.
     pub(super) fn text<R: Replica>(&self, run: &ServerWorldView<'_, R>) -> String {
         let name = |node: NodeId| run.name_of(node.into());
-        let data = format!("the same {} KiB", grouped((self.repetition.bytes + 512) >> 10));
+        let rounded_kibibytes = (self.repetition.bytes + 512) / 1024;
+        let data = format!("the same {} KiB", grouped(rounded_kibibytes));
         let duration = Span::millis(self.duration().0 / Span::millis(1).0);
         let times = format!("{} times in {duration}", grouped(self.count()));
         match self.channel {

@@ -16,6 +16,9 @@ const CHUNKS_MAX: usize = 1 << 16;
 /// Work that was done this recently is still going on, however frequent it used to be.
 const LAST_MOMENTS: Span = Span::millis(500);
 
+/// Repeated data is dominant if there is at least this many times as much of it as of new data.
+const DOMINANCE_FACTOR: u64 = 4;
+
 /// How often and when one thing has happened.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Rhythm {
@@ -89,6 +92,7 @@ impl Rhythm {
         (self.last - self.first) / (self.count - 1).max(1)
     }
 
+    /// Whether it repeats, and the current gap is not yet much longer than twice the longest so far.
     pub(super) fn goes_on_at(self, now: Time) -> bool {
         1 < self.count && now <= self.last + self.longest_gap * 2 + LAST_MOMENTS
     }
@@ -111,13 +115,15 @@ impl Tally {
             };
             if known.rhythm.add(output.at) {
                 self.repeated_bytes += bytes;
-                known.unprompted += u64::from(known.prompts == prompts);
+                let was_prompted = known.prompts != prompts;
+                known.unprompted += u64::from(!was_prompted);
                 known.prompts = prompts;
                 known.path.clone_from(&output.path);
             }
         }
     }
 
+    /// If the tally is full, forgets the chunks that were seen only once, or all chunks if that frees less than half of it.
     fn make_room(&mut self) {
         if self.chunks.len() < CHUNKS_MAX {
             return;
@@ -132,19 +138,21 @@ impl Tally {
     pub(super) fn repetition(&self, now: Time) -> Option<Repetition> {
         let mut current = Vec::from_iter(self.chunks.values().filter(|chunk| chunk.rhythm.goes_on_at(now)));
         current.sort_by_key(|chunk| Reverse(chunk.rhythm.count));
+        // Skip the most frequent chunks until they add up to a substantial size. A few, such as a header or an empty page, may come far
+        // more often than the work as a whole.
         let mut sum = 0;
-        // A few chunks, such as a header or an empty page, may come far more often than the work as a whole.
         let typical = current.iter().find(|chunk| {
             sum += chunk.bytes;
             SUBSTANTIAL_BYTES <= sum
         })?;
-        let alike = current.iter().filter(|chunk| typical.rhythm.count <= 2 * chunk.rhythm.count);
+        let at_least_half_as_frequent =
+            current.iter().filter(|chunk| typical.rhythm.count <= 2 * chunk.rhythm.count);
         Some(Repetition {
             rhythm: typical.rhythm,
             unprompted: typical.unprompted,
-            bytes: alike.map(|chunk| chunk.bytes).sum(),
+            bytes: at_least_half_as_frequent.map(|chunk| chunk.bytes).sum(),
             path: typical.path.clone(),
-            is_dominant: 4 * self.new_bytes <= self.repeated_bytes,
+            is_dominant: DOMINANCE_FACTOR * self.new_bytes <= self.repeated_bytes,
         })
     }
 }
