@@ -79,6 +79,38 @@ struct Task {
     backoff: Backoff,
 }
 
+/// What the completion of a task's operation shows.
+struct ReadOutcome {
+    has_failed: bool,
+    /// Whether it brings entries or a message.
+    has_news: bool,
+    /// Whether the node has answered at all. A subscription that ends without anything else is no answer.
+    has_answer: bool,
+}
+
+impl ReadOutcome {
+    fn of(completion: &Completion<Answer>, task: &Task) -> Self {
+        match completion {
+            Completion::Ok(Answer::Entries(part)) => {
+                let has_news = !part.entries.is_empty();
+                let was_trimmed = part.trimmed.is_some();
+                Self {
+                    has_failed: part.has_ended || was_trimmed,
+                    has_news,
+                    has_answer: has_news || was_trimmed || !part.has_ended,
+                }
+            }
+            Completion::Ok(answer) => {
+                let has_message = task.clients().drains && matches!(answer, Answer::Value(Some(_)));
+                Self { has_failed: false, has_news: has_message, has_answer: true }
+            }
+            Completion::Failed | Completion::Unknown => {
+                Self { has_failed: true, has_news: false, has_answer: false }
+            }
+        }
+    }
+}
+
 impl Task {
     fn new(kind: Kind, key: &str, node: NodeId) -> Self {
         Self {
@@ -105,10 +137,15 @@ impl Task {
         clients_of(self.kind)
     }
 
-    fn command(&mut self, is_subscribed: bool, declared: &[Workload]) -> Command {
+    /// Goes on with the task's subscription if the client still has it, and otherwise reads from the beginning.
+    fn next_command(&mut self, is_subscribed: bool, declared: &[Workload]) -> Command {
         if self.has_subscribed && is_subscribed {
             return Command::Receive { wait_ms: FINAL_WAIT_MS };
         }
+        self.first_command(declared)
+    }
+
+    fn first_command(&mut self, declared: &[Workload]) -> Command {
         let command = (self.clients().final_read)(declared, self.key.clone());
         self.has_subscribed = matches!(command, Command::Subscribe { .. });
         self.is_inherited = false;
@@ -185,14 +222,15 @@ impl FinalReads {
         };
         task.stuck_since = task.is_stuck.then(|| task.stuck_since.unwrap_or(now));
         task.insists_since = task.insists.then(|| task.insists_since.unwrap_or(now));
-        if let standstill @ Some(_) = self.standstill_of(now, &mut task) {
-            self.standstill = standstill;
+        if let Some(standstill) = self.standstill_of(now, &mut task) {
+            self.standstill = Some(standstill);
             self.waiting.clear();
             self.current.clear();
             return NextFinalRead::Done;
         }
         let needs_nudge = task.kind == Kind::Log && self.has_broken_connections && !task.has_nudged;
-        let next = match (self.time_limit.filter(|_| self.lagging.contains(&task.kind)), task.stuck_since) {
+        let allowed_lag = if self.lagging.contains(&task.kind) { self.time_limit } else { None };
+        let next = match (allowed_lag, task.stuck_since) {
             (Some(time_limit), _)
                 if task.clients().drains
                     && self.trial.needs_settled_server()
@@ -222,14 +260,14 @@ impl FinalReads {
             _ => match task.pause.take() {
                 Some(pause) => NextFinalRead::WaitUntil(now + pause),
                 None if task.clients().drains => NextFinalRead::Ask(
-                    self.trial.next_put().unwrap_or_else(|| task.command(false, &self.declared)),
+                    self.trial.next_put().unwrap_or_else(|| task.first_command(&self.declared)),
                     task.node,
                 ),
                 // The answer of another node would say nothing about the one that has missed an update.
                 None if task.is_compared || task.is_stuck => {
-                    NextFinalRead::AskOnly(task.command(is_subscribed, &self.declared), task.node)
+                    NextFinalRead::AskOnly(task.next_command(is_subscribed, &self.declared), task.node)
                 }
-                None => NextFinalRead::Ask(task.command(is_subscribed, &self.declared), task.node),
+                None => NextFinalRead::Ask(task.next_command(is_subscribed, &self.declared), task.node),
             },
         };
         self.current.insert(client, task);
@@ -240,25 +278,30 @@ impl FinalReads {
     fn standstill_of(&mut self, now: Time, task: &mut Task) -> Option<Violation> {
         let time_limit = self.time_limit?;
         if task.insists_since.is_some_and(|since| since + time_limit <= now) {
-            let command = task.command(false, &self.declared).checked();
+            let command = task.first_command(&self.declared).checked();
             let detail = format!(
                 "no node answered `{command}` for {time_limit}, in the final reads after the last fault"
             );
             return Some(rule::OPERATIONS_END.violation(None, detail).with_unanswered(task.last_operation));
         }
+        let is_stuck_too_long = task.stuck_since.is_some_and(|since| since + time_limit <= now);
         if task.clients().drains
-            && task.stuck_since.is_some_and(|since| since + time_limit <= now)
-            && let violation @ Some(_) = self.trial.violation(time_limit)
+            && is_stuck_too_long
+            && let Some(violation) = self.trial.violation(time_limit)
         {
-            return violation;
+            return Some(violation);
         }
-        self.drain.violation(now, time_limit).filter(|_| task.clients().drains)
+        let endless_drain = self.drain.violation(now, time_limit);
+        if task.clients().drains { endless_drain } else { None }
     }
 
     /// Once all tasks are done, the last client reads a key again whose copies have differed.
     fn compare_copies(&mut self, now: Time) -> NextFinalRead<Command> {
-        let time_limit = self.time_limit.filter(|_| self.current.is_empty() && !self.is_settled);
-        let Some(round) = time_limit.and_then(|time_limit| self.copies.next_round(now, time_limit)) else {
+        if !self.current.is_empty() || self.is_settled {
+            return NextFinalRead::Done;
+        }
+        let Some(round) = self.time_limit.and_then(|time_limit| self.copies.next_round(now, time_limit))
+        else {
             return NextFinalRead::Done;
         };
         let task = |node: &NodeId| Task { is_compared: true, ..Task::new(round.kind, &round.key, *node) };
@@ -273,7 +316,8 @@ impl FinalReads {
     /// Notes how an operation has ended. The `checker` knows the operation by this number.
     pub(super) fn ended(
         &mut self,
-        (client, number): (ClientId, usize),
+        client: ClientId,
+        number: usize,
         command: &Command,
         completion: &Completion<Answer>,
         checker: &Checker,
@@ -283,34 +327,25 @@ impl FinalReads {
         if matches!(completion, Completion::Ok(_)) && !command.is_read() {
             self.note_update(command);
         }
-        if let Command::Put { value } = command {
-            return self.trial.put_ended(operation, value, completion);
-        } else if matches!(
-            command,
-            Command::Confirm { .. } | Command::Release { .. } | Command::Append { .. } | Command::Settle {}
-        ) {
-            return;
+        match command {
+            Command::Put { value } => return self.trial.put_ended(operation, value, completion),
+            Command::Confirm { .. }
+            | Command::Release { .. }
+            | Command::Append { .. }
+            | Command::Settle {} => return,
+            _ => {}
         }
         let Some(mut task) = self.current.remove(&client) else { return };
         task.last_operation = Some(operation);
         if task.clients().drains {
             is_behind = self.trial.take_ended((task.node, operation), completion, is_behind);
         }
-        // An answer has news if it brings entries or a message.
-        let (has_failed, has_news) = match completion {
-            Completion::Ok(Answer::Entries(part)) => {
-                (part.has_ended || part.trimmed.is_some(), !part.entries.is_empty())
-            }
-            Completion::Ok(Answer::Value(message)) => (false, task.clients().drains && message.is_some()),
-            Completion::Ok(_) => (false, false),
-            Completion::Failed | Completion::Unknown => (true, false),
-        };
-        let is_reset = !has_failed && (has_news || task.kind != Kind::Log);
-        task.failures = if is_reset { 0 } else { task.failures + u32::from(has_failed) };
-        let has_answer = match completion {
-            Completion::Ok(Answer::Entries(part)) => has_news || !part.has_ended || part.trimmed.is_some(),
-            other => matches!(other, Completion::Ok(_)),
-        };
+        let ReadOutcome { has_failed, has_news, has_answer } = ReadOutcome::of(completion, &task);
+        if has_failed {
+            task.failures += 1;
+        } else if has_news || task.kind != Kind::Log {
+            task.failures = 0;
+        }
         let is_complete = matches!(completion, Completion::Ok(_)) && !is_behind;
         if task.clients().drains
             && let Completion::Ok(Answer::Value(Some(message))) = completion
@@ -325,17 +360,21 @@ impl FinalReads {
             self.current.insert(client, Task::new(task.kind, "", task.node));
             return;
         }
-        if let (Completion::Ok(answer), true) = (completion, is_complete) {
+        if is_complete && let Completion::Ok(answer) = completion {
             self.copies.note(task.kind, &task.key, task.node, answer);
         }
-        if let Some(unread) = self.unread.as_mut().filter(|_| is_complete && !task.is_inherited) {
+        if is_complete
+            && !task.is_inherited
+            && let Some(unread) = &mut self.unread
+        {
             unread.remove(&(task.kind, task.key.clone()));
         }
         // A task that keeps failing gives up, unless no other task could read its key.
         let is_exhausted = FAILURES_MAX <= task.failures;
         task.insists = is_exhausted && !has_answer && self.time_limit.is_some() && self.is_last_chance(&task);
-        let is_given_up = is_exhausted && !task.insists || task.may_be_silent && !has_news;
-        if self.is_settled || is_given_up || !has_failed && is_complete {
+        let is_given_up = (is_exhausted && !task.insists) || (task.may_be_silent && !has_news);
+        let has_succeeded = is_complete && !has_failed;
+        if self.is_settled || is_given_up || has_succeeded {
             return;
         }
         // The task goes on, after a pause unless it has made progress.
@@ -344,7 +383,7 @@ impl FinalReads {
         if has_failed || !has_news {
             task.pause = Some(task.backoff.next_pause());
         }
-        if task.insists || task.clients().drains && !has_news {
+        if task.insists || (task.clients().drains && !has_news) {
             task.node = next_node(&self.nodes, task.node);
         }
         self.current.insert(client, task);
@@ -366,12 +405,16 @@ impl FinalReads {
     fn note_update(&mut self, command: &Command) {
         match (command, command.kind()) {
             (Command::Transaction { accesses }, _) => {
-                self.updated.extend(accesses.iter().filter_map(|access| match access {
-                    Access::Append { key, .. } => Some((Kind::Transactions, key.clone())),
-                    _ => None,
-                }));
+                for access in accesses {
+                    if let Access::Append { key, .. } = access {
+                        self.updated.insert((Kind::Transactions, key.clone()));
+                    }
+                }
             }
-            (_, kind) => self.updated.extend(kind.map(|kind| (kind, command.key().to_owned()))),
+            (_, Some(kind)) => {
+                self.updated.insert((kind, command.key().to_owned()));
+            }
+            (_, None) => {}
         }
     }
 }

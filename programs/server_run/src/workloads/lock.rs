@@ -56,7 +56,10 @@ impl Holders {
         // releases it.
         match rng.below(16) {
             _ if !has_used => Some(Command::Use { key }),
-            0 => self.grants.remove(&(client, key)).and(None),
+            0 => {
+                self.grants.remove(&(client, key));
+                None
+            }
             1..7 if can_renew => Some(Command::Renew { key, owner: None, token: None, lease_ms: None }),
             _ => self.release(client),
         }
@@ -72,20 +75,19 @@ impl Holders {
     /// held.
     pub(super) fn pause(&self, client: ClientId, rng: &mut ClientRng<'_>) -> Option<Span> {
         let (_, grant) = self.first_of(client)?;
-        let percent_of_lease = match (grant.has_used, rng.below(4)) {
-            (false, 0) => 110 + rng.below(60),
-            (true, 0 | 1) => rng.below(80),
+        let percent_of_lease = match rng.below(4) {
+            // One time in four, it outlasts its lease by 10 to 70 percent.
+            0 if !grant.has_used => 110 + rng.below(60),
+            // Two times in four, it works for up to 80 percent of its lease.
+            0 | 1 if grant.has_used => rng.below(80),
             _ => 1,
         };
-        Some(Span::micros(u64::from(grant.lease_ms.get()) * 10 * percent_of_lease))
+        let lease_micros = u64::from(grant.lease_ms.get()) * 1_000;
+        Some(Span::micros(lease_micros / 100 * percent_of_lease))
     }
 
     /// Fills in the command of the operation with this number, from the grant that its client holds.
-    pub(super) fn began(
-        &mut self,
-        (client, number): (ClientId, usize),
-        command: Command,
-    ) -> Sending<Workloads> {
+    pub(super) fn began(&mut self, client: ClientId, number: usize, command: Command) -> Sending<Workloads> {
         if let Command::Acquire { key, lease_ms, .. } = command {
             return Sending::As(Command::Acquire { key, owner: Some(owner_of(number)), lease_ms });
         }
@@ -113,7 +115,8 @@ impl Holders {
     /// Notes how an operation of any workload has ended.
     pub(super) fn ended(
         &mut self,
-        (client, number): (ClientId, usize),
+        client: ClientId,
+        number: usize,
         command: &Command,
         completion: &Completion<Answer>,
     ) {
@@ -133,7 +136,9 @@ impl Holders {
             (Command::Renew { key, .. }, Answer::Accepted(true) | Answer::Lease { .. }) => {
                 self.grants.get_mut(&(client, key.clone())).expect("only a holder renews").has_used = false;
             }
-            (Command::Renew { key, .. }, _) => _ = self.grants.remove(&(client, key.clone())),
+            (Command::Renew { key, .. }, _) => {
+                self.grants.remove(&(client, key.clone()));
+            }
             _ => {}
         }
     }

@@ -148,9 +148,10 @@ impl<A: Application> WorkloadCommands<A> {
         let unchecked = &declaration.unchecked;
         // A run that looks past a violation for the expected one must stay the same run.
         let is_off = |rule: &PropertyRule| {
-            unchecked.names(rule)
-                || unchecked.contains(rule.property) && !unchecked.passed.contains(&rule.property)
+            let is_only_looked_past = unchecked.passed.contains(&rule.property);
+            unchecked.names(rule) || (unchecked.contains(rule.property) && !is_only_looked_past)
         };
+        let is_checked = |rule: Rule| !PropertyRule::named(rule.name()).is_ok_and(is_off);
         let is_stale_allowed = |kind: Kind| {
             PropertyRule::named(&format!("{}.stale", kind.name())).is_ok_and(|rule| unchecked.names(rule))
         };
@@ -158,14 +159,12 @@ impl<A: Application> WorkloadCommands<A> {
             declared.iter().filter(|workload| workload.may_lag() || is_stale_allowed(workload.kind));
         let lagging = SortedSet::from_iter(lagging.map(|it| it.kind));
         let is_compared = |kind: &Kind| match kind {
-            Kind::Register => !PropertyRule::named(Rule::RegisterDiverged.name()).is_ok_and(is_off),
+            Kind::Register => is_checked(Rule::RegisterDiverged),
             other => other.row().read_name.is_some(),
         };
         let copies = Copies::new(lagging.iter().copied().filter(is_compared).collect());
         let time_limit = declaration.final_reads_time_limit(scenario.time_to_recover());
-        let trial = QueueTrial::new(
-            scenario.liveness.check && !PropertyRule::named(Rule::QueueLost.name()).is_ok_and(is_off),
-        );
+        let trial = QueueTrial::new(scenario.liveness.check && is_checked(Rule::QueueLost));
         let state = State {
             declared: declared.to_vec(),
             operations: match scenario.shared_start {
@@ -198,11 +197,8 @@ impl<A: Application> WorkloadCommands<A> {
 
 impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
     fn next(&mut self, client: ClientId, _: u64, wanted: Wanted, random: &mut Randomness) -> A::Command {
-        (self.carrier.pack_command)(self.state.next(
-            client,
-            wanted,
-            &mut ClientRng(random, Stream::Client(client.0)),
-        ))
+        let command = self.state.next(client, wanted, &mut ClientRng(random, Stream::Client(client.0)));
+        (self.carrier.pack_command)(command)
     }
 
     fn began(
@@ -263,9 +259,10 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
 
     fn next_final_read(&mut self, now: Time, client: ClientId) -> NextFinalRead<A::Command> {
         let state = &mut self.state;
+        // A client first confirms its messages and releases its locks.
         let confirm = state.consumers.next_at_end(client);
-        let next = match confirm.or_else(|| state.holders.release(client).zip(state.final_reads.first_node()))
-        {
+        let cleanup = confirm.or_else(|| state.holders.release(client).zip(state.final_reads.first_node()));
+        let next = match cleanup {
             Some((command, node)) => NextFinalRead::Ask(command, node),
             None => state.final_reads.next(now, client, state.subscriptions.node_of(client).is_some()),
         };
@@ -324,10 +321,10 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
     }
 
     fn old_keys(&self) -> Vec<OldKey> {
-        // An operation that has never been answered is a mistake of the client, which a warning names.
-        self.state
-            .old_keys
-            .to_update(&|it| self.state.tries.get(&it.row().name).is_some_and(|tries| 0 < tries.succeeded))
+        // Leave out an operation that has never been answered. That is a mistake of the client, which a warning names.
+        let State { old_keys, tries, .. } = &self.state;
+        old_keys
+            .to_update(&|operation| tries.get(&operation.row().name).is_some_and(|tries| 0 < tries.succeeded))
     }
 
     fn words(&self, command: &A::Command) -> Option<String> {
@@ -335,7 +332,7 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
     }
 
     fn missing_text(&self) -> Option<String> {
-        self.state.old_keys.missing_text().filter(|_| !self.state.may_have_lost_updates)
+        if self.state.may_have_lost_updates { None } else { self.state.old_keys.missing_text() }
     }
 
     fn has_lost_takes(&self) -> bool {
@@ -344,7 +341,9 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
 
     fn expire_takes(&mut self, now: Time, delays: Delays) -> Vec<OperationId> {
         let takes = self.state.lost_takes.expire(now, delays);
-        takes.iter().for_each(|take| self.state.checker.expire(*take));
+        for take in &takes {
+            self.state.checker.expire(*take);
+        }
         takes.into_iter().map(|take| OperationId(take as u64)).collect()
     }
 
@@ -399,7 +398,7 @@ impl State {
         let number = self.checker.call(client.0.into(), command.checked());
         let is_subscribe = matches!(command, Command::Subscribe { .. });
         let sending = match command.kind() {
-            Some(Kind::Lock) => self.holders.began((client, number), command),
+            Some(Kind::Lock) => self.holders.began(client, number, command),
             _ => self.sending(client, command, choices),
         };
         let node = if let Sending::Once { node, .. } = sending { Some(node) } else { None };
@@ -418,7 +417,7 @@ impl State {
             }
             _ => 0,
         };
-        let once = match command {
+        let command_and_node = match command {
             Command::Subscribe { from, wait_ms } => {
                 let node =
                     named.or(self.subscriptions.trimmed_at(client)).unwrap_or_else(|| *rng.any_of(nodes));
@@ -435,7 +434,7 @@ impl State {
             Command::Settle {} => return Sending::Never(Completion::Ok(Answer::Done)),
             _ => return Sending::As(command),
         };
-        let Some((command, node)) = once else { return Sending::Never(Completion::Failed) };
+        let Some((command, node)) = command_and_node else { return Sending::Never(Completion::Failed) };
         Sending::Once { command, node, wait: Span::millis(wait.into()) }
     }
 
@@ -450,7 +449,7 @@ impl State {
             self.open.remove(&client).expect("an operation ends after it has begun");
         let mut completion = completion.map(|answer| answer.clone().shortened());
         self.subscriptions.ended(client, command, &mut completion);
-        self.holders.ended((client, number), command, &completion);
+        self.holders.ended(client, number, command, &completion);
         if let (Command::Take { .. }, Completion::Ok(Answer::Value(Some(value))), Some(node)) =
             (command, &completion, node)
         {
@@ -460,7 +459,7 @@ impl State {
         // The judge reports an anomaly. Here, the check only finds doubts.
         let _ = self.checker.check();
         let is_behind = self.checker.is_behind(number);
-        self.final_reads.ended((client, number), command, &completion, &self.checker);
+        self.final_reads.ended(client, number, command, &completion, &self.checker);
         self.old_keys.ended(number, command, &completion, is_behind);
         if let (Command::Take { .. }, Some(node)) = (command, node) {
             self.lost_takes.ended(number, (client, node), &completion);

@@ -69,14 +69,19 @@ impl OldKeys {
             Completion::Failed => Ending::Refused,
             Completion::Unknown => Ending::Unknown,
         };
-        for name in read.iter().filter(|_| ending == Ending::Acknowledged) {
-            let Some(key) = self.keys.get_mut(&(kind, (*name).to_owned())) else { continue };
+        if ending == Ending::Acknowledged {
             // A transaction with several reads does not tell which of them is behind.
-            let missed = key.acknowledged.as_ref().filter(|_| is_behind && read.len() == 1);
-            key.miss = missed.map(|(update, power_losses)| Miss {
-                update: update.clone(),
-                follows_power_loss: *power_losses < self.power_losses,
-            });
+            let has_missed_update = is_behind && read.len() == 1;
+            for name in read {
+                let Some(key) = self.keys.get_mut(&(kind, name.to_owned())) else { continue };
+                key.miss = match &key.acknowledged {
+                    Some((update, power_losses)) if has_missed_update => Some(Miss {
+                        update: update.clone(),
+                        follows_power_loss: *power_losses < self.power_losses,
+                    }),
+                    _ => None,
+                };
+            }
         }
         let has_effect =
             ending == Ending::Acknowledged && *completion != Completion::Ok(Answer::Swapped(false));
@@ -100,7 +105,8 @@ impl OldKeys {
         let names = Vec::from_iter(self.keys.keys());
         let mut order = Vec::from_iter(self.keys.values().map(|key| key.last_update).zip(0..names.len()));
         order.sort_shared();
-        let groups = order.chunk_by(|(one, _), (other, _)| one.0 == other.0);
+        // Each group has the keys with one ending, the latest update first.
+        let groups = order.chunk_by(|((ending, _), _), ((next_ending, _), _)| ending == next_ending);
         let chosen =
             groups.flat_map(|group| group.iter().take(KEYS_PER_ENDING)).map(|(_, place)| names[*place]);
         let mut updates = Vec::from_iter(chosen.map(|(kind, key)| OldKey {
@@ -109,8 +115,9 @@ impl OldKeys {
             operation: None,
         }));
         for operation in OPTIONAL.into_iter().filter(|it| has_worked(*it)) {
-            let first = updates.iter().find(|update| update.kind == operation.row().workload).cloned();
-            updates.extend(first.map(|first| OldKey { operation: Some(operation), ..first }));
+            if let Some(first) = updates.iter().find(|update| update.kind == operation.row().workload) {
+                updates.push(OldKey { operation: Some(operation), ..first.clone() });
+            }
         }
         updates
     }
