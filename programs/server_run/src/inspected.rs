@@ -40,7 +40,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     pub(crate) fn show_end(&mut self) {
-        if let Some(inspector) = inspection::current().filter(|_| !self.world.is_interrupted) {
+        if !self.world.is_interrupted
+            && let Some(inspector) = inspection::current()
+        {
             inspector.between_events(self, None);
         }
     }
@@ -104,7 +106,8 @@ impl<R: Replica> Cluster for ServerRun<'_, '_, R> {
             if server.world.is_up(node) {
                 server.end_process(position(node), Ending::Killed)?;
             }
-            server.boot(position(node), server.world.hosts[position(node)].incarnation == 0)
+            let is_first_start = server.world.hosts[position(node)].incarnation == 0;
+            server.boot(position(node), is_first_start)
         });
     }
 

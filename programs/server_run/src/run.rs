@@ -50,7 +50,8 @@ fn run_erased<S: Server>(
     settings: Settings<'_>,
 ) -> (RunReport, Recording) {
     run_program(
-        (Erased::type_of::<S>(), &Program::<S>::ERASED),
+        Erased::type_of::<S>(),
+        &Program::<S>::ERASED,
         context,
         specification,
         scenario,
@@ -67,18 +68,12 @@ pub fn run_server<S: Server>(
     random: &mut Randomness,
     settings: Settings<'_>,
 ) -> (RunReport, Recording) {
-    run_program(
-        (ReplicaType::<S>::OWN, &Program::<S>::OWN),
-        context,
-        specification,
-        scenario,
-        random,
-        settings,
-    )
+    run_program(ReplicaType::<S>::OWN, &Program::<S>::OWN, context, specification, scenario, random, settings)
 }
 
 fn run_program<R: Replica>(
-    (replica_type, program): (&'static ReplicaType<R>, &'static Program<R>),
+    replica_type: &'static ReplicaType<R>,
+    program: &'static Program<R>,
     context: &dyn Any,
     specification: &Specification<R::Application>,
     scenario: &Scenario,

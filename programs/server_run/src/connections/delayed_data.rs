@@ -9,7 +9,7 @@ impl Streams {
     /// meanwhile.
     pub(crate) fn hold_back(&mut self, now: Time, packet: &Packet, until: Time) {
         let Some(sender) = packet.sender() else { return };
-        self.ends[sender.0].stall = Some(Stall { since: now, retries: 0, is_waiting: true });
+        self.ends[sender.0].stall = Some(Stall { since: now, retries: 0, is_retry_scheduled: true });
         self.outputs.push_back(Output::Wake(until, Alarm::Retry(sender)));
         self.held.push(sender);
     }

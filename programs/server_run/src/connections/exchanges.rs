@@ -47,11 +47,12 @@ impl Exchanges {
         let data =
             arrivals.iter().flat_map(|it| if let Content::Data(data) = it.content { data } else { &[] });
         let data = Vec::from_iter(data.copied().take(KEPT_BYTES));
-        let is_end = |it: &Arrival<'_>| {
-            matches!(it.content, Content::Reset) || matches!(it.content, Content::Close) && is_from_callee
-        };
-        if let Some((exchange, _)) = self.current.get_mut(&connection).filter(|_| arrivals.iter().any(is_end))
-        {
+        let ends_exchange = arrivals.iter().any(|arrival| match arrival.content {
+            Content::Reset => true,
+            Content::Close => is_from_callee,
+            _ => false,
+        });
+        if ends_exchange && let Some((exchange, _)) = self.current.get_mut(&connection) {
             exchange.closed_at.get_or_insert(now);
         }
         let append = |kept: &mut Vec<u8>| kept.extend(data.iter().take(KEPT_BYTES - kept.len()));
@@ -67,9 +68,12 @@ impl Exchanges {
                 exchange.replied.get_or_insert((now, bytes));
                 is_first.then_some((connection, Part::FirstOfReply))
             }
-            Some((exchange, last)) if exchange.replied.is_none() && now <= *last + REQUEST_GAP => {
+            // More data from the caller continues its request, unless it follows a reply or a pause.
+            Some((exchange, last_data_at))
+                if exchange.replied.is_none() && now <= *last_data_at + REQUEST_GAP =>
+            {
                 append(&mut exchange.request);
-                *last = now;
+                *last_data_at = now;
                 Some((connection, Part::Request))
             }
             before => {
@@ -107,8 +111,11 @@ impl Exchanges {
             }
             self.finished.push_back(finished);
         }
-        if FINISHED_MAX < self.finished.len() {
-            self.old_interrupted.extend(self.finished.pop_front().filter(|it| it.interruption.is_some()));
+        if FINISHED_MAX < self.finished.len()
+            && let Some(oldest) = self.finished.pop_front()
+            && oldest.interruption.is_some()
+        {
+            self.old_interrupted.push(oldest);
         }
     }
 

@@ -77,7 +77,7 @@ impl Streams {
         } else if is_reachable && is_forgotten {
             self.fail(id, StreamError::Reset);
         } else if is_reachable {
-            end.hear(now);
+            end.note_sign_of_life(now);
             self.await_keep_alive(id, now);
         } else if gives_up && end.stall.is_none() {
             self.fail(id, StreamError::TimedOut);

@@ -9,6 +9,7 @@ pub(crate) mod arrivals;
 pub(crate) mod backlog;
 pub(crate) mod bandwidth;
 pub(crate) mod exchanges;
+mod retransmission;
 mod resets;
 mod delayed_data;
 mod keep_alive;
@@ -26,17 +27,11 @@ use std::collections::{BTreeMap, VecDeque};
 #[cfg(test)]
 mod tests;
 
-/// Linux's timeouts before the first retransmission of data, and of a request to connect. Each further one doubles.
-const FIRST_RETRY: Span = Span::millis(200);
-const FIRST_CONNECT_RETRY: Span = Span::seconds(1);
-const RETRY_MAX: Span = Span::seconds(120);
-
-/// Linux's `tcp_retries2` and `tcp_syn_retries`.
-const RETRIES: u32 = 15;
-const CONNECT_RETRIES: u32 = 6;
-
 /// With `split_read`, the least time between two packets of data, so that a reader can wake in between.
 const PACKET_GAP: Span = Span::micros(10);
+
+/// The longest timeout that a program can set: a day, which is longer than any run.
+const TIMEOUT_MAX_MICROS: u64 = 86_400_000_000;
 
 /// All connections of a run.
 #[derive(Debug, Default)]
@@ -131,8 +126,7 @@ impl Item {
 struct Stall {
     since: Time,
     retries: u32,
-    /// Whether the next retransmission is scheduled.
-    is_waiting: bool,
+    is_retry_scheduled: bool,
 }
 
 impl Streams {
@@ -143,8 +137,14 @@ impl Streams {
     /// Carries out a call that concerns streams. The error says why it makes no sense.
     pub(crate) fn call(&mut self, now: Time, host: HostId, call: Call) -> Result<(), String> {
         let stream = match call {
-            Call::Listen { port } => return Ok(_ = self.listeners.insert((host, port))),
-            Call::StopListening { port } => return Ok(_ = self.listeners.remove(&(host, port))),
+            Call::Listen { port } => {
+                self.listeners.insert((host, port));
+                return Ok(());
+            }
+            Call::StopListening { port } => {
+                self.listeners.remove(&(host, port));
+                return Ok(());
+            }
             Call::Connect { stream, to, port, from_port } => {
                 return self.connect(now, (host, from_port), stream, (to, port));
             }
@@ -159,8 +159,7 @@ impl Streams {
         };
         let Some(&id) = self.open.get(&(host, stream)) else { return Ok(()) };
         let end = &mut self.ends[id.0];
-        // A day is longer than any run.
-        let span = |micros: u64| Span::micros(micros.min(86_400_000_000));
+        let span = |micros: u64| Span::micros(micros.min(TIMEOUT_MAX_MICROS));
         match call {
             Call::Send { .. } if end.state != State::Open || end.has_shut_down => {
                 return Err(format!("stream {stream} is not open for sending"));
@@ -218,7 +217,9 @@ impl Streams {
             return Err(format!("`connect` needs a new, odd number for its stream, not {stream}"));
         }
         self.ends.push(End::new(now, from, stream, State::Connecting));
-        self.ends.push(End::new(now, to, id.0 as u64 + 2, State::Unborn));
+        // Programs choose odd numbers, so an accepted stream gets an even one.
+        let accepted_stream = id.0 as u64 + 2;
+        self.ends.push(End::new(now, to, accepted_stream, State::Unborn));
         self.send(id, Item::Connect);
         Ok(())
     }
@@ -253,7 +254,8 @@ impl Streams {
     }
 
     fn shut_down(&mut self, now: Time, id: EndId) {
-        if !std::mem::replace(&mut self.ends[id.0].has_shut_down, true) {
+        if !self.ends[id.0].has_shut_down {
+            self.ends[id.0].has_shut_down = true;
             self.begin_time_wait(now, id);
             self.send_in_turn(now, id, Item::Close);
         }
@@ -301,26 +303,6 @@ impl Streams {
         *last
     }
 
-    /// Handles the loss of a packet or of its acknowledgement. A reset is not retransmitted.
-    pub(crate) fn lose(&mut self, now: Time, packet: &Packet) {
-        if let Payload::Items { sender, .. } = packet.payload {
-            self.stall(now, sender);
-        }
-    }
-
-    fn stall(&mut self, now: Time, id: EndId) {
-        let end = &mut self.ends[id.0];
-        let stall = end.stall.get_or_insert(Stall { since: now, retries: 0, is_waiting: false });
-        if !std::mem::replace(&mut stall.is_waiting, true) {
-            let first = if end.state == State::Connecting { FIRST_CONNECT_RETRY } else { FIRST_RETRY };
-            let mut at = now + Span(first.0 << stall.retries).min(RETRY_MAX);
-            if Span::ZERO < end.user_timeout {
-                at = at.min(now.max(stall.since + end.user_timeout));
-            }
-            self.outputs.push_back(Output::Wake(at, Alarm::Retry(id)));
-        }
-    }
-
     /// Delivers a packet of a connection to a host that has power.
     pub(crate) fn arrive(&mut self, now: Time, packet: &Packet) {
         match packet.payload {
@@ -337,7 +319,7 @@ impl Streams {
         if self.ends[sender.0].delivered < first {
             return;
         }
-        self.ends[id.0].hear(now);
+        self.ends[id.0].note_sign_of_life(now);
         while self.ends[sender.0].delivered < end {
             if self.refuses(id) {
                 // The sender tries again if the reset is lost.
@@ -346,11 +328,11 @@ impl Streams {
             }
             self.ends[sender.0].delivered += 1;
             let item = self.ends[sender.0].queue.pop_front().expect("a packet names items of the queue");
-            self.take(now, id, item);
+            self.receive(now, id, item);
         }
         let from = &mut self.ends[sender.0];
-        from.hear(now);
-        let has_recovered = from.stall.take_if(|stall| !stall.is_waiting).is_some();
+        from.note_sign_of_life(now);
+        let has_recovered = from.stall.take_if(|stall| !stall.is_retry_scheduled).is_some();
         if has_recovered && !from.queue.is_empty() && from.state != State::Gone {
             self.send_from(sender, self.ends[sender.0].delivered);
         }
@@ -367,7 +349,7 @@ impl Streams {
         }
     }
 
-    fn take(&mut self, now: Time, id: EndId, item: Item) {
+    fn receive(&mut self, now: Time, id: EndId, item: Item) {
         match item {
             Item::Connect => {
                 let from = self.ends[id.peer().0].host;
@@ -411,28 +393,6 @@ impl Streams {
             Alarm::Retry(id) => self.retry(now, id, is_reachable),
             Alarm::KeepAlive(id) => self.keep_alive(now, id, is_reachable),
             Alarm::Turn(id) => self.send_waiting(now, id),
-        }
-    }
-
-    fn retry(&mut self, now: Time, id: EndId, is_reachable: bool) {
-        let end = &mut self.ends[id.0];
-        let Some(stall) = end.stall.as_mut().filter(|_| end.state != State::Gone) else { return };
-        stall.retries += 1;
-        stall.is_waiting = false;
-        let is_over = match end.user_timeout {
-            Span::ZERO if end.state == State::Connecting => CONNECT_RETRIES < stall.retries,
-            Span::ZERO => RETRIES < stall.retries,
-            limit => stall.since + limit <= now,
-        };
-        stall.retries = stall.retries.min(RETRIES);
-        if is_over {
-            self.fail(id, StreamError::TimedOut);
-        } else if !is_reachable {
-            self.stall(now, id);
-        } else if end.queue.is_empty() {
-            end.stall = None;
-        } else {
-            self.send_from(id, self.ends[id.0].delivered);
         }
     }
 
@@ -484,7 +444,7 @@ impl End {
     }
 
     /// Notes that a packet or an acknowledgement from the peer has arrived.
-    fn hear(&mut self, now: Time) {
+    fn note_sign_of_life(&mut self, now: Time) {
         self.heard_at = now;
         self.keep_alive.unanswered = 0;
     }

@@ -6,7 +6,7 @@ pub(crate) mod known_values;
 
 use crate::ServerRun;
 use crate::connections::packet::Packet;
-use crate::machine::files::ServerFiles;
+use crate::machine::files::{ALL_FILES, ServerFiles};
 use known_additions::KnownAdditions;
 use known_values::KnownValues;
 use seaworthy_core::types::NodeId;
@@ -31,7 +31,8 @@ pub(crate) struct FollowedData {
     known: KnownValues,
     additions: KnownAdditions,
     files: BTreeMap<(NodeId, u64), FollowedFile>,
-    count: u64,
+    /// The id of the latest copy.
+    last_copy_id: u64,
 }
 
 #[derive(Debug, Default)]
@@ -47,7 +48,11 @@ impl FollowedFile {
     /// Updates the path, and reports the move if the file had a different one before.
     fn move_to(&mut self, path: String) -> Option<DataFlow> {
         let old = std::mem::replace(&mut self.path, path);
-        (!old.is_empty() && old != self.path && !self.copies.is_empty()).then(|| DataFlow::Moved {
+        let has_moved = !old.is_empty() && old != self.path;
+        if !has_moved || self.copies.is_empty() {
+            return None;
+        }
+        Some(DataFlow::Moved {
             path: self.path.clone(),
             copies: self.copies.values().map(|(copy, _)| copy.id).collect(),
         })
@@ -59,7 +64,7 @@ impl FollowedFile {
 pub(crate) enum Scope {
     /// This range of bytes in one file.
     Bytes(u64, Range<u64>),
-    /// Which data of this file is synced. The number 0 stands for all files.
+    /// Which data of this file is synced. It may be [`ALL_FILES`].
     Sync(u64),
     Names,
     All,
@@ -72,16 +77,18 @@ impl FollowedData {
             .files
             .entry((node, file))
             .or_insert_with(|| FollowedFile { is_named: true, ..FollowedFile::default() });
+        // The last bytes before any trailing zeros are followed too, as a copy without a value.
         let end = data.iter().rposition(|byte| *byte != 0).map(|last| last + 1);
-        let end = end.map(|end| (end.saturating_sub(END_BYTES)..end, None));
+        let last_bytes = end.map(|end| (end.saturating_sub(END_BYTES)..end, None));
         let values = self.known.find(data).into_iter().map(|(place, value)| (place, Some(value)));
-        for (place, value) in values.chain(end) {
+        for (place, value) in values.chain(last_bytes) {
             let start = offset + place.start as u64;
             let bytes = &data[place];
-            let mut here = followed.copies.range((start, 0)..(start + 1, 0));
-            if !here.any(|(_, (copy, old))| copy.value == value && old == bytes) {
-                self.count += 1;
-                let copy = FileCopy { id: self.count, value, is_readable: false, is_synced: false };
+            let mut at_same_offset = followed.copies.range((start, 0)..(start + 1, 0));
+            let is_followed = at_same_offset.any(|(_, (copy, old))| copy.value == value && old == bytes);
+            if !is_followed {
+                self.last_copy_id += 1;
+                let copy = FileCopy { id: self.last_copy_id, value, is_readable: false, is_synced: false };
                 followed.copies.insert((start, copy.id), (copy, bytes.to_vec()));
             }
         }
@@ -93,7 +100,7 @@ impl FollowedData {
             Scope::Bytes(file, bytes) => {
                 (*file..=*file, bytes.start.saturating_sub(COPY_BYTES_MAX)..bytes.end)
             }
-            Scope::Sync(file @ 1..) => (*file..=*file, 0..u64::MAX),
+            Scope::Sync(file) if *file != ALL_FILES => (*file..=*file, 0..u64::MAX),
             _ => (0..=u64::MAX, 0..u64::MAX),
         };
         let named = matches!(scope, Scope::Names | Scope::All).then(|| disk.named_files());
@@ -114,16 +121,18 @@ impl FollowedData {
                     continue;
                 }
                 let [is_cached, is_synced] = disk.has_bytes(*number, place.0, bytes);
-                let now = FileCopy { is_readable: is_cached && is_named, is_synced, ..*copy };
-                if *copy != now {
-                    *copy = now;
-                    copies.push(now);
+                let current = FileCopy { is_readable: is_cached && is_named, is_synced, ..*copy };
+                if *copy != current {
+                    *copy = current;
+                    copies.push(current);
                 }
                 if !is_cached && !is_synced {
                     gone.push(*place);
                 }
             }
-            gone.iter().for_each(|place| _ = file.copies.remove(place));
+            for place in gone {
+                file.copies.remove(&place);
+            }
             if !copies.is_empty() {
                 changes.push(DataFlow::File { node, path: file.path.clone(), copies });
             }
@@ -167,15 +176,16 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let data = self.world.nodes.streams.data_of(packet, usize::MAX);
         let found = followed.known.find(&data);
         let values = Vec::from_iter(found.into_iter().map(|(_, value)| value));
-        let from = packet.from.0;
-        let to = packet.to.0;
+        let (from, _) = packet.from;
+        let (to, _) = packet.to;
         let additions = if to.node().is_some() { followed.additions.find(from, &data) } else { Vec::new() };
         if !additions.is_empty() {
             self.world
                 .observers
                 .note_detail(|| Detail::Data(DataFlow::Addition { from, to, has_arrived, additions }));
         }
-        if !values.is_empty() || !has_arrived && to.client().is_some() && 0 < packet.bytes {
+        let is_departing_reply = !has_arrived && to.client().is_some() && 0 < packet.bytes;
+        if !values.is_empty() || is_departing_reply {
             self.world
                 .observers
                 .note_detail(|| Detail::Data(DataFlow::Packet { from, to, has_arrived, values }));
@@ -192,7 +202,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
             Call::Resize { file, size } => Scope::Bytes(*file, *size..u64::MAX),
             Call::Link { .. } | Call::Rename { .. } | Call::Remove { .. } => Scope::Names,
-            Call::Install => Scope::Sync(0),
+            Call::Install => Scope::Sync(ALL_FILES),
             _ => return,
         };
         self.follow_disk(node, &scope);

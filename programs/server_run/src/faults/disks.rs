@@ -27,14 +27,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let node = position(id);
         match *action {
             Action::FileFault { fault, nth, counts_all, after_growth, .. } => {
-                self.set_countdown(
-                    id,
-                    Some(Countdown::new(fault, nth, counts_all).after_growth(after_growth)),
-                );
-                self.world
-                    .observers
-                    .trace
-                    .note_bytes(format!("{id} {} {nth}", fault.kind().name()).as_bytes());
+                let countdown = Countdown::new(fault, nth, counts_all).after_growth(after_growth);
+                self.set_countdown(id, Some(countdown));
+                let hashed = format!("{id} {} {nth}", fault.kind().name());
+                self.world.observers.trace.note_bytes(hashed.as_bytes());
             }
             Action::TearWrite { nth, counts_all, .. } => {
                 self.set_countdown(id, Some(Countdown::to_tear(nth, counts_all)));
@@ -83,7 +79,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let replaced = machine.failing_read();
         machine.countdown = countdown;
         let nth = machine.failing_read();
-        if nth.or(replaced).is_some() {
+        if nth.is_some() || replaced.is_some() {
             self.tell(id.into(), HostEvent::FailRead { nth });
         }
     }

@@ -61,18 +61,22 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 return self.end_process(node, Ending::Killed).map(|()| true);
             }
             Action::Stop(_) if self.terminate(node) => (HostFaultEvent::Sigterm, "SIGTERM".to_owned()),
-            Action::ResetConnections(_) => match self.reset_connections(id) {
-                0 => return Ok(false),
-                count => (
+            Action::ResetConnections(_) => {
+                let count = self.reset_connections(id);
+                if count == 0 {
+                    return Ok(false);
+                }
+                (
                     HostFaultEvent::Reset(count),
                     format!("a reset ends each of its connections, {count} in all"),
-                ),
-            },
-            Action::ResetConnection { peers, nth, .. } => match self.reset_connection(owner, id, peers, *nth)
-            {
-                None => return Ok(false),
-                Some([(_, port), peer]) => (HostFaultEvent::ResetOne { port, peer }, format!("reset {port}")),
-            },
+                )
+            }
+            Action::ResetConnection { peers, nth, .. } => {
+                let Some([(_, port), peer]) = self.reset_connection(owner, id, peers, *nth) else {
+                    return Ok(false);
+                };
+                (HostFaultEvent::ResetOne { port, peer }, format!("reset {port}"))
+            }
             &Action::LimitBandwidth { bytes_per_second, duration, .. } => {
                 self.limit_bandwidth(id, bytes_per_second, duration);
                 (
@@ -87,13 +91,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 return Ok(false);
             }
             Action::CutClient { client, .. } => {
-                let cut = (owner, HostId::of_client(*client), id.into());
+                let client = HostId::of_client(*client);
+                let cut = (owner, client, id.into());
                 if self.servers().client_cuts.contains(&cut) {
                     return Ok(false);
                 }
                 self.servers().client_cuts.push(cut);
                 self.world.clients.note_broken_connections();
-                plain(format!("cut off from {}", cut.1))
+                plain(format!("cut off from {client}"))
             }
             Action::Operate { command, .. } => {
                 self.tell_operator(id, HostEvent::Operate { command: command.clone(), to: id.into() })?;
@@ -103,11 +108,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 )
             }
             Action::WallClockForward { by, .. } => {
-                self.set_wall_clock(id, *by, 1);
+                self.move_wall_clock(id, signed_micros(*by));
                 plain(format!("its wall clock is set forward by {by}"))
             }
             Action::WallClockBack { by, .. } => {
-                self.set_wall_clock(id, *by, -1);
+                self.move_wall_clock(id, -signed_micros(*by));
                 plain(format!("its wall clock is set back by {by}"))
             }
             _ => return Ok(false),
@@ -126,6 +131,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         streams.reset_all(id.into()) + if has_machine { streams.reset_connecting(id.into()) } else { 0 }
     }
 
+    /// Resets one connection between a node and its `peers`, if there is one. Returns the host and the port of its two ends.
     fn reset_connection(
         &mut self,
         owner: Owner,
@@ -157,7 +163,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Ends the limits of the bandwidth, and the faults that wait for a start or an exchange.
     pub(crate) fn heal_servers(&mut self) -> Result<(), Stop> {
         let now = self.world.now;
-        self.servers().machines.iter_mut().for_each(|machine| machine.process.interruption = None);
+        for machine in &mut self.servers().machines {
+            machine.process.interruption = None;
+        }
         self.servers().interruptions.clear();
         self.servers().awaited_exchanges.clear();
         self.servers().streams.release_held(now);
@@ -165,9 +173,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.follow_streams()
     }
 
-    fn set_wall_clock(&mut self, id: NodeId, by: Span, sign: i64) {
+    fn move_wall_clock(&mut self, id: NodeId, micros: i64) {
         let machine = &mut self.servers().machines[position(id)];
-        machine.wall_offset += sign * (by.0 / 1_000).cast_signed();
+        machine.wall_offset += micros;
         let offset = machine.wall_offset;
         self.show_clocks();
         self.world.observers.note_fault(ActiveFault::ClockJump(id));
@@ -177,7 +185,12 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Reconnects the clients that `owner` has cut off, or all of them if the owner is the timeline. Returns the number
     /// of cuts that ended.
     pub(crate) fn heal_clients(&mut self, owner: Owner) -> u64 {
-        self.servers().client_cuts.extract_if(.., |cut| owner == Owner::Timeline || cut.0 == owner).count()
-            as u64
+        let cuts = &mut self.servers().client_cuts;
+        let ended = cuts.extract_if(.., |(cut_by, ..)| owner == Owner::Timeline || *cut_by == owner);
+        ended.count() as u64
     }
+}
+
+fn signed_micros(span: Span) -> i64 {
+    (span.0 / Span::micros(1).0).cast_signed()
 }

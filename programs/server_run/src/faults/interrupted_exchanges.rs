@@ -25,6 +25,14 @@ pub(crate) struct AwaitedExchange {
     counted: Vec<u64>,
 }
 
+/// The fault of an action whose exchange has come.
+struct DueFault {
+    /// The position of the action among those that wait.
+    place: usize,
+    fault: ExchangeFault,
+    duration: Span,
+}
+
 impl AwaitedExchange {
     /// Counts the exchange if it matches. Returns the fault and its duration once the awaited one has come.
     fn count(&mut self, exchange: &Exchange, part: Part) -> Option<(ExchangeFault, Span)> {
@@ -42,19 +50,23 @@ impl AwaitedExchange {
         else {
             unreachable!("no other action waits for an exchange")
         };
-        let is_due = match (part, exchange.replied) {
+        // A request is lost as it arrives, and every other fault strikes at the first part of the reply.
+        let is_right_moment = match (part, exchange.replied) {
             (Part::FirstOfReply, Some((_, bytes))) => {
                 *fault != ExchangeFault::LoseRequest && min_reply_bytes.unwrap_or(0) as usize <= bytes
             }
             _ => *fault == ExchangeFault::LoseRequest,
         };
-        let counts = is_due
+        let is_new_match = is_right_moment
             && callers.contains(&exchange.caller.into())
             && callees.contains(&exchange.callee.into())
             && !self.counted.contains(&exchange.number)
             && exchange.has_words(request, previous, text);
-        self.counted.extend(counts.then_some(exchange.number));
-        (counts && *nth as usize <= self.counted.len()).then_some((*fault, *duration))
+        if !is_new_match {
+            return None;
+        }
+        self.counted.push(exchange.number);
+        (*nth as usize <= self.counted.len()).then_some((*fault, *duration))
     }
 }
 
@@ -76,7 +88,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let is_survey = is_kept && !self.world.options.record;
         let now = self.world.now;
         let may_strike = self.may_interrupt_exchanges();
-        let is_needed = self.servers().aims_at_exchanges || is_kept && self.world.declaration.has_services();
+        let is_needed =
+            self.servers().aims_at_exchanges || (is_kept && self.world.declaration.has_services());
         if !is_needed {
             return Ok(false);
         }
@@ -86,17 +99,22 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if let Some((connection, Part::Request)) = followed {
             servers.requests.describe(connection, servers.exchanges.of(connection));
         }
-        let Some((connection, part)) = followed.filter(|_| may_strike) else { return Ok(false) };
+        if !may_strike {
+            return Ok(false);
+        }
+        let Some((connection, part)) = followed else { return Ok(false) };
         let exchange = servers.exchanges.of(connection);
         let caller = exchange.caller;
         let callee = exchange.callee;
-        let due = servers.awaited_exchanges.iter_mut().map(|awaited| awaited.count(exchange, part));
-        let due = Vec::from_iter(due.enumerate().filter_map(|(place, due)| Some((place, due?))));
-        let Some((place, (fault, duration))) =
-            due.into_iter().find(|(_, (fault, _))| self.allows_in_exchange(*fault, caller, callee))
-        else {
-            return Ok(false);
-        };
+        // Every action counts the exchange, but only the first one that is due and allowed strikes.
+        let mut due = Vec::new();
+        for (place, awaited) in servers.awaited_exchanges.iter_mut().enumerate() {
+            if let Some((fault, duration)) = awaited.count(exchange, part) {
+                due.push(DueFault { place, fault, duration });
+            }
+        }
+        let allowed = due.into_iter().find(|due| self.allows_in_exchange(due.fault, caller, callee));
+        let Some(DueFault { place, fault, duration }) = allowed else { return Ok(false) };
         self.servers().awaited_exchanges.remove(place);
         self.servers().exchanges.of(connection).interruption = Some((now, fault));
         self.servers().requests.on_interruption(connection);

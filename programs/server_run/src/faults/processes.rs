@@ -2,6 +2,7 @@
 
 use crate::ServerRun;
 use crate::checking::Exit;
+use crate::data_flow::Scope;
 use crate::event::ServerEvent;
 use crate::machine::process::Process;
 use seaworthy_core::types::NodeId;
@@ -18,9 +19,6 @@ use seaworthy_shared_types::HostId;
 use seaworthy_wire::host::HostEvent;
 use seaworthy_wire::process_end::ProcessEnd;
 use xxhash_rust::xxh3::xxh3_64;
-
-use crate::data_flow::Scope;
-
 /// The time from SIGTERM to a kill, unless the system declares another. This is the default of Kubernetes.
 const STOP_TIME: Span = Span::seconds(30);
 
@@ -35,7 +33,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let keeps_writes = self.keeps_unsynced_writes(id);
         let files = &mut self.world.nodes.machines[node].files;
         if keeps_writes {
-            files.sync(0, u64::MAX, None);
+            files.sync_everything();
         }
         let mut losses =
             files.lose_power(self.world.now, &mut |bound| self.world.random.below(Stream::Disk(id), bound));
@@ -108,8 +106,12 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Stops a node for an upgrade or a downgrade. Returns false if the system allows nothing gentler than a power loss.
     pub(crate) fn stop_for_version(&mut self, id: NodeId, version: Version) -> Result<bool, Stop> {
         match self.world.declaration.gentlest_stop() {
-            Some(FaultKind::Stop) if !self.terminate(position(id)) => {}
-            Some(FaultKind::Stop) => self.note_fault_of_host(id, HostFaultEvent::SigtermForVersion(version)),
+            Some(FaultKind::Stop) => {
+                let was_sent = self.terminate(position(id));
+                if was_sent {
+                    self.note_fault_of_host(id, HostFaultEvent::SigtermForVersion(version));
+                }
+            }
             Some(FaultKind::Kill) => self.end_process(position(id), Ending::KilledForVersion(version))?,
             _ => return Ok(false),
         }
@@ -120,9 +122,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn terminate(&mut self, node: usize) -> bool {
         let id = self.world.hosts[node].id;
         let incarnation = self.world.hosts[node].incarnation;
-        if !self.world.is_up(id) || std::mem::replace(&mut self.world.hosts[node].is_stopping, true) {
+        if !self.world.is_up(id) || self.world.hosts[node].is_stopping {
             return false;
         }
+        self.world.hosts[node].is_stopping = true;
         self.world.observers.touch(id);
         self.tell(id.into(), HostEvent::Terminate);
         let deadline = ServerEvent::StopDeadline { node, incarnation };
@@ -147,7 +150,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Handles a program that has ended by itself, and restarts it if it should be.
     pub(crate) fn on_exit(&mut self, host: HostId, end: &ProcessEnd) -> Result<(), Stop> {
-        if let Some(node) = host.node().filter(|_| end.code == Some(0)) {
+        if end.code == Some(0)
+            && let Some(node) = host.node()
+        {
             self.note_for_survey(node, |_| SurveyEventKind::EndedWithZero);
         }
         let (mut judge, run) = self.judge();
@@ -163,9 +168,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
         };
         let reason = logged_text(end.text.lines().next().unwrap_or_default());
-        let way = (!self.world.nodes.machines[position(id)].process.has_had_effect)
-            .then(|| xxh3_64(end.place.as_bytes()));
-        let restarts = self.world.nodes.machines[position(id)].process.restarts;
+        // Read these first, because ending the process resets them.
+        let Process { has_had_effect, restarts, .. } = self.world.nodes.machines[position(id)].process;
+        let end_hash = if has_had_effect { None } else { Some(xxh3_64(end.place.as_bytes())) };
         self.end_process(position(id), Ending::Exit { excuse, reason })?;
         let incarnation = self.world.hosts[position(id)].incarnation;
         let machine = &mut self.world.nodes.machines[position(id)];
@@ -174,22 +179,25 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             Exit::Supervised => {
                 machine.process.restarts = restarts + 1;
                 let start = ServerEvent::Supervision { node: position(id), incarnation };
-                self.world.queue.schedule_for_nodes(machine.supervisor.on_exit(self.world.now, way), start);
-                let living = self
-                    .world
-                    .hosts
-                    .iter()
-                    .filter(|host| !host.shut_down && host.standing != Standing::Outside);
-                let skips =
-                    living.map(|host| self.world.nodes.machines[position(host.id)].supervisor.skips_until());
-                // If every node's starts are being skipped, the clients need not try until the first real one.
-                if let Some(first_start) = skips.min().flatten() {
-                    self.world.clients.rest_until(first_start);
-                }
+                let start_at = machine.supervisor.on_exit(self.world.now, end_hash);
+                self.world.queue.schedule_for_nodes(start_at, start);
+                self.rest_clients_during_skipped_starts();
                 Ok(())
             }
             _ if self.world.phase == Phase::Healed => self.world.restart(id),
             _ => Ok(()),
+        }
+    }
+
+    /// If every node's starts are being skipped, the clients need not try until the first real one.
+    fn rest_clients_during_skipped_starts(&mut self) {
+        let living =
+            self.world.hosts.iter().filter(|host| !host.shut_down && host.standing != Standing::Outside);
+        let next_starts =
+            living.map(|host| self.world.nodes.machines[position(host.id)].supervisor.skips_until());
+        // A node without skipped starts gives `None`, which is less than any time.
+        if let Some(first_start) = next_starts.min().flatten() {
+            self.world.clients.rest_until(first_start);
         }
     }
 

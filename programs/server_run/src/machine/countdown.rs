@@ -77,12 +77,16 @@ impl Countdown {
 
     /// Like `reach`, for an operation at which the fault can happen.
     pub(crate) fn count(&mut self, point: CrashPoint, path: &str) -> bool {
-        let counts = self.counts_all || {
-            let paths = self.counted.get_or_default((point, series(path)));
-            paths.len() < FILES_PER_SERIES && paths.insert(path.to_owned())
-        };
-        self.count += u32::from(counts);
+        if self.counts_all || self.remember_if_new(point, path) {
+            self.count += 1;
+        }
         self.nth <= self.count
+    }
+
+    /// Returns whether this file is new at this point, and among the first of its series.
+    fn remember_if_new(&mut self, point: CrashPoint, path: &str) -> bool {
+        let paths = self.counted.get_or_default((point, series(path)));
+        paths.len() < FILES_PER_SERIES && paths.insert(path.to_owned())
     }
 }
 

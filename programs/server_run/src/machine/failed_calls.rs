@@ -74,12 +74,12 @@ impl FailedCalls {
     /// Each kind of error, with how long the process has run since it last occurred. A request that is still waiting
     /// may have timed out just now.
     pub(crate) fn ages(&self, now: Time, running_time: Span) -> Vec<(CallError, Span)> {
-        let failed = self.latest.iter().map(|(error, at)| (*error, running_time.0 - at.0));
-        let is_waiting = self.streams.values().any(|stream| stream.may_time_out(now));
-        failed
-            .chain(is_waiting.then_some((CallError::TimedOut, 0)))
-            .map(|(error, age)| (error, Span(age)))
-            .collect()
+        let mut ages =
+            Vec::from_iter(self.latest.iter().map(|(error, at)| (*error, Span(running_time.0 - at.0))));
+        if self.streams.values().any(|stream| stream.may_time_out(now)) {
+            ages.push((CallError::TimedOut, Span::ZERO));
+        }
+        ages
     }
 
     /// Follows a call of the process. Returns an error if the call shows that something has failed.
@@ -93,9 +93,13 @@ impl FailedCalls {
             }
             Call::Send { stream, .. } => {
                 let stream = self.streams.get_mut(&stream)?;
-                stream.unanswered_since =
-                    stream.unanswered_since.or(Some(now)).filter(|_| stream.is_outgoing);
-                (stream.is_outgoing && stream.has_ended).then_some(CallError::Reset)
+                if !stream.is_outgoing {
+                    // This is the reply to the peer's request.
+                    stream.unanswered_since = None;
+                    return None;
+                }
+                stream.unanswered_since.get_or_insert(now);
+                stream.has_ended.then_some(CallError::Reset)
             }
             Call::Close { stream } | Call::Reset { stream } => {
                 self.streams.remove(&stream)?.may_time_out(now).then_some(CallError::TimedOut)
@@ -125,13 +129,19 @@ impl FailedCalls {
             }
             HostEvent::Received { stream, data } => {
                 let stream = self.streams.get_mut(stream)?;
-                stream.unanswered_since = (!stream.is_outgoing).then_some(now);
-                (stream.is_outgoing && is_server_error(data)).then_some(CallError::Other)
+                if !stream.is_outgoing {
+                    // This is a request of the peer.
+                    stream.unanswered_since = Some(now);
+                    return None;
+                }
+                stream.unanswered_since = None;
+                is_server_error(data).then_some(CallError::Other)
             }
             HostEvent::Ended { stream } => {
                 let stream = self.streams.get_mut(stream)?;
                 stream.has_ended = true;
-                (stream.unanswered_since.take().is_some() || is_gone(stream.peer)).then_some(CallError::Other)
+                let had_open_request = stream.unanswered_since.take().is_some();
+                (had_open_request || is_gone(stream.peer)).then_some(CallError::Other)
             }
             HostEvent::Failed { stream, error } => {
                 self.streams.remove(stream);
@@ -149,10 +159,10 @@ impl FailedCalls {
 
 /// Whether the data begins like an error of an HTTP server, of Redis or of PostgreSQL.
 fn is_server_error(data: &[u8]) -> bool {
-    matches!(
-        data,
-        [b'H', b'T', b'T', b'P', b'/', _, _, _, b' ', b'5', ..] | [b'-', b'A'..=b'Z', ..] | [b'E', 0, 0, ..]
-    )
+    let is_http_5xx = matches!(data, [b'H', b'T', b'T', b'P', b'/', _, _, _, b' ', b'5', ..]);
+    let is_redis_error = matches!(data, [b'-', b'A'..=b'Z', ..]);
+    let is_postgres_error = matches!(data, [b'E', 0, 0, ..]);
+    is_http_5xx || is_redis_error || is_postgres_error
 }
 
 #[cfg(test)]

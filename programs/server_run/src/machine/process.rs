@@ -189,7 +189,7 @@ pub(crate) struct SkippedStarts {
     /// A hash of how the last start ended, or `None` if it had an effect.
     last_end: Option<u64>,
     /// The number of consecutive repetitions.
-    in_row: u32,
+    repetitions: u32,
     /// The number of starts that were skipped since the last exit.
     skipped: u64,
     /// Whether a start after skipped ones turned out not to be a repetition.
@@ -198,7 +198,10 @@ pub(crate) struct SkippedStarts {
 
 impl SkippedStarts {
     /// How many identical exits in a row must happen before any start is skipped.
-    const ROW_MIN: u32 = 3;
+    const REPETITIONS_MIN: u32 = 3;
+
+    /// How much longer each series of skipped starts is than the one before, counting the real start between them.
+    const GROWTH: u64 = 3;
 
     /// Whether a skipped start might have succeeded.
     pub(crate) fn are_in_doubt(&self) -> bool {
@@ -210,13 +213,16 @@ impl SkippedStarts {
     fn on_exit(&mut self, now: Time, end: Option<u64>, period: Option<Span>) -> u64 {
         let is_repetition = end.is_some() && end == self.last_end;
         self.last_end = end;
-        self.in_row = if is_repetition { self.in_row + 1 } else { 0 };
-        self.is_refuted |= 0 < self.skipped && !(is_repetition && period.is_some());
+        self.repetitions = if is_repetition { self.repetitions + 1 } else { 0 };
+        let confirms_guess = is_repetition && period.is_some();
+        if 0 < self.skipped && !confirms_guess {
+            self.is_refuted = true;
+        }
         self.skipped = match self.deadline.zip(period) {
-            Some((deadline, period)) if Self::ROW_MIN <= self.in_row && !self.is_refuted => {
+            Some((deadline, period)) if Self::REPETITIONS_MIN <= self.repetitions && !self.is_refuted => {
                 // The last start that ends before the deadline is always made.
-                let left = deadline.0.saturating_sub(now.0) / period.0;
-                (3 * (self.skipped + 1)).min(left.saturating_sub(1))
+                let starts_left = deadline.0.saturating_sub(now.0) / period.0;
+                (Self::GROWTH * (self.skipped + 1)).min(starts_left.saturating_sub(1))
             }
             _ => 0,
         };
@@ -226,26 +232,28 @@ impl SkippedStarts {
 
 impl Supervisor {
     const FIRST_DELAY: Span = Span::millis(100);
+    const DOUBLINGS_MAX: u32 = 16;
     pub(crate) const DELAY_MAX: Span = Span::seconds(3);
 
     /// An exit within this time of the last one counts as consecutive.
-    const ROW: Span = Span::seconds(10);
+    const CONSECUTIVE_WITHIN: Span = Span::seconds(10);
 
     /// After this many consecutive exits, a program counts as crash-looping rather than waiting for other nodes.
     const EXITS_OF_LOOP: u32 = 6;
 
     /// Even the slowest loop shows within this time.
-    pub(crate) const LOOP_TIME: Span = Span(Self::EXITS_OF_LOOP as u64 * Self::ROW.0);
+    pub(crate) const LOOP_TIME: Span = Span(Self::EXITS_OF_LOOP as u64 * Self::CONSECUTIVE_WITHIN.0);
 
     /// Notes an exit, and returns the time of the next start. `end` is a hash of how the process ended, or `None` if it
     /// had an effect.
     pub(crate) fn on_exit(&mut self, now: Time, end: Option<u64>) -> Time {
-        let earlier = if self.is_in_row(now) { self.exits } else { 0 };
-        let delay = Span(Self::FIRST_DELAY.0 << earlier.min(16)).min(Self::DELAY_MAX);
-        self.exits = earlier + 1;
+        let earlier_exits = if self.is_in_row(now) { self.exits } else { 0 };
+        let delay = Span(Self::FIRST_DELAY.0 << earlier_exits.min(Self::DOUBLINGS_MAX)).min(Self::DELAY_MAX);
+        self.exits = earlier_exits + 1;
         self.last_life = now - self.next_start.min(now);
         let period = Span(delay.0 + self.last_life.0);
-        let skipped = self.skips.on_exit(now, end, (Self::EXITS_OF_LOOP <= self.exits).then_some(period));
+        let is_looping = Self::EXITS_OF_LOOP <= self.exits;
+        let skipped = self.skips.on_exit(now, end, is_looping.then_some(period));
         self.last_exit = now + Span(skipped * period.0);
         self.next_start = self.last_exit + delay;
         self.next_start
@@ -263,7 +271,7 @@ impl Supervisor {
 
     /// Whether the process has exited so recently that another exit would be consecutive.
     pub(crate) fn is_in_row(&self, now: Time) -> bool {
-        0 < self.exits && now < self.last_exit + Self::ROW
+        0 < self.exits && now < self.last_exit + Self::CONSECUTIVE_WITHIN
     }
 
     /// Whether the program has exited many times in a row, and hasn't survived clearly longer since.
@@ -276,6 +284,7 @@ impl Supervisor {
         (2..Self::EXITS_OF_LOOP).contains(&self.exits) && self.is_in_row(now) && self.may_exit_again(now)
     }
 
+    /// Whether the process has not yet lived clearly longer than before its last exit.
     fn may_exit_again(&self, now: Time) -> bool {
         now <= self.next_start + Span(2 * self.last_life.0) + Self::FIRST_DELAY
     }

@@ -20,6 +20,19 @@ use std::collections::VecDeque;
 /// The least time for which the operator waits for the result of an attempt. Two attempts should rarely overlap.
 const ATTEMPT_MIN: Span = Span::seconds(10);
 
+/// An attempt gets at least this many of the longest election timeouts.
+const ELECTION_TIMEOUTS_PER_ATTEMPT: u64 = 4;
+
+/// On the second try of a join, the pause between two steps is this many times as long as the one before a retry.
+const RETRY_PAUSES_BETWEEN_STEPS: u64 = 4;
+
+/// An attempt that may still be stuck in a paused member or on a blocked link.
+#[derive(Debug, PartialEq, Eq)]
+struct LateAttempt {
+    node: NodeId,
+    is_removal: bool,
+}
+
 /// The members, and the changes that are under way.
 ///
 /// Invariants:
@@ -36,9 +49,7 @@ pub(crate) struct Members {
     attempt: u64,
     /// The number of the last attempt that belonged to an earlier step.
     earlier_attempt: u64,
-    /// The nodes for which an attempt may still be stuck in a paused member or on a blocked link, each with whether it
-    /// is a removal.
-    late_attempts: Vec<(NodeId, bool)>,
+    late_attempts: Vec<LateAttempt>,
     /// No attempt is made before this time.
     waits_until: Time,
     /// When the last step was done, or the wait after it ends.
@@ -68,7 +79,9 @@ impl Members {
         let mut nodes = self.nodes.clone();
         for (step, node) in &self.steps {
             nodes.retain(|other| other != node);
-            nodes.extend((*step != MemberStep::Remove).then_some(node));
+            if *step != MemberStep::Remove {
+                nodes.push(*node);
+            }
         }
         nodes
     }
@@ -85,8 +98,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         for node in remove {
             let planned = self.servers().members.planned();
-            if planned.contains(node) && self.world.declaration.capabilities.min_voters < planned.len() as u64
-            {
+            let leaves_enough = self.world.declaration.capabilities.min_voters < planned.len() as u64;
+            if planned.contains(node) && leaves_enough {
                 self.world.counts.fault(FaultKind::ChangeMembership);
                 self.plan_steps(*node, &[MemberStep::Remove])?;
             }
@@ -119,20 +132,18 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Asks the next member to perform the first pending step, unless there has been another attempt since number
     /// `last`.
     pub(crate) fn attempt_step(&mut self, last: u64) -> Result<(), Stop> {
-        if self.servers().members.attempt == last {
-            self.start_over_if_stuck();
-        }
-        let members = &mut self.servers().members;
-        let Some(&(step, node)) = members.steps.front().filter(|_| members.attempt == last) else {
+        if self.servers().members.attempt != last {
             return Ok(());
-        };
+        }
+        self.start_over_if_stuck();
+        let Some(&(step, node)) = self.servers().members.steps.front() else { return Ok(()) };
         if self.awaits_late_attempts(step, node, last) {
             return Ok(());
         }
         let members = &mut self.servers().members;
         members.attempt += 1;
         let id = members.attempt;
-        let is_first = members.earlier_attempt == last;
+        let is_first_attempt = members.earlier_attempt == last;
         let others = Vec::from_iter(members.nodes.iter().copied().filter(|other| *other != node));
         let to = others[id as usize % others.len()];
         let standing = &mut self.world.hosts[position(node)].standing;
@@ -141,10 +152,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         self.world.observers.steps += 1;
         self.world.observers.trace.note_bytes(&id.to_le_bytes());
-        if is_first {
+        if is_first_attempt {
             self.note_fault_of_host(node, HostFaultEvent::MemberStep(step));
         }
-        if is_first && step == MemberStep::Promote {
+        if is_first_attempt && step == MemberStep::Promote {
             self.start_joining(node)?;
         }
         let members = others.into_iter().map(HostId::from).collect();
@@ -159,7 +170,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     fn attempt_time(&self) -> Span {
-        Span(4 * self.world.scenario.cluster.election_timeout_max.0).max(ATTEMPT_MIN)
+        Span(ELECTION_TIMEOUTS_PER_ATTEMPT * self.world.scenario.cluster.election_timeout_max.0)
+            .max(ATTEMPT_MIN)
     }
 
     /// Whether a fault can hold a request up for any length of time.
@@ -177,10 +189,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// hit a node that has been added again, and a late addition would bring back one that is gone.
     fn awaits_late_attempts(&mut self, step: MemberStep, node: NodeId, after: u64) -> bool {
         let now = self.world.now;
-        let opposite = (node, step != MemberStep::Remove);
+        let opposite = LateAttempt { node, is_removal: step != MemberStep::Remove };
         if !self.servers().members.late_attempts.contains(&opposite) {
             return now < self.servers().members.waits_until;
         }
+        // Look again soon while requests are held up. Once they flow, wait for the time of one more attempt.
         let mut next = now + self.world.scenario.cluster.election_timeout_min;
         if self.world.phase == Phase::Healed || !self.are_requests_held_up() {
             next = now + self.attempt_time();
@@ -197,13 +210,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// may spoil a join for good.
     fn start_over_if_stuck(&mut self) {
         let now = self.world.now;
-        let half = Span(self.world.scenario.time_to_recover().0 / 2);
+        let patience = Span(self.world.scenario.time_to_recover().0 / 2);
         let faults_end = Time::ZERO + self.world.scenario.duration;
         let members = &mut self.servers().members;
         if let Some(&(MemberStep::Promote, node)) = members.steps.front()
-            && members.changed_at.is_some_and(|added| added.max(faults_end) + half <= now)
-            && !std::mem::replace(&mut members.has_started_over, true)
+            && members.changed_at.is_some_and(|added| added.max(faults_end) + patience <= now)
+            && !members.has_started_over
         {
+            members.has_started_over = true;
             members.steps.push_front((MemberStep::Add, node));
             members.steps.push_front((MemberStep::Remove, node));
             members.earlier_attempt = members.attempt;
@@ -223,22 +237,29 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Handles the result of an attempt, which the operator's host reports.
     pub(crate) fn on_attempt_result(&mut self, id: u64, is_done: bool) -> Result<(), Stop> {
         let now = self.world.now;
-        let pause = Span(self.world.scenario.cluster.election_timeout_min.0 / 2);
-        let is_data_delayed = self.are_requests_held_up();
-        let members = &mut self.servers().members;
+        let retry_pause = Span(self.world.scenario.cluster.election_timeout_min.0 / 2);
         if !is_done {
-            self.world.queue.schedule_for_nodes(now + pause, ServerEvent::MemberStep { after: id });
-        } else if (members.earlier_attempt + 1..=members.attempt).contains(&id)
-            && let Some((step, node)) = members.steps.pop_front()
-        {
+            self.world.queue.schedule_for_nodes(now + retry_pause, ServerEvent::MemberStep { after: id });
+            return Ok(());
+        }
+        let are_requests_held_up = self.are_requests_held_up();
+        let members = &mut self.servers().members;
+        let first_attempt = members.earlier_attempt + 1;
+        let is_for_current_step = (first_attempt..=members.attempt).contains(&id);
+        if is_for_current_step && let Some((step, node)) = members.steps.pop_front() {
             let after = members.attempt;
-            if is_data_delayed && members.earlier_attempt + 1 < after {
-                members.late_attempts.push((node, step == MemberStep::Remove));
+            let had_several_attempts = first_attempt < members.attempt;
+            if are_requests_held_up && had_several_attempts {
+                members.late_attempts.push(LateAttempt { node, is_removal: step == MemberStep::Remove });
             }
             members.earlier_attempt = after;
             members.changed_at = Some(now);
             // On the second try, a pause lets all members hear of each step.
-            let pause = if members.has_started_over { Span(4 * pause.0) } else { Span::ZERO };
+            let pause = if members.has_started_over {
+                Span(RETRY_PAUSES_BETWEEN_STEPS * retry_pause.0)
+            } else {
+                Span::ZERO
+            };
             self.end_step(step, node)?;
             self.world.queue.schedule_for_nodes(now + pause, ServerEvent::MemberStep { after });
         }

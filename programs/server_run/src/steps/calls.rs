@@ -87,10 +87,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             // The calls were interrupted when the pause began, so nothing may wake them first.
             self.world.nodes.machines[position(id)].process.inbox.insert(0, HostEvent::Continued);
         }
-        if has_events_and_timers
-            && self.has_host_fault(HostFault::LateTimers)
-            && self.world.random.below(Stream::Swarm, 2) == 1
-        {
+        let may_delay_timers = has_events_and_timers && self.has_host_fault(HostFault::LateTimers);
+        let has_late_timers = may_delay_timers && self.world.random.below(Stream::Swarm, 2) == 1;
+        // `wake_soon` delivers the events, and `Event::Backlog` fires the timers. They happen in the order in which they are scheduled.
+        if has_late_timers {
             self.world.counts.fault(FaultKind::LateTimers);
             self.note_fault_of_host(id, HostFaultEvent::LateTimers);
             self.world.nodes.machines[position(id)].process.inbox.insert(0, HostEvent::LateTimers);
@@ -133,7 +133,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if matches!(input, Input::Timeout) {
             let changes = self.take_changes_of_volumes(node);
             if !changes.is_empty() {
-                // A Linux host handles its timers in each step.
+                // Deliver the changes instead of the timeout, since a Linux host handles its timers in each step.
                 return self.give_events(node, changes);
             }
         }
@@ -180,7 +180,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let id = self.world.hosts[node].id;
         self.note_features(id);
         let mut calls = std::mem::take(&mut ServerEffects::of(&mut self.world.effects).calls);
-        // An installation is all or nothing, because a program would mistake a partial one for an installed disk.
+        // Carry out an installation with the disk's faults set aside, because a program would mistake a partial one for an installed
+        // disk.
         if let Some(last) = calls.iter().rposition(|call| matches!(call, Call::Install)) {
             let faults = std::mem::take(&mut self.world.hosts[node].disk.faults);
             let countdown = self.world.nodes.machines[node].countdown.take();
@@ -191,25 +192,13 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 return Ok(());
             }
         }
-        let has_effect = |call: &Call| {
-            !matches!(
-                call,
-                Call::Print { .. }
-                    | Call::Fingerprint { .. }
-                    | Call::PartOfWrite { .. }
-                    | Call::Machine { .. }
-                    | Call::Assert { .. }
-                    | Call::Test { .. }
-                    | Call::Sdk { .. }
-                    | Call::Report(ProcessReport::ChildEnd(_) | ProcessReport::Deadlock { .. })
-            )
-        };
-        let count = calls.iter().filter(|call| has_effect(call)).count() as u64;
+        let effect_count = calls.iter().filter(|call| has_effect(call)).count() as u64;
         self.world.nodes.machines[node].process.has_had_effect |=
             calls.iter().any(|call| has_effect(call) && !matches!(call, Call::Report(_)));
-        let crashes = self.world.hosts[node].crash_mid_step && 0 < count;
+        let crashes = self.world.hosts[node].crash_mid_step && 0 < effect_count;
         if crashes {
-            keep_first_effects(&mut calls, self.world.random.below(Stream::Disk(id), count + 1), has_effect);
+            let kept_count = self.world.random.below(Stream::Disk(id), effect_count + 1);
+            keep_first_effects(&mut calls, kept_count, has_effect);
         }
         let is_interrupted = calls.contains(&Call::Machine { change: MachineChange::MadeAwaitedCall });
         self.announce_sends(id, &calls);
@@ -238,7 +227,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let mut position_in_stores = Stores::Outside;
         while let Some(call) = calls.next() {
             let stores = position_in_stores.pass(&call);
-            // Only a recorded run has all lines of the log.
+            // Don't count these calls, because only a recorded run has all lines of the log.
             if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. } | Call::PartOfWrite { .. }) {
                 self.show_work(host, &call);
                 self.count_data(host, &call)?;
@@ -385,6 +374,21 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn note_fault_of_host(&mut self, node: NodeId, fault: HostFaultEvent) {
         self.note_host(node, |_| TraceEvent::Fault(fault));
     }
+}
+
+/// Whether a call changes anything outside its program, rather than only informing the simulator.
+fn has_effect(call: &Call) -> bool {
+    !matches!(
+        call,
+        Call::Print { .. }
+            | Call::Fingerprint { .. }
+            | Call::PartOfWrite { .. }
+            | Call::Machine { .. }
+            | Call::Assert { .. }
+            | Call::Test { .. }
+            | Call::Sdk { .. }
+            | Call::Report(ProcessReport::ChildEnd(_) | ProcessReport::Deadlock { .. })
+    )
 }
 
 /// The violation for a call that breaks the protocol between a program and the simulator.

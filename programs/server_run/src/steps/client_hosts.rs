@@ -50,7 +50,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         request: Request<<R::Application as Application>::Command>,
     ) -> Result<(), Stop> {
         let host = HostId::of_client(client.0);
-        self.aim_client_host(host, node)?;
+        self.point_client_at(host, node)?;
         let is_write =
             !matches!(&request.operation, Operation::Command(command) if R::Application::is_read(command));
         let pending = PendingRequest { client, id: (request.session, request.sequence), is_write };
@@ -62,7 +62,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Lets the operator's host do something at `node`.
     pub(crate) fn tell_operator(&mut self, node: NodeId, event: HostEvent) -> Result<(), Stop> {
-        self.aim_client_host(HostId::OPERATOR, node)?;
+        self.point_client_at(HostId::OPERATOR, node)?;
         self.tell(HostId::OPERATOR, event);
         Ok(())
     }
@@ -72,7 +72,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     /// Notes the node that a host asks, and starts the host if this is its first use.
-    fn aim_client_host(&mut self, host: HostId, peer: NodeId) -> Result<(), Stop> {
+    fn point_client_at(&mut self, host: HostId, peer: NodeId) -> Result<(), Stop> {
         if let Some(known) = self.servers().clients.get_mut(&host) {
             known.peer = peer;
             return Ok(());
@@ -81,8 +81,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let timer = Timer::default();
         let requests = SortedMap::new();
         self.servers().clients.insert(host, ClientHost { replica: None, inbox, timer, peer, requests });
-        let seed = self.world.random.word(Stream::ClientLink(host.client().expect("it is no node")))
-            ^ host.number() << 32;
+        let stream = Stream::ClientLink(host.client().expect("it is no node"));
+        let seed = self.world.random.word(stream) ^ (host.number() << 32);
         self.run_client(host, |server, now| {
             let found = server.host_start(host, seed, now);
             let id = NodeId::new(host.number());
@@ -121,11 +121,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     ) -> Result<(), Stop> {
         self.run_client(host, |server, now| {
             let client = server.world.nodes.clients.get_mut(&host);
-            step(
-                client.and_then(|client| client.replica.as_mut()).expect("it has started"),
-                now,
-                &mut server.world.effects,
-            );
+            let replica = client.and_then(|client| client.replica.as_mut()).expect("it has started");
+            step(replica, now, &mut server.world.effects);
         })
     }
 
@@ -135,11 +132,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let now = self.world.now;
         let peer = self.client_host(host).peer;
         let points = &mut self.world.effects.fault_points;
-        // No fault point fires here, and no question counts for a node.
-        let has_ended = std::mem::replace(&mut points.ended, true);
+        // While the client runs, switch the fault points off, and keep its questions to them from counting for a node.
+        let had_ended = std::mem::replace(&mut points.ended, true);
         points.node = NodeId::new(HostId::OPERATOR.number());
         run(self, Instant(now.0));
-        self.world.effects.fault_points.ended = has_ended;
+        self.world.effects.fault_points.ended = had_ended;
         self.world.effects.fault_points.node = peer;
         // The client's notes are about single operations. They become log lines, so that they don't hide the notes of
         // the nodes.
@@ -147,7 +144,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         calls.append(&mut ServerEffects::of(&mut self.world.effects).calls);
         self.observe_marks_and_firings();
         self.world.observe_diagnostics(position(peer))?;
-        self.world.take_stated_facts(position(peer), host.client().filter(|_| host != HostId::OPERATOR))?;
+        let stating_client = if host == HostId::OPERATOR { None } else { host.client() };
+        self.world.take_stated_facts(position(peer), stating_client)?;
         self.carry_out(host, peer, calls)?;
         for (token, result) in std::mem::take(&mut self.world.effects.replies) {
             let Some((from, request)) = self.client_host(host).requests.remove(&token) else { continue };

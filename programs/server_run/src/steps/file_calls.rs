@@ -5,7 +5,7 @@ use super::mapped_stores::Stores;
 use crate::ServerRun;
 use crate::data_flow::Scope;
 use crate::event::ServerEvent;
-use crate::machine::files::{PAGE, ServerFiles, Tear};
+use crate::machine::files::{ALL_FILES, PAGE, ServerFiles, Tear};
 use crate::machine::process::PendingSync;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
@@ -39,6 +39,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         next: Option<&Call>,
         stores: Stores,
     ) -> Result<Flow, Stop> {
+        // From here on, a sync of only data is an ordinary sync with a range of `bytes`. A length of 0 reaches to the file's end.
         let (mut call, bytes) = match call {
             Call::SyncData { file, id, offset, length } => {
                 let end = if length == 0 { u64::MAX } else { offset.saturating_add(length) };
@@ -55,13 +56,18 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let node = position(id);
         let now = self.world.now;
         let file = file_of(&call).unwrap_or_default();
-        let (before, later) = points(&call, self.files_with(node, file));
+        let (points_before, points_after_start) = crash_points(&call, self.files_with(node, file));
         let tear = self.due_tear(node, &call);
         let follows_growth =
             |files: &ServerFiles| matches!(call, Call::Sync { file, .. } if files.has_grown(file));
-        let fault = self
-            .count_down(node, file, before.iter().chain(later), follows_growth, |files| path(&call, files));
-        if !stores.is_partial() && self.stop_at(node, before)? == Flow::ProcessEnded {
+        let fault = self.count_down(
+            node,
+            file,
+            points_before.iter().chain(points_after_start),
+            follows_growth,
+            |files| path_of_call(&call, files),
+        );
+        if !stores.is_partial() && self.stop_at(node, points_before)? == Flow::ProcessEnded {
             return Ok(Flow::ProcessEnded);
         }
         if let Call::Write { data, offset, .. } = &mut call {
@@ -104,13 +110,13 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if let Some(tear) = tear {
             return self.tear_write(node, tear).map(|()| Flow::ProcessEnded);
         }
-        if stores == Stores::Outside { self.stop_at(node, later) } else { Ok(Flow::GoesOn) }
+        if stores == Stores::Outside { self.stop_at(node, points_after_start) } else { Ok(Flow::GoesOn) }
     }
 
     /// Returns when a new sync of `file` ends. It hangs if a fault says so, or if it has to wait for a sync that hangs.
     fn schedule_sync(&mut self, id: NodeId, file: u64, hangs: bool) -> Time {
         let node = position(id);
-        let awaits_hung = |sync: &PendingSync| sync.due == HUNG && (sync.file == file || file == 0);
+        let awaits_hung = |sync: &PendingSync| sync.due == HUNG && (sync.file == file || file == ALL_FILES);
         if hangs || self.world.nodes.machines[node].process.syncs.iter().any(awaits_hung) {
             self.world.counts.fault(FaultKind::SlowDisk);
             self.world.observers.touch(id);
@@ -146,8 +152,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(file, server.files_with(node, file))))
             });
         }
-        let takes = self.world.hosts[node].disk.sync.draw(self.world.random, Stream::Disk(id));
-        self.world.nodes.machines[node].process.syncs_hang_until.max(self.world.now + takes)
+        let duration = self.world.hosts[node].disk.sync.draw(self.world.random, Stream::Disk(id));
+        self.world.nodes.machines[node].process.syncs_hang_until.max(self.world.now + duration)
     }
 
     /// Counts a call for the fault `tear_write`. If that is due, returns where the write tears.
@@ -182,9 +188,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let PendingSync { id: number, file, last_change, bytes, .. } = syncs.remove(place);
         let is_directory = self.files_with(node, file).is_directory(file);
         let point = if is_directory { CrashPoint::AfterDirectorySync } else { CrashPoint::AfterSync };
-        self.count_down(node, file, [point].iter(), |_| false, |files| synced(file, files));
+        let follows_growth = |_: &ServerFiles| false;
+        self.count_down(node, file, [point].iter(), follows_growth, |files| path_for_file_fault(file, files));
         // Linux reports no error for a sync of everything.
-        let failed = file != 0 && std::mem::take(&mut self.world.hosts[node].disk.faults.fails_next_sync);
+        let failed =
+            file != ALL_FILES && std::mem::take(&mut self.world.hosts[node].disk.faults.fails_next_sync);
         if failed {
             let files = match self.volume_with(node, file) {
                 Some(volume) => &mut self.world.nodes.volumes[volume].files,
@@ -200,7 +208,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             self.world.observers.touch(id);
         } else {
             self.files_with(node, file).sync(file, last_change, bytes);
-            if file == 0 {
+            if file == ALL_FILES {
                 self.sync_volumes_of(node);
             }
         }
@@ -218,8 +226,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn count_effects_on_files(&mut self, node: usize) {
         let volumes = self.world.nodes.volumes.iter_mut().map(|volume| &mut volume.files);
         let all = [&mut self.world.nodes.machines[node].files].into_iter().chain(volumes);
-        let effects = all.flat_map(|files| files.effects.drain(..));
-        effects.for_each(|fault| self.world.counts.fault(fault.kind()));
+        for fault in all.flat_map(|files| files.effects.drain(..)) {
+            self.world.counts.fault(fault.kind());
+        }
     }
 
     pub(crate) fn files(&mut self, node: usize) -> &mut ServerFiles {
@@ -246,9 +255,12 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let path = path(files);
         let follows_growth = awaits_growth && follows_growth(files);
         let countdown = self.world.nodes.machines[node].countdown.as_mut()?;
-        let due = points.find(|point| match countdown.awaits_growth {
-            true => follows_growth && countdown.count(**point, &path),
-            false => countdown.reach(**point, &path),
+        let due = points.find(|point| {
+            if countdown.awaits_growth {
+                follows_growth && countdown.count(**point, &path)
+            } else {
+                countdown.reach(**point, &path)
+            }
         });
         self.world.nodes.counts.file_operations =
             self.world.nodes.counts.file_operations.max(countdown.count);
@@ -260,10 +272,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             FileFault::Crash => _ = disk.crash_at(point),
             FileFault::Kill => _ = disk.kill_at(point),
             FileFault::FailSync => _ = disk.fail_sync(),
-            FileFault::FillDisk if disk.fill(true) => {
-                self.on_change_of_space(self.world.hosts[node].id, true)
+            FileFault::FillDisk => {
+                let is_full = true;
+                let has_changed = disk.fill(is_full);
+                if has_changed {
+                    self.on_change_of_space(self.world.hosts[node].id, is_full);
+                }
             }
-            FileFault::FillDisk | FileFault::HangSync | FileFault::FailRead => {}
+            FileFault::HangSync | FileFault::FailRead => {}
         }
         Some(fault)
     }
@@ -279,13 +295,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
 /// How much of a write is done if it stops in the middle. Linux copies page by page, and looks for a fatal signal only in between.
 fn interrupted_length(offset: u64, length: usize) -> usize {
-    let first = (offset + 1).next_multiple_of(PAGE);
-    let before_middle = (offset + length as u64 / 2) / PAGE * PAGE;
-    length.min((first.max(before_middle) - offset) as usize)
+    let first_boundary = (offset + 1).next_multiple_of(PAGE);
+    let boundary_before_middle = (offset + length as u64 / 2) / PAGE * PAGE;
+    let stops_at = first_boundary.max(boundary_before_middle);
+    length.min((stops_at - offset) as usize)
 }
 
 /// The crash points before a call, and those within or after it.
-fn points(call: &Call, files: &ServerFiles) -> (&'static [CrashPoint], &'static [CrashPoint]) {
+fn crash_points(call: &Call, files: &ServerFiles) -> (&'static [CrashPoint], &'static [CrashPoint]) {
     use CrashPoint::*;
     match call {
         Call::Create { .. } => (&[BeforeCreate], &[AfterCreate]),
@@ -299,12 +316,12 @@ fn points(call: &Call, files: &ServerFiles) -> (&'static [CrashPoint], &'static 
 }
 
 /// The path of the file that a call with crash points works on.
-fn path(call: &Call, files: &ServerFiles) -> String {
+fn path_of_call(call: &Call, files: &ServerFiles) -> String {
     match call {
         Call::Create { directory, name, .. }
         | Call::Rename { directory, name, .. }
         | Call::Remove { directory, name } => files.path_in(*directory, name),
-        Call::Write { file, .. } | Call::Sync { file, .. } => synced(*file, files),
+        Call::Write { file, .. } | Call::Sync { file, .. } => path_for_file_fault(*file, files),
         _ => String::new(),
     }
 }
@@ -349,12 +366,12 @@ fn with_paths(call: &Call, whole_length: Option<u64>, files: &ServerFiles) -> Fi
 }
 
 fn sync_target(file: u64, files: &ServerFiles) -> SyncTarget {
-    if file == 0 { SyncTarget::All } else { SyncTarget::Path(printable_path(&files.path(file))) }
+    if file == ALL_FILES { SyncTarget::All } else { SyncTarget::Path(printable_path(&files.path(file))) }
 }
 
 /// The text that the `path` of a `file_fault` is compared with when this file is synced.
-fn synced(file: u64, files: &ServerFiles) -> String {
-    if file == 0 { "all files".into() } else { files.path(file) }
+fn path_for_file_fault(file: u64, files: &ServerFiles) -> String {
+    if file == ALL_FILES { "all files".into() } else { files.path(file) }
 }
 
 #[cfg(test)]

@@ -44,9 +44,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     .map_err(|text| mistake(host, text))?;
             }
             MachineChange::Origin { file, path } => {
-                _ = self.files_with(node()?, file).machine.origins.insert(path, file)
+                self.files_with(node()?, file).machine.origins.insert(path, file);
             }
-            MachineChange::Mounted { file, path } => _ = self.files(node()?).mounted.insert(file, path),
+            MachineChange::Mounted { file, path } => {
+                self.files(node()?).mounted.insert(file, path);
+            }
             MachineChange::Shared { file, news } => self.on_use_of_volume(node()?, file, news)?,
             MachineChange::Ahead(microseconds) => self.share_time(node()?, microseconds),
             MachineChange::MetFault(name) => self.meet_host_fault(host, &name)?,
@@ -74,7 +76,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             MachineChange::FailedRead { file, offset, is_short } => {
                 self.meet_failed_read(node()?, file, offset, is_short);
                 // A short read has not failed. The program must read again to get the error.
-                if let Some(node) = host.node().filter(|_| !is_short) {
+                if let Some(node) = host.node()
+                    && !is_short
+                {
                     self.note_failed_call(node, CallError::FailedRead);
                 }
             }
@@ -96,7 +100,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     fn meet_sync_error(&mut self, host: HostId, node: usize) -> Result<(), Stop> {
         let times = &mut self.world.nodes.machines[node].process.fault_times;
-        times.since_failed_sync(self.world.now).ok_or_else(|| mistake(host, "no sync has failed".into()))?;
+        if times.since_failed_sync(self.world.now).is_none() {
+            return Err(mistake(host, "no sync has failed".into()));
+        }
         // The time in which the program may give up begins when it gets the error.
         times.on_failed_sync(self.world.now);
         self.show_failed_call(self.world.hosts[node].id);
@@ -117,7 +123,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let kind = kinds.find(|kind| kind.name() == name);
         let kind = kind.ok_or_else(|| mistake(host, format!("the run has no host fault {name:?}")))?;
         self.world.counts.fault(kind);
-        if let Some(id) = host.node().filter(|_| kind == FaultKind::InterruptedCalls) {
+        if let Some(id) = host.node()
+            && kind == FaultKind::InterruptedCalls
+        {
             let text = "the pause has interrupted a waiting system call";
             self.note_fault_of_host(id, HostFaultEvent::Other(text.into()));
             self.note_failed_call(id, CallError::Interrupted);

@@ -25,6 +25,9 @@ const SHOWN_BYTES: usize = 256;
 /// How many bytes of a packet are kept, so that an application's page can show their text.
 const WHOLE_BYTES: usize = 16 << 10;
 
+/// With the host fault `split_read`, one in this many long writes stays whole.
+const WHOLE_WRITE_ODDS: u64 = 4;
+
 impl<R: Replica> ServerRun<'_, '_, R> {
     /// Carries out a call on a socket.
     pub(crate) fn socket_call(&mut self, host: HostId, mut call: Call) -> Result<(), Stop> {
@@ -47,7 +50,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
         }
         self.follow_socket_call(host, &call);
-        let rest = match call {
+        let send_after_cut = match call {
             Call::Datagram { to, port, from_port, data } => {
                 let from = (host, from_port);
                 let to = (to, port);
@@ -69,7 +72,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             _ => None,
         };
         let now = self.world.now;
-        for call in [call].into_iter().chain(rest) {
+        for call in [call].into_iter().chain(send_after_cut) {
             self.servers().streams.call(now, host, call).map_err(|text| mistake(host, text))?;
         }
         self.follow_streams()
@@ -82,15 +85,17 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             FaultKind::ShortWrite,
             SEND_BUFFER <= data.len() && self.has_host_fault(HostFault::ShortWrite),
         );
-        let cuts = data.len().saturating_sub(1) / SEGMENT;
-        if cuts == 0
-            || !self.has_host_fault(HostFault::SplitRead)
-            || self.world.random.below(Stream::Swarm, 4) == 0
-        {
+        let boundaries = data.len().saturating_sub(1) / SEGMENT;
+        if boundaries == 0 || !self.has_host_fault(HostFault::SplitRead) {
+            return None;
+        }
+        let stays_whole = self.world.random.below(Stream::Swarm, WHOLE_WRITE_ODDS) == 0;
+        if stays_whole {
             return None;
         }
         self.world.counts.fault(FaultKind::SplitRead);
-        Some(data.split_off(SEGMENT * self.world.random.between(Stream::Swarm, 1, cuts as u64) as usize))
+        let segments_before_cut = self.world.random.between(Stream::Swarm, 1, boundaries as u64) as usize;
+        Some(data.split_off(SEGMENT * segments_before_cut))
     }
 
     fn refuse_datagram(&mut self, from: (HostId, u16), to: (HostId, u16)) -> Result<(), Stop> {
@@ -127,33 +132,33 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Hands a packet to the network, which loses it or schedules its arrival.
     fn send_packet(&mut self, packet: Packet) -> Result<(), Stop> {
         let now = self.world.now;
-        let from = packet.from.0;
-        let to = packet.to.0;
+        let (to, _) = packet.to;
         if !self.exists(to) {
             self.servers().streams.lose(now, &packet);
             return Ok(());
         }
-        self.follow_packet(&packet, false);
+        let has_arrived = false;
+        self.follow_packet(&packet, has_arrived);
+        // Only a packet between two nodes has facts.
         let Some(facts) = packet.facts() else {
-            let client = from.client().or(to.client()).expect("one end is no node");
-            match self.world.network.route_client(now, client, self.world.random) {
-                Some(arrival) => _ = self.schedule_arrival(packet, arrival),
-                None => {
-                    self.world.counts.fault(FaultKind::ClientDrop);
-                    self.lose_packet(&packet, LossCause::Random);
-                }
-            }
+            self.send_client_packet(packet);
             return Ok(());
         };
         let route = self.world.route(now, &facts)?;
-        let Ok(arrival) = route.arrival.inspect_err(|cause| self.lose_packet(&packet, *cause)) else {
-            return Ok(());
+        let arrival = match route.arrival {
+            Ok(arrival) => arrival,
+            Err(cause) => {
+                self.lose_packet(&packet, cause);
+                return Ok(());
+            }
         };
         let text = self.world.options.record.then(|| self.packet_text(&packet));
         let copy = route.second_arrival.map(|again| (again, packet.clone()));
         let arrival = self.schedule_arrival(packet, arrival);
         self.world.observers.note(Record::Sent { message: facts, arrival });
-        text.inspect(|text| self.world.observers.trace.add_message_text(text));
+        if let Some(text) = &text {
+            self.world.observers.trace.add_message_text(text);
+        }
         if let Some((again, packet)) = copy {
             self.world.note_duplicate(facts, again);
             self.world.queue.schedule_for_nodes(again, ServerEvent::Arrival(packet));
@@ -161,6 +166,20 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         Ok(())
     }
 
+    /// Sends a packet from or to a client.
+    fn send_client_packet(&mut self, packet: Packet) {
+        let (from, _) = packet.from;
+        let (to, _) = packet.to;
+        let client = from.client().or(to.client()).expect("one end is no node");
+        if let Some(arrival) = self.world.network.route_client(self.world.now, client, self.world.random) {
+            self.schedule_arrival(packet, arrival);
+        } else {
+            self.world.counts.fault(FaultKind::ClientDrop);
+            self.lose_packet(&packet, LossCause::Random);
+        }
+    }
+
+    /// Returns the time of arrival, which may be later than `earliest` to keep a stream's packets in order.
     fn schedule_arrival(&mut self, packet: Packet, earliest: Time) -> Time {
         self.show_departure_to_waits(&packet);
         let arrival = self.servers().streams.in_order(&packet, earliest);
@@ -203,7 +222,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
         }
         self.note_packet(&packet, facts.map(|message| Record::Delivered { message }), None);
-        self.follow_packet(&packet, true);
+        let has_arrived = true;
+        self.follow_packet(&packet, has_arrived);
         self.show_arrival(&packet);
         self.show_arrival_to_suite(&packet);
         self.show_arrival_to_waits(&packet);
@@ -225,6 +245,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
             Payload::Items { .. } | Payload::Reset { .. } => self.servers().streams.arrive(now, &packet),
         }
+        // If the way back is cut, the sender gets no acknowledgement, and so takes the packet for lost.
         if self.is_cut(to, from) {
             self.servers().streams.lose(now, &packet);
         }
@@ -242,8 +263,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Adds a packet to the trace. Only a packet between nodes has a `record`. A client's packet gets a line at its
     /// node instead, which shows the cause of any `loss`.
     fn note_packet(&mut self, packet: &Packet, record: Option<Record>, loss: Option<&'static str>) {
-        let from = packet.from.0;
-        let to = packet.to.0;
+        let (from, _) = packet.from;
+        let (to, _) = packet.to;
         if let Some(record) = record {
             self.world.observers.note(record);
             if self.world.options.record {
@@ -278,7 +299,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         let data = self.servers().streams.data_of(packet, WHOLE_BYTES + 1);
         let text = readable_with_headers(&data, WHOLE_BYTES);
-        (text != readable(&data[..data.len().min(SHOWN_BYTES)], TEXT_MAX)).then_some(text)
+        let text_in_trace = readable(&data[..data.len().min(SHOWN_BYTES)], TEXT_MAX);
+        (text != text_in_trace).then_some(text)
     }
 
     /// Delivers the packets that were held back. A packet whose link is still clogged is held again.
@@ -293,7 +315,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             (Some(one), Some(other)) => {
                 self.exists(from) && self.exists(to) && self.world.network.is_cut(one, other)
             }
-            _ => self.servers().client_cuts.iter().any(|cut| (cut.1, cut.2) == (from.max(to), from.min(to))),
+            _ => {
+                let ends = (from.max(to), from.min(to));
+                self.servers().client_cuts.iter().any(|&(_, higher, lower)| (higher, lower) == ends)
+            }
         }
     }
 
@@ -309,22 +334,25 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     fn show_departure_to_waits(&mut self, packet: &Packet) {
-        if let (Some(waits), Some(from), 1..) = (&mut self.world.waits, packet.from.0.node(), packet.bytes) {
-            waits.situations.on_data(
-                self.world.now,
-                position(from),
-                packet.to.0.node().map(position),
-                packet.bytes,
-            );
+        let (from, _) = packet.from;
+        let (to, _) = packet.to;
+        if 0 < packet.bytes
+            && let Some(waits) = &mut self.world.waits
+            && let Some(sender) = from.node()
+        {
+            waits.situations.on_data(self.world.now, position(sender), to.node().map(position), packet.bytes);
         }
     }
 
     fn show_arrival_to_waits(&mut self, packet: &Packet) {
-        let (Some(waits), Some(node), 1..) = (&mut self.world.waits, packet.to.0.node(), packet.bytes) else {
+        let (from, _) = packet.from;
+        let (to, _) = packet.to;
+        let (Some(waits), Some(node)) = (&mut self.world.waits, to.node()) else { return };
+        if packet.bytes == 0 {
             return;
-        };
-        let client = self.world.nodes.clients.get(&packet.from.0);
-        if packet.from.0 == HostId::OPERATOR {
+        }
+        let client = self.world.nodes.clients.get(&from);
+        if from == HostId::OPERATOR {
             waits.situations.on_command(self.world.now, position(node));
         } else if client.is_some_and(|client| client.has_open_update()) {
             waits.situations.on_update(position(node));

@@ -44,7 +44,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let has_tests = |id: NodeId| self.world.nodes.tests.are_at(id.into());
         let is_user = |other: &usize| {
             let host = &self.world.hosts[*other];
-            *other != node && host.has_power && (!host.has_finished || has_tests(host.id))
+            let can_run_program = host.has_power && (!host.has_finished || has_tests(host.id));
+            *other != node && can_run_program
         };
         self.volumes()[volume].nodes.iter().copied().filter(is_user).collect()
     }
@@ -58,7 +59,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let disk = &mut servers.machines[node].files;
         for name in &self.world.declaration.roles.deployment_of(id).shared_volumes {
             let volumes = &mut servers.volumes;
-            let place = volumes.iter().position(|volume| volume.name == name).unwrap_or_else(|| {
+            // The first node that mounts a volume creates it.
+            let place = volumes.iter().position(|volume| volume.name == name).unwrap_or(volumes.len());
+            if place == volumes.len() {
                 let files = disk.blank_volume(first_file_of(volumes.len()));
                 volumes.push(SharedVolume {
                     name,
@@ -67,8 +70,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     locks: Vec::new(),
                     is_watched: false,
                 });
-                volumes.len() - 1
-            });
+            }
             let SharedVolume { files, nodes, locks, is_watched, .. } = &mut volumes[place];
             if !nodes.contains(&node) {
                 nodes.push(node);
@@ -100,11 +102,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn share_time(&mut self, node: usize, microseconds: u64) {
         let node = self.world.hosts[node].id.get();
         for inbox in self.world.nodes.machines.iter_mut().map(|machine| &mut machine.process.inbox) {
-            if inbox
-                .iter()
-                .rev()
-                .any(|event| matches!(event, HostEvent::Volume { node: from, .. } if *from == node))
-            {
+            let is_from_node =
+                |event: &HostEvent| matches!(event, HostEvent::Volume { node: from, .. } if *from == node);
+            if inbox.iter().rev().any(is_from_node) {
                 let call = Box::new(Call::Machine { change: MachineChange::Ahead(microseconds) });
                 inbox.push(HostEvent::Volume { node, call });
             }
@@ -159,7 +159,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn release_locks_of(&mut self, node: usize) {
         let id = self.world.hosts[node].id.get();
         for volume in self.volumes_of(node) {
-            if 0 < self.servers().volumes[volume].locks.extract_if(.., |lock| lock.node == id).count() {
+            let locks = &mut self.servers().volumes[volume].locks;
+            if locks.iter().any(|lock| lock.node == id) {
+                locks.retain(|lock| lock.node != id);
                 let file = first_file_of(volume);
                 let change = MachineChange::Shared { file, news: VolumeUse::Locks(Vec::new()) };
                 self.share_call(node, file, || Call::Machine { change: change.clone() });
@@ -170,7 +172,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Makes all shared volumes of a node durable.
     pub(crate) fn sync_volumes_of(&mut self, node: usize) {
         for volume in self.volumes_of(node) {
-            self.servers().volumes[volume].files.sync(0, u64::MAX, None);
+            self.servers().volumes[volume].files.sync_everything();
         }
     }
 

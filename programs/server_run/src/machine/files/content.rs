@@ -105,17 +105,18 @@ impl Content {
     /// still sees the holes.
     fn store_part(&self, part: u64) -> Option<SharedPart> {
         let sectors = Vec::from_iter(self.sectors.range(sectors_of(part)));
-        let extents =
-            sectors.chunk_by(|(one, _), (next, _)| *next * SECTOR / PAGE <= *one * SECTOR / PAGE + 1);
+        let page_of = |sector: u64| sector * SECTOR / PAGE;
+        let extents = sectors.chunk_by(|(one, _), (next, _)| page_of(**next) <= page_of(**one) + 1);
         let stored = extents.map(|sectors| {
+            let (first_number, _) = sectors[0];
             let mut bytes = Vec::with_capacity(sectors.len() * SECTOR as usize);
             for (number, sector) in sectors {
-                bytes.resize(((*number - sectors[0].0) * SECTOR) as usize, 0);
+                bytes.resize(((*number - first_number) * SECTOR) as usize, 0);
                 bytes.extend_from_slice(&sector[..]);
             }
             let slot = Slot::with(&bytes)?;
             let mut extent = SharedExtent::default();
-            extent.offset = sectors[0].0 * SECTOR;
+            extent.offset = first_number * SECTOR;
             extent.length = bytes.len() as u64;
             extent.slot = slot.number();
             Some((extent, slot))

@@ -28,8 +28,13 @@ static STORE: LazyLock<Option<Mutex<Store>>> = LazyLock::new(|| {
 struct Store {
     file: File,
     path: String,
-    /// For each slot in use, the hash of its bytes and the number of its users.
-    slots: BTreeMap<u64, (u128, usize)>,
+    slots: BTreeMap<u64, UsedSlot>,
+}
+
+struct UsedSlot {
+    /// The hash of its bytes.
+    hash: u128,
+    users: usize,
 }
 
 /// A reference to a slot. Its bytes stay in the store while this exists.
@@ -72,17 +77,17 @@ impl Slot {
         let hash = xxhash_rust::xxh3::xxh3_128(bytes);
         let Store { file, slots, .. } = &mut *store()?;
         let first = hash as u64 % (1 << SLOT_BITS);
-        let number = (first..).find(|number| slots.get(number).is_none_or(|(other, _)| *other == hash))?;
+        let number = (first..).find(|number| slots.get(number).is_none_or(|used| used.hash == hash))?;
         if !slots.contains_key(&number) {
             file.seek(SeekFrom::Start(number * SLOT_SIZE)).and_then(|_| file.write_all(bytes)).ok()?;
         }
-        slots.entry(number).or_insert((hash, 0)).1 += 1;
+        slots.entry(number).or_insert(UsedSlot { hash, users: 0 }).users += 1;
         Some(Self(number))
     }
 
     fn with_further_user(number: u64) -> Self {
         let mut store = store().expect("it has made the slot");
-        store.slots.get_mut(&number).expect("a slot stays while it has users").1 += 1;
+        store.slots.get_mut(&number).expect("a slot stays while it has users").users += 1;
         Self(number)
     }
 
@@ -94,7 +99,7 @@ impl Slot {
 impl Drop for Slot {
     fn drop(&mut self) {
         let Store { file, slots, .. } = &mut *store().expect("it has made the slot");
-        let (_, users) = slots.get_mut(&self.0).expect("a slot stays while it has users");
+        let UsedSlot { users, .. } = slots.get_mut(&self.0).expect("a slot stays while it has users");
         *users -= 1;
         if *users == 0 {
             slots.remove(&self.0);

@@ -36,6 +36,12 @@ pub(crate) const PAGE: u64 = 4_096;
 /// The size of the largest file, as on ext4.
 const SIZE_MAX: u64 = 16 << 40;
 
+/// The most names that a path in a report has.
+const PATH_DEPTH_MAX: usize = 64;
+
+/// The file number with which a program syncs all files.
+pub(crate) const ALL_FILES: u64 = 0;
+
 /// A file, and the number of one of its changes.
 pub(crate) type FileChange = (u64, u64);
 
@@ -223,7 +229,7 @@ impl ServerFiles {
                 Ok(())
             }
             Call::Install => {
-                self.sync(0, self.changes, None);
+                self.sync(ALL_FILES, self.changes, None);
                 self.inodes.values_mut().for_each(|inode| inode.is_installed = true);
                 Ok(())
             }
@@ -260,7 +266,7 @@ impl ServerFiles {
         let is_larger = |size| self.inodes[&file].durable.content.size < size;
         self.journal
             .iter()
-            .any(|it| it.file == file && matches!(it.what, Change::Size(size) if is_larger(size)))
+            .any(|entry| entry.file == file && matches!(entry.what, Change::Size(size) if is_larger(size)))
     }
 
     /// Estimates the disk's memory use. Each version of a sector, each file, each name and each journal entry counts as
@@ -284,7 +290,8 @@ impl ServerFiles {
 
     /// The directory and the name that a file got most recently.
     pub(crate) fn place(&self, file: u64) -> Option<(u64, &str)> {
-        self.inodes.get(&file).map(|inode| (inode.place.0, inode.place.1.as_str()))
+        let (directory, name) = &self.inodes.get(&file)?.place;
+        Some((*directory, name.as_str()))
     }
 
     /// Reads a range of a file as its process sees it, stopping at the file's end.
@@ -332,11 +339,14 @@ impl ServerFiles {
     /// The last path of a file, for reports.
     pub(crate) fn path(&self, mut file: u64) -> String {
         let mut names = Vec::new();
-        while let Some(inode) = self.inodes.get(&file).filter(|_| file != ROOT && names.len() < 64)
+        // Walk up to the root or to a mount point.
+        while file != ROOT
             && !self.mounted.contains_key(&file)
+            && names.len() < PATH_DEPTH_MAX
+            && let Some(Inode { place: (directory, name), .. }) = self.inodes.get(&file)
         {
-            names.push(&inode.place.1);
-            file = inode.place.0;
+            names.push(name);
+            file = *directory;
         }
         let top = self.mounted.get(&file).unwrap_or(&self.mount).trim_end_matches('/');
         let path = names.iter().rev().fold(top.to_owned(), |path, name| format!("{path}/{name}"));
@@ -356,6 +366,7 @@ impl ServerFiles {
         self.inodes.get(&file).map_or([false; 2], |inode| [&inode.cached, &inode.durable].map(has))
     }
 
+    /// The files that the process can reach from the root.
     pub(crate) fn named_files(&self) -> BTreeSet<u64> {
         let mut named = BTreeSet::new();
         let mut next = vec![ROOT];
@@ -378,6 +389,7 @@ impl ServerFiles {
         self.inodes.get_mut(&file).ok_or_else(|| format!("there is no file {file}"))
     }
 
+    /// The inode of a file that is about to be changed up to the offset `end`. It no longer counts as installed.
     fn writable(&mut self, file: u64, end: u64) -> Result<&mut Inode, String> {
         let inode = self.inode(file)?;
         if inode.kind == FileKind::Directory || SIZE_MAX < end {
@@ -415,6 +427,7 @@ impl ServerFiles {
         Ok(())
     }
 
+    /// Applies a change of names to one `version` of its directories: the cached or the durable one.
     fn apply_name(&mut self, entry: &Entry, version: fn(&mut Inode) -> &mut Version) {
         let Change::Name { removed, added, .. } = &entry.what else { return };
         if let Some((directory, name)) = removed {

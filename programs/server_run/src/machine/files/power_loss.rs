@@ -10,7 +10,7 @@ use seaworthy_engine::engine::host::storage::file_system::{CrashLosses, Draw};
 use seaworthy_engine::engine::trace::{Loss, Zeros};
 use seaworthy_wire::host::FileKind;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 
 /// Linux begins to write data back when it is 30 s old, and looks for such data every 5 s.
 const WRITEBACK: Span = Span::seconds(35);
@@ -26,6 +26,9 @@ const KEEP_ALL: u64 = 0;
 const KEEP_PREFIX: u64 = 2;
 const KEEP_RANDOM_SECTORS: u64 = 3;
 const WAYS_TO_SURVIVE: u64 = 4;
+
+/// The number of a change that comes after all real ones.
+const AFTER_ALL_CHANGES: u64 = u64::MAX;
 
 /// What a power loss has destroyed.
 #[derive(Debug, Default)]
@@ -51,6 +54,15 @@ struct LostEntries {
     /// its new blocks or its new size come later in the journal.
     first: Option<u64>,
     sizes: BTreeMap<u64, LostSizes>,
+}
+
+/// What has become of the unsynced writes of one file.
+#[derive(Default)]
+struct DataFate {
+    /// The range that spans the lost writes, if there are any.
+    lost_bytes: Option<Range<u64>>,
+    /// Whether other recent writes were kept.
+    is_torn: bool,
 }
 
 /// Which unsynced writes of one file can survive, and which must.
@@ -86,8 +98,10 @@ impl ServerFiles {
         let content = &self.inodes.get(&file).filter(|inode| inode.kind == FileKind::File)?.cached.content;
         let bytes = data.iter().enumerate().map(|(index, byte)| (offset.saturating_add(index as u64), *byte));
         let mut changed = bytes.filter(|(at, byte)| content.size <= *at || content.byte(*at) != *byte);
-        let first = changed.next()?.0 / SECTOR;
-        let last = changed.next_back()?.0 / SECTOR;
+        let (first_offset, _) = changed.next()?;
+        let (last_offset, _) = changed.next_back()?;
+        let first = first_offset / SECTOR;
+        let last = last_offset / SECTOR;
         (first < last).then_some(first + 1..=last)
     }
 
@@ -107,7 +121,9 @@ impl ServerFiles {
             let mut undone = Vec::new();
             let (loss, faults) =
                 self.decide_file(now, file, &lost, renames.get(&file).copied(), &mut undone, draw);
-            if let Some(loss @ Loss::Writes { is_torn, .. }) = loss.filter(|_| named.contains(&file)) {
+            if named.contains(&file)
+                && let Some(loss @ Loss::Writes { is_torn, .. }) = loss
+            {
                 losses.changes.push(loss);
                 losses.undone.extend(undone.into_iter().map(|change| (file, change)));
                 self.effects.extend(faults);
@@ -118,6 +134,7 @@ impl ServerFiles {
         self.tear = None;
         self.forget_unnamed();
         self.machine.lose_power();
+        // A rename may have been undone, so each file learns its place again.
         for directory in self.named_files() {
             for (name, file) in self.inodes[&directory].cached.entries.clone() {
                 self.known(file).place = (directory, name);
@@ -144,7 +161,8 @@ impl ServerFiles {
         // Data that is written back still needs the next commit, which records its blocks and flushes the cache of the disk.
         let age = if is_for_linux { Span(WRITEBACK.0 + self.commit_interval().0) } else { WRITEBACK };
         let lost_sizes = lost.sizes.get(&file).copied();
-        let mut survival = Survival { now, age, unrecorded: lost.first.unwrap_or(u64::MAX), lost_sizes };
+        let mut survival =
+            Survival { now, age, unrecorded: lost.first.unwrap_or(AFTER_ALL_CHANGES), lost_sizes };
         let keeps_sizes = self.faults.contains(&HostFault::ZeroTail) && lost_sizes.is_none();
         let tear = self.tear.filter(|tear| tear.file == file);
         let inode = self.known(file);
@@ -153,16 +171,23 @@ impl ServerFiles {
         }
         // With `zero_tail`, a new size can survive without its data, which leaves zeros up to `tail_end`.
         let mut tail_end = if keeps_sizes { inode.draw_size(survival.unrecorded, draw) } else { 0 };
-        let last_page = tail_end / PAGE * PAGE;
-        if is_for_linux && inode.durable.content.size < last_page && last_page < tail_end && draw(3) == 0 {
-            tail_end = last_page;
+        // One time in three, that size covers only whole pages.
+        let end_of_whole_pages = tail_end / PAGE * PAGE;
+        let can_end_at_page =
+            inode.durable.content.size < end_of_whole_pages && end_of_whole_pages < tail_end;
+        if is_for_linux && can_end_at_page && draw(3) == 0 {
+            tail_end = end_of_whole_pages;
         }
+        // In half of the cases, a file that was renamed before its data was written keeps the size that it had then.
         let renamed_end = renamed.and_then(|change| inode.end_of_writes(change));
-        let size_at_rename = renamed_end.filter(|_| is_for_linux && draw(2) == 0).unwrap_or(0);
-        let (bytes, is_torn) = match tear {
+        let size_at_rename = match renamed_end {
+            Some(end) if is_for_linux && draw(2) == 0 => end,
+            _ => 0,
+        };
+        let DataFate { lost_bytes, is_torn } = match tear {
             Some(tear) => {
                 undone.push(last_change);
-                (inode.tear(last_change, tear.first_lost), true)
+                DataFate { lost_bytes: inode.tear(last_change, tear.first_lost), is_torn: true }
             }
             None => inode.decide_data(survival, undone, draw),
         };
@@ -172,18 +197,22 @@ impl ServerFiles {
         inode.forget_cache();
         let was_renamed = if is_for_linux { renamed_end.is_some() } else { renamed.is_some() };
         let has_renamed_zeros = if is_for_linux { size < size_at_rename } else { was_renamed };
-        let zeros = has_renamed_zeros.then_some(Zeros::Renamed).or(has_zero_tail.then_some(Zeros::Tail));
-        let loss = bytes.map(|(first, end)| Loss::Writes {
+        let zeros =
+            if has_renamed_zeros { Some(Zeros::Renamed) } else { has_zero_tail.then_some(Zeros::Tail) };
+        let loss = lost_bytes.map(|bytes| Loss::Writes {
             path: printable_path(&self.path(file)),
-            bytes: first..end,
+            bytes,
             is_torn,
             zeros,
         });
-        let faults = [
-            was_renamed.then_some(HostFault::RenameBeforeData),
-            has_zero_tail.then_some(HostFault::ZeroTail),
-        ];
-        (loss, faults.into_iter().flatten().collect())
+        let mut faults = Vec::new();
+        if was_renamed {
+            faults.push(HostFault::RenameBeforeData);
+        }
+        if has_zero_tail {
+            faults.push(HostFault::ZeroTail);
+        }
+        (loss, faults)
     }
 
     fn commit_interval(&self) -> Span {
@@ -195,15 +224,17 @@ impl ServerFiles {
     fn decide_journal(&mut self, now: Time, draw: Draw<'_>, losses: &mut Losses) -> LostEntries {
         let journal = std::mem::take(&mut self.journal);
         let age = if self.posix_names { WRITEBACK } else { self.commit_interval() };
-        let old = journal.partition_point(|entry| entry.at + age <= now);
-        let open = (journal.len() - old) as u64;
-        let kept = match open {
-            0 => journal.len(),
-            _ if self.tear.is_some() => journal.len(),
-            _ if self.posix_names => old,
-            _ => journal.len() - draw(open + 1) as usize,
+        let old_count = journal.partition_point(|entry| entry.at + age <= now);
+        let recent_count = (journal.len() - old_count) as u64;
+        let kept_prefix = if recent_count == 0 || self.tear.is_some() {
+            journal.len()
+        } else if self.posix_names {
+            old_count
+        } else {
+            journal.len() - draw(recent_count + 1) as usize
         };
-        let first_lost = journal.get(kept).filter(|_| self.is_for_linux && !self.posix_names);
+        let first_lost = if self.is_for_linux && !self.posix_names { journal.get(kept_prefix) } else { None };
+        // ext4 would have committed an entry of this age, so only the host fault explains its loss.
         if first_lost.is_some_and(|entry| entry.at + COMMIT <= now) {
             self.effects.push(HostFault::UnorderedNames);
         }
@@ -211,7 +242,9 @@ impl ServerFiles {
         let mut lost_files = BTreeSet::new();
         let mut lost_modes = BTreeSet::new();
         for (position, entry) in journal.iter().enumerate() {
-            if position < kept || self.posix_names && !lost_files.contains(&entry.file) && draw(2) == 0 {
+            // Under POSIX, half of the later entries survive too, unless an earlier one of their file is lost.
+            let may_survive_alone = self.posix_names && !lost_files.contains(&entry.file);
+            if position < kept_prefix || (may_survive_alone && draw(2) == 0) {
                 self.commit(entry);
                 continue;
             }
@@ -226,7 +259,8 @@ impl ServerFiles {
                     sizes.in_place_below = sizes.in_place_below.min(size);
                 }
                 Change::Mode(old) => {
-                    if lost_modes.insert(entry.file) {
+                    let is_first_lost_mode = lost_modes.insert(entry.file);
+                    if is_first_lost_mode {
                         self.known(entry.file).mode = old;
                     }
                 }
@@ -273,15 +307,17 @@ impl Inode {
         self.cached.entries.clone_from(&self.durable.entries);
     }
 
-    /// Draws the first of the file's writes whose new size is lost although its sector may be written, or `u64::MAX`
-    /// for none. That gives a distinct state only if a sector both overwrites bytes and extends the file.
+    /// Draws the first of the file's writes whose new size is lost although its sector may be written, or
+    /// [`AFTER_ALL_CHANGES`] for none. That gives a distinct state only if a sector both overwrites bytes and extends the file.
     fn draw_unrecorded(&self, survival: Survival, draw: Draw<'_>) -> u64 {
         let size = self.durable.content.size;
         let recent = Vec::from_iter(self.dirty.iter().filter(|sector| !survival.is_old(sector)));
         let overwrites =
             |sector: &DirtySector| sector.written.start < size || sector.written.end < sector.end;
-        if !recent.iter().any(|sector| size < sector.end && overwrites(sector)) || draw(3) != 0 {
-            return u64::MAX;
+        let gives_distinct_state = recent.iter().any(|sector| size < sector.end && overwrites(sector));
+        let loses_size = gives_distinct_state && draw(3) == 0;
+        if !loses_size {
+            return AFTER_ALL_CHANGES;
         }
         recent[draw(recent.len() as u64) as usize].change
     }
@@ -294,31 +330,26 @@ impl Inode {
         if !grows || draw(2) == 0 {
             return 0;
         }
-        self.end_of_writes(self.dirty[count - 1 - draw(count as u64) as usize].change).unwrap_or(0)
+        let last_recorded = &self.dirty[count - 1 - draw(count as u64) as usize];
+        self.end_of_writes(last_recorded.change).unwrap_or(0)
     }
 
     /// Keeps all earlier writes, and the last `change` up to the sector `first_lost`. Returns the range of the lost
     /// bytes.
-    fn tear(&mut self, change: u64, first_lost: u64) -> Option<(u64, u64)> {
+    fn tear(&mut self, change: u64, first_lost: u64) -> Option<Range<u64>> {
         while let Some(sector) = self.dirty.pop_front_if(|it| it.change < change || it.number < first_lost) {
             self.store(sector);
         }
         let lost = std::mem::take(&mut self.dirty);
-        Some((lost.front()?.written.start, lost.back()?.written.end))
+        Some(lost.front()?.written.start..lost.back()?.written.end)
     }
 
     /// Keeps all writes, none, a prefix, or a random version of each sector. After a lost journal entry, only writes in
     /// place can be kept.
-    ///
-    /// Returns the range of the bytes with lost writes, and whether other writes were kept.
-    fn decide_data(
-        &mut self,
-        survival: Survival,
-        undone: &mut Vec<u64>,
-        draw: Draw<'_>,
-    ) -> (Option<(u64, u64)>, bool) {
+    fn decide_data(&mut self, survival: Survival, undone: &mut Vec<u64>, draw: Draw<'_>) -> DataFate {
+        let mut fate = DataFate::default();
         if self.dirty.is_empty() {
-            return (None, false);
+            return fate;
         }
         let dirty = std::mem::take(&mut self.dirty);
         let style = draw(WAYS_TO_SURVIVE);
@@ -328,26 +359,24 @@ impl Inode {
             _ => 0,
         };
         let mut lost_sectors = BTreeSet::new();
-        let mut range = None;
-        let mut has_kept = false;
         for (position, sector) in dirty.into_iter().enumerate() {
             let is_old = survival.is_old(&sector);
             // A random sector survives two times in three, unless an earlier version of it is lost.
-            let is_kept = is_old
-                || position < prefix
-                || style == KEEP_RANDOM_SECTORS && !lost_sectors.contains(&sector.number) && draw(3) < 2;
+            let may_survive_alone = style == KEEP_RANDOM_SECTORS && !lost_sectors.contains(&sector.number);
+            let is_kept = is_old || position < prefix || (may_survive_alone && draw(3) < 2);
             let limit = survival.in_place_below(&sector);
             if is_kept && limit.is_none_or(|limit| self.is_in_place(&sector, limit)) {
-                has_kept |= !is_old;
+                fate.is_torn |= !is_old;
                 self.store(if limit.is_some() { self.within_size(sector) } else { sector });
             } else {
                 lost_sectors.insert(sector.number);
                 undone.push(sector.change);
-                let (first, end) = range.unwrap_or((u64::MAX, 0));
-                range = Some((first.min(sector.written.start), end.max(sector.written.end)));
+                let lost_bytes = fate.lost_bytes.get_or_insert(sector.written.clone());
+                lost_bytes.start = lost_bytes.start.min(sector.written.start);
+                lost_bytes.end = lost_bytes.end.max(sector.written.end);
             }
         }
-        (range, has_kept)
+        fate
     }
 
     /// Whether a write needs no change of metadata, so that it does not wait for the journal.

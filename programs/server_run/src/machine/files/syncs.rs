@@ -1,7 +1,7 @@
 //! Decides which changes to a server's files a sync makes durable, and what a failed sync loses.
 
 use super::content::{self, SECTOR};
-use super::{Change, DirtySector, Entry, Inode, PAGE, ROOT, ServerFiles};
+use super::{ALL_FILES, Change, DirtySector, Entry, Inode, PAGE, ROOT, ServerFiles};
 use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::host::storage::file_system::Draw;
@@ -12,17 +12,24 @@ impl ServerFiles {
     /// Returns the number of the last change, which is what a sync that begins now covers. Fails if there is no such
     /// file.
     pub(crate) fn begin_sync(&mut self, file: u64) -> Result<u64, String> {
-        self.inode(file.max(ROOT))?;
+        self.inode(if file == ALL_FILES { ROOT } else { file })?;
         Ok(self.changes)
     }
 
-    /// Makes a file's changes durable up to number `last`. The file 0 stands for all files. A sync of only the data
+    pub(crate) fn sync_everything(&mut self) {
+        self.sync(ALL_FILES, u64::MAX, None);
+    }
+
+    /// Makes the changes of a file, or of [`ALL_FILES`], durable up to number `last`. A sync of only the data
     /// names its `bytes`.
     pub(crate) fn sync(&mut self, file: u64, last: u64, bytes: Option<Range<u64>>) {
-        let covered = if file != 0 && self.has_unordered_names() {
+        let covered = if file != ALL_FILES && self.has_unordered_names() {
             let own = self.own_entries(file, last);
-            let leaves_entries = self.journal.iter().any(|it| it.change <= last && !own.contains(&it.change));
-            self.effects.extend(leaves_entries.then_some(HostFault::UnorderedNames));
+            let leaves_entries =
+                self.journal.iter().any(|entry| entry.change <= last && !own.contains(&entry.change));
+            if leaves_entries {
+                self.effects.push(HostFault::UnorderedNames);
+            }
             own
         } else {
             self.commit_in_order(file, last, bytes.is_some())
@@ -30,14 +37,18 @@ impl ServerFiles {
         for entry in std::mem::take(&mut self.journal) {
             if covered.contains(&entry.change) { self.commit(&entry) } else { self.journal.push_back(entry) }
         }
-        match bytes.filter(|_| file != 0 && self.faults.contains(&HostFault::RangeSync)) {
-            Some(bytes) => {
+        match bytes {
+            Some(bytes) if file != ALL_FILES && self.faults.contains(&HostFault::RangeSync) => {
                 let leaves_writes = self.known(file).write_back_range(last, &bytes);
-                self.effects.extend(leaves_writes.then_some(HostFault::RangeSync));
+                if leaves_writes {
+                    self.effects.push(HostFault::RangeSync);
+                }
             }
-            None => {
-                let files = if file == 0 { ROOT..=u64::MAX } else { file..=file };
-                self.inodes.range_mut(files).for_each(|(_, inode)| inode.write_back(last));
+            _ => {
+                let files = if file == ALL_FILES { ROOT..=u64::MAX } else { file..=file };
+                for (_, inode) in self.inodes.range_mut(files) {
+                    inode.write_back(last);
+                }
             }
         }
     }
@@ -49,8 +60,9 @@ impl ServerFiles {
     /// Returns the numbers of the journal entries that a sync makes durable on ext4, or under POSIX. It also writes the
     /// data that the commit waits for.
     fn commit_in_order(&mut self, file: u64, last: u64, is_data_only: bool) -> BTreeSet<u64> {
-        let commits_all = file == 0 || !self.posix_names && !self.skips_commit(file, last, is_data_only);
-        // XFS does not write the data of a renamed file for a commit.
+        let commits_all =
+            file == ALL_FILES || (!self.posix_names && !self.skips_commit(file, last, is_data_only));
+        // A commit writes the data of the renamed files. A Linux program can't rely on that, because XFS doesn't do it.
         if commits_all && !self.is_for_linux {
             for rename in std::mem::take(&mut self.early_renames) {
                 self.known(rename.file).write_back(rename.change);
@@ -77,18 +89,20 @@ impl ServerFiles {
         bytes: Option<Range<u64>>,
         draw: Draw<'_>,
     ) {
-        let pages =
-            pages_of(&bytes.filter(|_| self.faults.contains(&HostFault::RangeSync)).unwrap_or(0..u64::MAX));
+        let pages = match bytes {
+            Some(bytes) if self.faults.contains(&HostFault::RangeSync) => pages_of(&bytes),
+            _ => pages_of(&(0..u64::MAX)),
+        };
         let Some(inode) = self.inodes.get_mut(&file) else { return };
         let is_covered = |sector: &DirtySector| sector.change <= last && pages.contains(&sector.page());
         let covered = || inode.dirty.iter().filter(|sector| is_covered(sector));
-        let mut failed = BTreeSet::from_iter(covered().map(DirtySector::page));
+        let mut failed_pages = BTreeSet::from_iter(covered().map(DirtySector::page));
         let grows = covered().any(|sector| inode.durable.content.size < sector.end);
-        // Sometimes only some of the pages fail, because one is enough for the error.
-        if self.is_for_linux && 1 < failed.len() && draw(4) == 0 {
-            failed.retain(|_| draw(2) == 0);
+        // One time in four, only about half of the pages fail, because one is enough for the error.
+        if self.is_for_linux && 1 < failed_pages.len() && draw(4) == 0 {
+            failed_pages.retain(|_| draw(2) == 0);
         }
-        inode.dirty.retain(|sector| !is_covered(sector) || !failed.contains(&sector.page()));
+        inode.dirty.retain(|sector| !is_covered(sector) || !failed_pages.contains(&sector.page()));
         // ext4 records the new size although the data is missing.
         if self.is_for_linux && grows && self.faults.contains(&HostFault::ZeroTail) {
             self.changes += 1;
@@ -110,8 +124,10 @@ impl ServerFiles {
         };
         let renames = if self.is_for_linux { &[][..] } else { &self.early_renames };
         let earlier = || self.journal.iter().chain(renames).filter(|entry| entry.change <= last);
-        let skips = earlier().all(|entry| entry.file != file)
-            && inode.dirty.iter().all(|sector| last < sector.change || is_data_only && overwrites(sector));
+        let changes_metadata =
+            |sector: &DirtySector| sector.change <= last && !(is_data_only && overwrites(sector));
+        let has_own_entry = earlier().any(|entry| entry.file == file);
+        let skips = !has_own_entry && !inode.dirty.iter().any(changes_metadata);
         if skips && earlier().next().is_some() {
             self.effects.push(HostFault::SyncWithoutNames);
         }
@@ -147,6 +163,7 @@ impl Inode {
         self.dirty.iter().filter(|sector| sector.change <= last).map(|sector| sector.end).max()
     }
 
+    /// Makes the writes up to the change `last` durable.
     pub(super) fn write_back(&mut self, last: u64) {
         while let Some(sector) = self.dirty.pop_front_if(|sector| sector.change <= last) {
             self.store(sector);
