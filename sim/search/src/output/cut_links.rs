@@ -67,24 +67,26 @@ impl CutLinks {
     /// Notes that the cuts of `owner` are healed. The timeline heals all cuts.
     fn healed(&mut self, line: usize, at: Time, owner: Owner) {
         self.close(line, at);
+        let heals = |cutter: &Owner| owner == Owner::Timeline || *cutter == owner;
         for owners in self.cuts.values_mut() {
-            owners.retain(|other| owner != Owner::Timeline && *other != owner);
+            owners.retain(|cutter| !heals(cutter));
         }
         self.cuts.retain(|_, owners| !owners.is_empty());
     }
 
     /// Closes the last period at the end of the run, and returns all periods.
     fn finish(mut self, end: Time) -> Vec<CutPeriod> {
+        // No further period begins, so its line does not matter.
         self.close(0, end);
         self.periods
     }
 
     /// Ends the current period, because the cut links change. A period without duration is left out.
     fn close(&mut self, line: usize, at: Time) {
-        if at <= self.since && !self.cuts.is_empty() {
-            return;
-        }
         if !self.cuts.is_empty() {
+            if at <= self.since {
+                return;
+            }
             let links = tree_of(self.cuts.keys().copied());
             let text = describe_cuts(&links, self.nodes);
             self.periods.push(CutPeriod { from: self.since.0, until: at.0, line: self.line, text, links });

@@ -48,11 +48,11 @@ impl Link {
         let mut parts = run.splitn(3, '.');
         let seed = parts.next().and_then(|seed| seed.parse().ok()).ok_or(LinkError::Damaged)?;
         let scenario = decode(parts.next().ok_or(LinkError::Damaged)?)?;
-        let fingerprint = parts.next().map(|digits| match u64::from_str_radix(digits, 16) {
-            Ok(number) if digits.len() == 16 => Ok(Fingerprint(number)),
-            _ => Err(LinkError::Damaged),
-        });
-        Ok(Self { scenario, seed, fingerprint: fingerprint.transpose()? })
+        let fingerprint = match parts.next() {
+            Some(digits) => Some(parse_fingerprint(digits)?),
+            None => None,
+        };
+        Ok(Self { scenario, seed, fingerprint })
     }
 
     /// Returns the URL fragment, starting at `#`.
@@ -61,6 +61,14 @@ impl Link {
             URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(self.scenario.as_bytes(), BEST_COMPRESSION));
         let fingerprint = self.fingerprint.map(|fingerprint| format!(".{fingerprint}")).unwrap_or_default();
         format!("#run={}.{scenario}{fingerprint}", self.seed)
+    }
+}
+
+fn parse_fingerprint(digits: &str) -> Result<Fingerprint, LinkError> {
+    const DIGITS: usize = 16;
+    match u64::from_str_radix(digits, 16) {
+        Ok(number) if digits.len() == DIGITS => Ok(Fingerprint(number)),
+        _ => Err(LinkError::Damaged),
     }
 }
 

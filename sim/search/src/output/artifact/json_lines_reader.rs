@@ -20,7 +20,7 @@ pub struct JsonLines<T> {
     /// The number of lines read so far.
     line: u64,
     bytes_left: u64,
-    done: bool,
+    has_ended: bool,
     record: PhantomData<fn() -> T>,
 }
 
@@ -49,7 +49,7 @@ impl<T: DeserializeOwned> JsonLines<T> {
             reader,
             line: 0,
             bytes_left: TEXT_MAX,
-            done: false,
+            has_ended: false,
             record: PhantomData,
         }
     }
@@ -57,14 +57,16 @@ impl<T: DeserializeOwned> JsonLines<T> {
     fn read(&mut self) -> Result<Option<T>, ArtifactError> {
         let mut bytes = Vec::new();
         let limit = LINE_MAX.min(self.bytes_left);
-        let read = (&mut self.reader).take(limit).read_until(b'\n', &mut bytes).map_err(at(&self.path))?;
-        if read == 0 && limit > 0 {
+        let bytes_read =
+            (&mut self.reader).take(limit).read_until(b'\n', &mut bytes).map_err(at(&self.path))?;
+        let is_end_of_file = bytes_read == 0 && limit > 0;
+        if is_end_of_file {
             return Ok(None);
         }
         self.line += 1;
-        self.bytes_left -= read as u64;
+        self.bytes_left -= bytes_read as u64;
         if bytes.last() != Some(&b'\n') {
-            return Err(if read as u64 != limit {
+            return Err(if bytes_read as u64 != limit {
                 self.malformed("the file ends in the middle of a line".to_owned())
             } else if self.bytes_left == 0 {
                 ArtifactError::TooBig { path: self.path.clone(), limit: TEXT_MAX }
@@ -85,11 +87,11 @@ impl<T: DeserializeOwned> Iterator for JsonLines<T> {
     type Item = Result<T, ArtifactError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.done {
+        if self.has_ended {
             return None;
         }
         let next = self.read().transpose();
-        self.done = !matches!(next, Some(Ok(_)));
+        self.has_ended = !matches!(next, Some(Ok(_)));
         next
     }
 }

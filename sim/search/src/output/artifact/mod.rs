@@ -152,12 +152,13 @@ pub(crate) fn write_or_renew(
     for (name, content) in &files {
         write_draft(&fresh.join(name), |file| file.write_all(content)).map_err(at(&target.join(name)))?;
     }
+    let mut names = Vec::new();
     if let Some(recording) = recording {
+        names.push(HISTORY);
         write_draft(&fresh.join(HISTORY), |file| long_runs::write_history(recording, file))
             .map_err(at(&target.join(HISTORY)))?;
     }
-    let history = recording.map(|_| HISTORY);
-    let names = Vec::from_iter(history.into_iter().chain(files.iter().map(|(name, _)| *name)));
+    names.extend(files.iter().map(|(name, _)| *name));
     checksums::write(&fresh, &names)
         .and_then(|()| Readers::of_inputs().restrict(&fresh))
         .map_err(at(&target))?;
@@ -182,23 +183,28 @@ fn renew_result(folder: &Path) -> io::Result<()> {
 /// bugs or suspects. The later ones get `<fingerprint>-2` and so on, as does a run whose earlier folder was edited.
 fn folder_for(out: &Path, scenario: &Scenario, report: &RunReport) -> PathBuf {
     let first = out.join(Fingerprint(report.fingerprint).to_string());
-    let holds_same_failure = |folder: &Path| {
-        let json = |file| serde_json::from_slice::<Value>(&fs::read(folder.join(file)).ok()?).ok();
-        let [result, saved] = [RESULT, SCENARIO].map(|file| json(file).unwrap_or_default());
-        let list = |key: &str| saved[key].as_array().map_or(&[][..], Vec::as_slice);
-        result["fingerprint"].is_string()
-            && result["missed"].as_str() == report.missed.as_ref().map(|missed| &*missed.text)
-            && list("injected") == scenario.injected
-            && list("fail_on_suspects") == scenario.fail_on_suspects
-    };
     let written = [SCENARIO, RESULT, REPRO, HISTORY, TRACE, INPUTS];
+    let may_be_replaced = |folder: &Path| {
+        holds_same_failure(folder, scenario, report) && checksums::are_unedited(folder, &written)
+    };
     files::numbered(&first)
         // The path ends up in JSON results, which are also read on other systems.
         .map(|folder| if cfg!(windows) { portable_path(folder).into() } else { folder })
-        .find(|folder| {
-            !folder.exists() || holds_same_failure(folder) && checksums::are_unedited(folder, &written)
-        })
+        .find(|folder| !folder.exists() || may_be_replaced(folder))
         .expect("the names do not end")
+}
+
+/// Whether the run in `folder` agrees with this one in what the fingerprint leaves out.
+fn holds_same_failure(folder: &Path, scenario: &Scenario, report: &RunReport) -> bool {
+    let read_json = |file| serde_json::from_slice::<Value>(&fs::read(folder.join(file)).ok()?).ok();
+    let saved_result = read_json(RESULT).unwrap_or_default();
+    let saved_scenario = read_json(SCENARIO).unwrap_or_default();
+    let saved_list = |key: &str| saved_scenario[key].as_array().map_or(&[][..], Vec::as_slice);
+    let is_saved_run = saved_result["fingerprint"].is_string();
+    is_saved_run
+        && saved_result["missed"].as_str() == report.missed.as_ref().map(|missed| &*missed.text)
+        && saved_list("injected") == scenario.injected
+        && saved_list("fail_on_suspects") == scenario.fail_on_suspects
 }
 
 /// Whether the saved failure in this folder has its recording.
@@ -221,9 +227,9 @@ fn contents(
         let trace = &recording.trace;
         let omitted = &recording.omitted;
         files.push((TRACE, compressed_lines(trace[omitted.carried_lines..].iter().map(TraceRecord::from))?));
-    }
-    if let Some(json) = recording.and_then(|recording| (Explainer::of(recording).inputs)(recording)) {
-        files.push((INPUTS, file_text(&json?)));
+        if let Some(json) = (Explainer::of(recording).inputs)(recording) {
+            files.push((INPUTS, file_text(&json?)));
+        }
     }
     files.extend([
         (REPRO, file_text(&repro(target, report, recording))),
@@ -274,8 +280,10 @@ pub fn at(path: &Path) -> impl FnOnce(io::Error) -> ArtifactError {
 fn repro(target: &Path, report: &RunReport, recording: Option<&Recording>) -> String {
     let (word, rest) = headline(report);
     let mut lines = vec![format!("{word} {rest}"), run_identity(report), String::new()];
-    let unrecorded = || vec!["The run was not recorded. Replay it to see the steps.".to_owned()];
-    lines.extend(recording.map_or_else(unrecorded, |recording| explain(report, recording)));
+    match recording {
+        Some(recording) => lines.extend(explain(report, recording)),
+        None => lines.push("The run was not recorded. Replay it to see the steps.".to_owned()),
+    }
     lines.push(String::new());
     lines.extend(
         next_commands(target, report).into_iter().map(|(what, command)| format!("{what:8} {command}")),
@@ -299,18 +307,16 @@ pub fn commands_for(
     fails: bool,
     evidence: &Evidence,
 ) -> Vec<(&'static str, String)> {
-    let shrink = fails.then(|| ("Shrink:", format!("{program} shrink {target}")));
-    let harm = evidence.can_be_followed().then(|| ("Harm:", format!("{program} harm {target}")));
-    let others = [
-        ("View:", format!("{program} replay {target} --html run.html")),
-        ("Keep:", format!("{program} keep {target}")),
-    ];
-    [("Replay:", format!("{program} replay {target}"))]
-        .into_iter()
-        .chain(shrink)
-        .chain(harm)
-        .chain(others)
-        .collect()
+    let mut commands = vec![("Replay:", format!("{program} replay {target}"))];
+    if fails {
+        commands.push(("Shrink:", format!("{program} shrink {target}")));
+    }
+    if evidence.can_be_followed() {
+        commands.push(("Harm:", format!("{program} harm {target}")));
+    }
+    commands.push(("View:", format!("{program} replay {target} --html run.html")));
+    commands.push(("Keep:", format!("{program} keep {target}")));
+    commands
 }
 
 #[cfg(test)]

@@ -84,14 +84,15 @@ fn text_in_result(dir: &Path, key: &str) -> Option<String> {
 
 /// Refuses a run that this program cannot repeat, or cannot judge.
 fn check_program(dir: &Path, result: &ResultRecord, system: &SystemDescription) -> Result<(), ArtifactError> {
-    let what = match result.run.violation.as_ref().map(|found| found.property) {
-        _ if result.run.system != system.name => format!("is a run of {}", result.run.system.escape_debug()),
-        Some(property) if property.custom_name().is_some() && system.when(property).is_none() => {
-            format!("violates the property {property}")
-        }
-        _ => return Ok(()),
-    };
-    Err(other_program(dir, result, what))
+    if result.run.system != system.name {
+        return Err(other_program(dir, result, format!("is a run of {}", result.run.system.escape_debug())));
+    }
+    let Some(property) = result.run.violation.as_ref().map(|found| found.property) else { return Ok(()) };
+    let is_unknown_custom_property = property.custom_name().is_some() && system.when(property).is_none();
+    if is_unknown_custom_property {
+        return Err(other_program(dir, result, format!("violates the property {property}")));
+    }
+    Ok(())
 }
 
 /// Whether the saved scenario starts some nodes on an old version of the system.

@@ -1,7 +1,7 @@
 //! Compares a replay with the saved run, to tell whether the failure is the same, different or fixed.
 
 use super::{Artifact, ArtifactError, TraceRecord};
-use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::property::{Evidence, Property};
 use seaworthy_engine::engine::report::{RunRecord, RunReport, Verdict};
 use seaworthy_engine::engine::trace::TraceLine;
 use std::convert::Infallible;
@@ -84,13 +84,12 @@ impl Artifact {
     pub fn has_other_end_than(&self, report: &RunReport) -> bool {
         let saved = self.evidence();
         let new = report.evidence();
+        let Some(found) = &self.result.run.violation else { return false };
         // Liveness failures are not compared, because any change to a server may alter what it logs during the same
         // stall.
-        let Some(found) =
-            self.result.run.violation.as_ref().filter(|found| found.property != Property::Liveness)
-        else {
+        if found.property == Property::Liveness {
             return false;
-        };
+        }
         let has_same_words = match (saved.templates.0.as_ref().zip(new.templates.0.as_ref()), &new.message) {
             (Some((before, now)), _) => {
                 let former = new.former.0.as_ref().and_then(|former| former.evidence.templates.0.as_ref());
@@ -98,18 +97,15 @@ impl Artifact {
             }
             _ if found.property != Property::NoPanic => return false,
             // Releases up to 0.1.5 saved no log patterns, and those up to 0.1.4 only a text that contains the message.
-            (None, Some(message)) => {
-                let text = saved.message.as_ref().unwrap_or(&found.detail);
-                let mut stable_words =
-                    message.split_whitespace().filter(|word| !word.contains(['#', '/', '=']));
-                let has_same_signature = saved.signature == new.signature
-                    && saved.signature.as_ref().is_some_and(|signature| !signature.words.is_empty());
-                stable_words.all(|word| text.contains(word)) || has_same_signature
+            (None, Some(new_message)) => {
+                let saved_text = saved.message.as_ref().unwrap_or(&found.detail);
+                contains_stable_words(saved_text, new_message) || has_same_signature(saved, new)
             }
             (None, None) => saved.message.is_none(),
         };
         let has_same_code = saved.exit_code.zip(new.exit_code).is_none_or(|(saved, new)| saved == new);
-        // Without a line, the function may be an address, or the caller into which a rebuild has inlined it.
+        // Compare functions only where the source line is known. Without it, the function may be an address, or the
+        // caller into which a rebuild has inlined it.
         let [before, now] =
             [saved, new].map(|evidence| evidence.place.as_ref().and(evidence.functions().first()));
         let has_same_function = before.zip(now).is_none_or(|(before, now)| before == now);
@@ -119,31 +115,35 @@ impl Artifact {
     }
 }
 
+/// Whether `text` contains all words of `message`, except for those that look like numbers, paths or values.
+fn contains_stable_words(text: &str, message: &str) -> bool {
+    let mut stable_words = message.split_whitespace().filter(|word| !word.contains(['#', '/', '=']));
+    stable_words.all(|word| text.contains(word))
+}
+
+fn has_same_signature(saved: &Evidence, new: &Evidence) -> bool {
+    saved.signature == new.signature
+        && saved.signature.as_ref().is_some_and(|signature| !signature.words.is_empty())
+}
+
 fn outcome(saved: &RunRecord, report: &RunReport, misses_the_same: bool) -> ReplayOutcome {
     let now = RunRecord::new(report, None);
     let property = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.property);
     // The violation's text is not compared, because another version may word the same failure differently.
     let step = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.step);
-    if now.verdict == saved.verdict
-        && now.fingerprint == saved.fingerprint
-        && property(&now) == property(saved)
-        && step(&now) == step(saved)
-        && misses_the_same
-    {
+    let is_same_run = now.fingerprint == saved.fingerprint;
+    let ends_alike = now.verdict == saved.verdict && property(&now) == property(saved) && misses_the_same;
+    if is_same_run && ends_alike && step(&now) == step(saved) {
         return ReplayOutcome::Same;
     }
     match now.verdict {
-        Verdict::Ok if now.fingerprint == saved.fingerprint && !is_checked_at_end(property(saved)) => {
-            ReplayOutcome::NotJudged
-        }
+        Verdict::Ok if is_same_run && !is_checked_at_end(property(saved)) => ReplayOutcome::NotJudged,
         Verdict::Ok if property(saved) == Some(Property::DeterministicApplication) => {
             ReplayOutcome::NotRepeated
         }
         Verdict::Ok => ReplayOutcome::Fixed,
         Verdict::Cutoff => ReplayOutcome::Undecided,
-        verdict if verdict == saved.verdict && property(&now) == property(saved) && misses_the_same => {
-            ReplayOutcome::SameFailure
-        }
+        Verdict::Violation | Verdict::Expectation if ends_alike => ReplayOutcome::SameFailure,
         Verdict::Violation | Verdict::Expectation => ReplayOutcome::OtherFailure,
     }
 }
@@ -179,7 +179,9 @@ fn first_difference<E>(
 
 /// Whether a violation may be found after the last event, so that a fix need not change the fingerprint.
 fn is_checked_at_end(property: Option<Property>) -> bool {
-    property.is_some_and(|it| it.custom_name().is_some() || it == Property::DeterministicApplication)
+    property.is_some_and(|property| {
+        property.custom_name().is_some() || property == Property::DeterministicApplication
+    })
 }
 #[cfg(test)]
 mod tests {

@@ -47,19 +47,21 @@ impl CausalPast {
             nodes.extend(trace.iter().filter_map(|line| line.node));
         }
         let all_clients = found.is_some_and(|found| found.node.is_none());
-        Self::up_to(nodes.into_iter().map(|node| (node, trace.len())).collect(), all_clients, recording)
+        Self::walk_back(nodes.into_iter().map(|node| (node, trace.len())).collect(), all_clients, recording)
     }
 
-    /// The causal past of the given trace line of each node. With `all_clients`, it also covers everything that clients
-    /// saw.
-    pub(super) fn up_to(
-        mut nodes: SortedMap<NodeId, usize>,
-        all_clients: bool,
-        recording: &Recording,
-    ) -> Self {
+    /// The causal past of the given trace line of each node.
+    pub(super) fn up_to(last_lines: SortedMap<NodeId, usize>, recording: &Recording) -> Self {
+        let all_clients = false;
+        Self::walk_back(last_lines, all_clients, recording)
+    }
+
+    /// `nodes` holds the last line of each node that is in the past. With `all_clients`, the past also covers everything
+    /// that clients saw.
+    fn walk_back(mut nodes: SortedMap<NodeId, usize>, all_clients: bool, recording: &Recording) -> Self {
         // For each client, the last of its lines that is in the causal past.
         let mut clients: SortedMap<ClientId, usize> = SortedMap::new();
-        let reach = |nodes: &mut SortedMap<NodeId, usize>, node, line| {
+        let extend_past = |nodes: &mut SortedMap<NodeId, usize>, node, line| {
             let reached = nodes.get_or_insert_with(node, || line);
             *reached = (*reached).max(line);
         };
@@ -67,8 +69,8 @@ impl CausalPast {
         let sending_lines = sending_lines(&recording.trace);
         let mut inside = vec![false; recording.trace.len()];
         for (number, line) in recording.trace.iter().enumerate().rev() {
+            let is_reached = |last_line: Option<&usize>| last_line.is_some_and(|last| number <= *last);
             let Some(record) = line.record else {
-                let is_reached = |end: Option<&usize>| end.is_some_and(|end| number <= *end);
                 inside[number] = match line.event() {
                     Some(TraceEvent::Operation(client)) => all_clients || is_reached(clients.get(client)),
                     None
@@ -81,21 +83,21 @@ impl CausalPast {
             };
             inside[number] = match record.node() {
                 None => true,
-                Some(node) => nodes.get(&node).is_some_and(|end| number <= *end),
+                Some(node) => is_reached(nodes.get(&node)),
             };
             match record {
                 Record::RequestDelivered { client, .. } if inside[number] => {
                     clients.get_or_insert_with(client, || number);
                 }
                 Record::ReplyDelivered { client, node } => {
-                    inside[number] = all_clients || clients.get(&client).is_some_and(|end| number <= *end);
+                    inside[number] = all_clients || is_reached(clients.get(&client));
                     if inside[number] {
-                        reach(&mut nodes, node, number);
+                        extend_past(&mut nodes, node, number);
                     }
                 }
                 Record::Delivered { message } if inside[number] => {
                     if let Some(sent) = sending_lines[number] {
-                        reach(&mut nodes, message.from, sent);
+                        extend_past(&mut nodes, message.from, sent);
                     }
                 }
                 _ => {}

@@ -25,7 +25,8 @@ impl Steps<'_> {
             Record::Campaign { .. } => Span::ZERO,
             _ => before_jump.early_by?,
         };
-        let (text_before, text_after) = before_jump.state_texts;
+        let text_before = before_jump.state_text_before;
+        let text_after = before_jump.state_text_after;
         let was_idle =
             before_jump.effects.is_empty() && !before_jump.changes_state() && text_before == text_after;
         let removed_steps = if was_idle { 2 } else { 1 };

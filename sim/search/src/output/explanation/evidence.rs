@@ -7,8 +7,8 @@
 //! what its messages mean.
 
 use super::selection::Rank::{self, Cause, Context, Fact};
-use super::selection::Selection;
-use super::steps::{Effect, Input, Step, Steps, match_index};
+use super::selection::{Repetitions, Selection};
+use super::steps::{Effect, Input, Served, Step, Steps, match_index};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
@@ -24,6 +24,13 @@ use std::collections::BTreeMap;
 
 /// How many of the entries, terms or operations that a violation names are followed through the run.
 const SUBJECTS_MAX: usize = 3;
+
+/// How many of the nodes that a violation names have their entries and snapshots shown.
+const NAMED_NODES_MAX: usize = 2;
+
+/// How many of the steps that repeat during a stall are selected, and how many of those have their message quoted.
+const REPEATING_STEPS_MAX: usize = 12;
+const QUOTED_MAX: usize = 2;
 
 /// Ranks the steps of a run that failed.
 pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a Subjects) -> Selection<'a> {
@@ -43,7 +50,8 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
         }
         Some(Property::FACTS_AGREE) => selection.disagreement(),
         None | Some(Property::Liveness) => {
-            let stuck = subjects.nodes.first().copied().filter(|_| subjects.nodes.len() <= 2);
+            // If many nodes are named, none of them is singled out as the stuck one.
+            let stuck = if subjects.nodes.len() <= 2 { subjects.nodes.first().copied() } else { None };
             selection.lack_of_progress(stuck);
             if let Some(operation) = subjects.operations.first() {
                 selection.unanswered(*operation);
@@ -106,8 +114,11 @@ impl Selection<'_> {
 
     /// Selects the steps that matter for a violation of `property` at `node`.
     fn violation_at(&mut self, node: NodeId, property: Property) {
-        let term = self.run.nodes.get(&node).and_then(|node| node.view).map_or(Term::ZERO, |view| view.term);
-        let term = self.subjects.terms.iter().find(|named| named.0 == node).map_or(term, |named| named.1);
+        let final_view = self.run.nodes.get(&node).and_then(|node| node.view);
+        let term = match self.subjects.terms.iter().find(|(named_node, _)| *named_node == node) {
+            Some(&(_, named_term)) => named_term,
+            None => final_view.map_or(Term::ZERO, |view| view.term),
+        };
         match property {
             Property::CONVERGENCE => self.missed_exchanges(node),
             Property::VoteOnce => self.votes(node, term),
@@ -146,14 +157,18 @@ impl Selection<'_> {
             | Property::ExactlyOnce
             | Property::SessionLifetime => {
                 self.applications();
-                self.subjects.nodes.iter().take(2).for_each(|node| self.snapshots(*node));
+                for &named in self.subjects.nodes.iter().take(NAMED_NODES_MAX) {
+                    self.snapshots(named);
+                }
                 if property == Property::SnapshotMatchesLog {
                     self.configurations(node, Context, 2);
                 }
             }
             Property::LeaseExclusivity => self.lease(),
             Property::LeaderStability | Property::LostDisks => {
-                self.subjects.nodes.iter().skip(1).take(1).for_each(|peer| self.exchange(node, *peer));
+                if let Some(&peer) = self.subjects.nodes.get(1) {
+                    self.exchange(node, peer);
+                }
                 self.last(Cause, 4, |step| step.changes(|view| (view.role, view.term)));
                 self.last(Cause, 4, |step| step.is_at(node) && step.received().is_some());
                 if property == Property::LeaderStability {
@@ -172,10 +187,10 @@ impl Selection<'_> {
 
     /// Selects a node's votes in a term, and everything that may have made it forget one.
     fn votes(&mut self, node: NodeId, term: Term) {
-        let vote = |view: &View| view.vote.filter(|_| view.term == term);
+        let vote_in_term = |view: &View| if view.term == term { view.vote } else { None };
         let grants =
             |step: &Step| step.sends(|message| message.promise == Promise::Vote && message.term == term);
-        let votes = |step: &Step| step.is_at(node) && (step.changes(vote) || grants(step));
+        let votes = |step: &Step| step.is_at(node) && (step.changes(vote_in_term) || grants(step));
         let first = self.first(Fact, votes).unwrap_or(0);
         self.last(Fact, 2, votes);
         self.last_in(first..self.run.steps.len(), Cause, 4, |step| {
@@ -213,7 +228,7 @@ impl Selection<'_> {
         }
         for &index in self.subjects.indexes.iter().take(SUBJECTS_MAX) {
             self.first(rank, |step| step.commits(index));
-            for &node in self.subjects.nodes.iter().take(2) {
+            for &node in self.subjects.nodes.iter().take(NAMED_NODES_MAX) {
                 self.last(Cause, 2, |step| step.is_at(node) && step.appends(|id| id.index == index));
             }
         }
@@ -224,8 +239,8 @@ impl Selection<'_> {
         let index = self.subjects.indexes.first().copied().unwrap_or(LogIndex::ZERO);
         for &peer in self.run.nodes.keys() {
             let acknowledges = |step: &Step| {
-                let has_it = |view: &View| index <= match_index(view, peer);
-                step.is_at(leader) && step.changes(has_it) && step.after.is_some_and(has_it)
+                let peer_has_entry = |view: &View| index <= match_index(view, peer);
+                step.is_at(leader) && step.changes(peer_has_entry) && step.after.is_some_and(peer_has_entry)
             };
             for reply in self.last(Cause, 1, acknowledges) {
                 self.add_causes(reply, &[Context]);
@@ -237,7 +252,7 @@ impl Selection<'_> {
     fn earlier_values(&mut self, node: NodeId) {
         let Some(violating) = self.violating.map(|step| &self.run.steps[step]) else { return };
         let peer = self.subjects.nodes.get(1).copied().unwrap_or(node);
-        let next = |view: &View| {
+        let next_index = |view: &View| {
             view.followers.iter().find(|follower| follower.node == peer).map_or(0, |follower| follower.next.0)
         };
         let values: [&dyn Fn(&View) -> u64; 6] = [
@@ -248,12 +263,16 @@ impl Selection<'_> {
             &|view| view.last.index.0,
             &|view| match_index(view, peer).0,
         ];
-        for value in values.into_iter().filter(|value| violating.after.is_none() || violating.changes(value))
-        {
-            let falls = violating.after.is_some() && violating.after.map(value) < violating.before.map(value);
+        // If the state after the violating step is unknown, any of the values may have changed.
+        let knows_state_after = violating.after.is_some();
+        for value in values {
+            if knows_state_after && !violating.changes(value) {
+                continue;
+            }
+            let falls = knows_state_after && violating.after.map(value) < violating.before.map(value);
             self.last(if falls { Fact } else { Cause }, 1, |step| step.is_at(node) && step.changes(value));
         }
-        self.last(Cause, 1, |step| step.is_at(node) && step.changes(next));
+        self.last(Cause, 1, |step| step.is_at(node) && step.changes(next_index));
         self.exchange(node, peer);
         self.entries(Context);
     }
@@ -329,13 +348,16 @@ impl Selection<'_> {
 
     /// Selects the arrivals of the named request, and the last uses of its session.
     fn request(&mut self) {
-        let Some(named) = self.subjects.request else { return };
+        let Some((named_session, named_sequence)) = self.subjects.request else { return };
         self.last(Cause, 3, |step| {
             matches!(step.input, Input::Request(Some((_, RequestKind::Write { session, sequence })))
-                if (session.0, sequence) == named && step.changes_state())
+                if session.0 == named_session && sequence == named_sequence && step.changes_state())
         });
         let node = self.subjects.nodes.first().copied();
-        let uses_session = |effect: &Effect| matches!(effect, Effect::Applied { request: Some((session, _)), .. } if session.0 == named.0);
+        let uses_session = |effect: &Effect| match effect {
+            Effect::Applied { request: Some((session, _)), .. } => session.0 == named_session,
+            _ => false,
+        };
         self.last(Cause, 2, |step| step.node == node && step.effects.iter().any(uses_session));
     }
 
@@ -363,12 +385,18 @@ impl Selection<'_> {
     fn operations(&mut self) {
         for (position, operation) in self.subjects.operations.iter().take(SUBJECTS_MAX).enumerate() {
             let Some(steps) = self.run.operations.get(operation) else { continue };
+            // The first operation has the wrong answer, and the second is the one that it contradicts.
             let is_wrong = position == 0;
-            self.add(if position < 2 { Fact } else { Cause }, steps.ended);
+            let is_in_conflict = position <= 1;
+            self.add(if is_in_conflict { Fact } else { Cause }, steps.ended);
             self.add(Cause, [steps.began]);
             match steps.served {
-                Some((arrived, replied)) if is_wrong => self.wrong_answer(*operation, arrived, replied),
-                Some((_, replied)) => self.add(if position < 2 { Cause } else { Context }, [replied]),
+                Some(Served { arrived, replied }) if is_wrong => {
+                    self.wrong_answer(*operation, arrived, replied)
+                }
+                Some(Served { replied, .. }) => {
+                    self.add(if is_in_conflict { Cause } else { Context }, [replied])
+                }
                 None => {}
             }
         }
@@ -411,9 +439,8 @@ impl Selection<'_> {
     }
 
     /// Explains a stall, in which no single step is wrong. Shows the last progress, and what the nodes have been
-    /// repeating since.
+    /// repeating since. If no node is singled out as `stuck`, all nodes count as stuck.
     fn lack_of_progress(&mut self, stuck: Option<NodeId>) {
-        let steps = &self.run.steps;
         let is_stuck = |step: &Step| stuck.is_none_or(|node| step.is_at(node));
         self.last(Cause, 1, |step| step.becomes(Role::Leader).is_some());
         self.last(Cause, 1, |step| is_stuck(step) && step.changes(|view| view.commit));
@@ -428,13 +455,18 @@ impl Selection<'_> {
         }
         self.last(Context, 3, |step| is_stuck(step) && step.node.is_some() && step.is_disturbance());
         let calm_since = self.last(Cause, 3, |step| step.is_disturbance()).first().copied().unwrap_or(0);
-        // `latest` holds the last step for each link and kind of message, and for each node's timer. `by_text` holds
-        // how often each step's text occurs, and where it occurs first.
+        self.repeating_steps(stuck, calm_since);
+    }
+
+    /// Selects the latest instance of each message and timeout since the step `calm_since`, and counts its repetitions.
+    fn repeating_steps(&mut self, stuck: Option<NodeId>, calm_since: usize) {
+        let steps = &self.run.steps;
+        // The last step for each link and kind of message, and for each node's timer.
         let mut latest = SortedMap::new();
-        let mut by_text: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
+        let mut by_text: BTreeMap<&str, Repetitions> = BTreeMap::new();
         for (position, step) in steps.iter().enumerate().skip(calm_since) {
             let message = step.received();
-            let involves_stuck_node = is_stuck(step)
+            let involves_stuck_node = stuck.is_none_or(|node| step.is_at(node))
                 || message.is_some_and(|message| Some(message.from) == stuck)
                 || matches!(step.input, Input::Timeout) && step.sends(|message| Some(message.to) == stuck);
             let is_active_timeout = matches!(step.input, Input::Timeout) && !step.effects.is_empty();
@@ -442,14 +474,14 @@ impl Selection<'_> {
                 let message_class =
                     message.map(|message| (message.from, step.received_kind(), 0 < message.entries));
                 latest.insert((step.node, message_class), position);
-                by_text.entry(step.text).or_insert((0, position)).0 += 1;
+                by_text.entry(step.text).or_insert(Repetitions { count: 0, first_step: position }).count += 1;
             }
         }
         let mut latest: Vec<usize> = latest.into_values().collect();
         latest.sort_shared();
-        for position in self.last_in(latest.into_iter(), Context, 12, |_| true) {
+        for position in self.last_in(latest.into_iter(), Context, REPEATING_STEPS_MAX, |_| true) {
             self.repetitions.insert(position, by_text[steps[position].text]);
-            if stuck.is_some() && steps[position].received().is_some() && self.quoted.len() < 2 {
+            if stuck.is_some() && steps[position].received().is_some() && self.quoted.len() < QUOTED_MAX {
                 self.quoted.push(position);
             }
         }

@@ -53,7 +53,9 @@ pub(super) fn failed_writes(run: &Steps, history: &[RecordedEvent], subjects: &S
         .filter(|write| write.completion == Some(&Completion::Failed))
         .filter(|write| write.executed.is_some() || seen.is_some_and(|(seen, _)| seen == write.id))
         .collect();
-    failed.sort_shared_by_key(|write| wrong.is_some_and(|wrong| wrong.command.key != write.command.key));
+    let is_to_other_key =
+        |write: &Operation| wrong.is_some_and(|wrong| wrong.command.key != write.command.key);
+    failed.sort_shared_by_key(|write| is_to_other_key(write));
     let describe = |write: &Operation| {
         let ended = run.operations.get(&write.id)?.ended?;
         let effect = match write.executed.map(|step| &run.steps[step]) {
@@ -107,7 +109,10 @@ fn operations<'a>(run: &Steps, history: &'a [RecordedEvent]) -> Vec<Operation<'a
             && let Some(sender) = caller.operation.and_then(|id| position(&all, id))
         {
             all[sender].is_write = true;
-            senders.entry((session, sequence)).or_insert(Some(sender)).take_if(|first| *first != sender);
+            let only_sender = senders.entry((session, sequence)).or_insert(Some(sender));
+            if *only_sender != Some(sender) {
+                *only_sender = None;
+            }
         }
         for effect in &step.effects {
             if let Effect::Applied { executed: true, request: Some(request), .. } = effect
@@ -129,5 +134,7 @@ fn seen_write(operations: &[Operation], wrong: &Operation) -> Option<OperationId
             && write.command.key == wrong.command.key
             && write.command.text.rsplit(' ').next() == Some(value)
     });
-    writers.next().filter(|_| writers.next().is_none()).map(|write| write.id)
+    let first = writers.next()?;
+    let is_only_writer = writers.next().is_none();
+    is_only_writer.then_some(first.id)
 }

@@ -2,7 +2,7 @@
 
 mod writes;
 
-use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps, TextWrite};
+use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Served, Step, Steps, TextWrite};
 use crate::output::cut_links::cut_periods;
 use seaworthy_core::types::{NodeId, Term, Token};
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
@@ -94,6 +94,12 @@ struct Grouping<'a> {
 /// The index of a step, and the index of one of that step's effects.
 type EffectPlace = (usize, usize);
 
+/// The step at which a request arrived, and the one that replied to it.
+struct RequestSteps {
+    arrived: usize,
+    replied: Option<usize>,
+}
+
 /// Earlier events that later ones refer to.
 #[derive(Default)]
 struct Pending {
@@ -108,8 +114,7 @@ struct Pending {
     /// Each client's operation in progress.
     operations: SortedMap<ClientId, OperationId>,
     callers: SortedMap<Token, Caller>,
-    /// The step at which a request arrived, and the one that replied to it.
-    requests: SortedMap<Token, (usize, Option<usize>)>,
+    requests: SortedMap<Token, RequestSteps>,
     /// The reply that has arrived in the current step.
     reply: Option<Token>,
 }
@@ -121,8 +126,11 @@ impl<'a> Grouping<'a> {
         match record {
             Record::Sent { message, .. } => return self.sent(message, Fate::Left),
             Record::Duplicated { .. } => {
-                let original = self.pending.sent.get(&(self.line - 1)).copied();
-                return self.pending.sent.extend(original.map(|place| (self.line, place)));
+                // A copy belongs to the same effect as its original, which was sent on the line before.
+                if let Some(&original) = self.pending.sent.get(&(self.line - 1)) {
+                    self.pending.sent.insert(self.line, original);
+                }
+                return;
             }
             Record::Lost { message, cause } => {
                 return match self.sending() {
@@ -216,20 +224,18 @@ impl<'a> Grouping<'a> {
             Detail::SoFar(node, ref state) => self.resume(node, state),
             Detail::StateText(node, ref text) => {
                 self.node(node).state_text = text;
-                self.current().state_texts.1 = text;
+                self.current().state_text_after = text;
             }
             Detail::Held(message) => {
-                let (step, effect) = self.add_message(message, true);
+                let (step, effect) = self.add_and_locate(Effect::Sent {
+                    message,
+                    waited: true,
+                    fate: Fate::Held,
+                    label: None,
+                });
                 self.pending.held.get_or_default(message.from).insert(&message, (step as u64, effect));
             }
-            Detail::Forbidden(message) => {
-                let place = self.release(message);
-                self.set_fate(place, Fate::Left);
-                if place.0 < self.position() {
-                    self.current().cause = Some(place.0);
-                    self.add(Effect::Sent { message, waited: false, fate: Fate::Left, label: None });
-                }
-            }
+            Detail::Forbidden(message) => self.sent_forbidden(message),
             Detail::AppliedRequest(session, sequence) => {
                 if let Some(Effect::Applied { request, .. }) = self.current().effects.last_mut() {
                     *request = Some((session, sequence));
@@ -247,14 +253,14 @@ impl<'a> Grouping<'a> {
                 self.pending.callers.insert(token, Caller { client, operation });
             }
             Detail::RequestArrived(token, asks) => {
-                self.pending.requests.insert(token, (self.position(), None));
+                self.pending.requests.insert(token, RequestSteps { arrived: self.position(), replied: None });
                 self.current().input =
                     Input::Request(self.pending.callers.get(&token).map(|caller| (*caller, asks)));
             }
             Detail::ReplySent { token, ref refusal } => self.replied(token, refusal.as_deref()),
             Detail::ReplyArrived(token) => {
                 self.pending.reply = Some(token);
-                self.current().cause = self.pending.requests.get(&token).and_then(|(_, replied)| *replied);
+                self.current().cause = self.pending.requests.get(&token).and_then(|request| request.replied);
             }
         }
     }
@@ -284,8 +290,15 @@ impl<'a> Grouping<'a> {
 
     /// Handles a client's trace line. These lines match the events of the history one for one, in order.
     fn client_line(&mut self, text: &'a str) {
-        // A trace that was read from a file has no records, so its client lines cannot be told apart from the others.
-        match self.history.next().filter(|_| !self.run.nodes.is_empty()) {
+        // A trace that was read from a file has no records, and so no nodes. Its client lines cannot be told apart from
+        // the others, so they all become plain text.
+        let has_records = !self.run.nodes.is_empty();
+        let event = self.history.next();
+        if !has_records {
+            self.begin(None, Input::Text, text);
+            return self.claim_line();
+        }
+        match event {
             Some(&HistoryEvent::Invoked { operation, client, .. }) => {
                 self.begin(None, Input::Client, text);
                 self.pending.operations.insert(client, operation);
@@ -297,7 +310,8 @@ impl<'a> Grouping<'a> {
                 self.pending.operations.remove(&client);
                 let reply = self.pending.reply.take().filter(|_| self.current().number == self.number);
                 let request = reply.and_then(|token| self.pending.requests.get(&token));
-                let served = request.and_then(|(arrived, replied)| Some((*arrived, (*replied)?)));
+                let served = request
+                    .and_then(|request| Some(Served { arrived: request.arrived, replied: request.replied? }));
                 match served {
                     Some(_) => self.current().text = text,
                     None => self.begin(None, Input::Client, text),
@@ -314,11 +328,12 @@ impl<'a> Grouping<'a> {
 
     fn replied(&mut self, token: Token, refusal: Option<&'a str>) {
         let position = self.position();
-        // Operators get replies too, but they are not listed as callers.
-        if let Some((_, replied @ None)) = self.pending.requests.get_mut(&token)
+        // Note only the first reply, and only to a client. Operators get replies too, but they are not listed as callers.
+        if let Some(request) = self.pending.requests.get_mut(&token)
+            && request.replied.is_none()
             && let Some(&caller) = self.pending.callers.get(&token)
         {
-            *replied = Some(position);
+            request.replied = Some(position);
             self.add(Effect::Replied { caller, refusal });
         }
     }
@@ -366,22 +381,37 @@ impl<'a> Grouping<'a> {
         let place = self.release(message);
         self.set_fate(place, fate);
         self.pending.sent.insert(self.line, place);
-        self.run.steps[place.0].lines.push(self.line);
+        let (sending_step, _) = place;
+        self.run.steps[sending_step].lines.push(self.line);
+    }
+
+    fn sent_forbidden(&mut self, message: MessageFacts) {
+        let place = self.release(message);
+        self.set_fate(place, Fate::Left);
+        let (producing_step, _) = place;
+        // A message from an earlier step is shown again in the step that lets it out.
+        if producing_step < self.position() {
+            self.current().cause = Some(producing_step);
+            self.add(Effect::Sent { message, waited: false, fate: Fate::Left, label: None });
+        }
     }
 
     /// Finds or creates the effect that sends `message`. A message that waited for a sync belongs to the step that
     /// produced it, not to the sync.
     fn release(&mut self, message: MessageFacts) -> EffectPlace {
         let is_syncing = matches!(self.current().input, Input::Sync) && self.current().after.is_none();
-        let held = self.pending.held.get_mut(&message.from).filter(|_| is_syncing);
+        let held = if is_syncing { self.pending.held.get_mut(&message.from) } else { None };
         match held.and_then(|held| held.take_first(&message, u64::MAX)) {
             Some((step, effect)) => (step as usize, effect),
-            None => self.add_message(message, false),
+            None => {
+                self.add_and_locate(Effect::Sent { message, waited: false, fate: Fate::Held, label: None })
+            }
         }
     }
 
-    fn add_message(&mut self, message: MessageFacts, waited: bool) -> EffectPlace {
-        self.add(Effect::Sent { message, waited, fate: Fate::Held, label: None });
+    /// Adds an effect to the current step, and returns its place.
+    fn add_and_locate(&mut self, effect: Effect<'a>) -> EffectPlace {
+        self.add(effect);
         (self.position(), self.current().effects.len() - 1)
     }
 
@@ -403,28 +433,24 @@ impl<'a> Grouping<'a> {
     }
 
     fn begin(&mut self, node: Option<NodeId>, input: Input<'a>, text: &'a str) {
-        let at = self.at;
-        let number = self.number;
-        let line = self.line;
         let before = node.and_then(|node| self.node(node).view);
         let state_text = node.map_or("", |node| self.node(node).state_text);
-        let lines = Vec::new();
-        let effects = Vec::new();
         self.pending.reply = None;
         self.run.steps.push(Step {
-            at,
-            number,
+            at: self.at,
+            number: self.number,
             node,
             input,
             text,
-            line,
-            lines,
+            line: self.line,
+            lines: Vec::new(),
             cause: None,
-            effects,
+            effects: Vec::new(),
             before,
             after: None,
             early_by: None,
-            state_texts: (state_text, state_text),
+            state_text_before: state_text,
+            state_text_after: state_text,
         });
     }
 
@@ -445,6 +471,7 @@ impl<'a> Grouping<'a> {
         self.run.steps.last_mut().expect("a run begins with the start of a node")
     }
 
+    /// The index of the current step.
     fn position(&self) -> usize {
         self.run.steps.len() - 1
     }

@@ -6,7 +6,7 @@
 use super::causal_past::CausalPast;
 use super::selection::Rank::{Cause, Origin};
 use super::selection::Selection;
-use super::steps::{Input, Step};
+use super::steps::{Input, Served, Step};
 use super::summary::{LATE, clock};
 use seaworthy_core::role::Role;
 use seaworthy_engine::base::history::OperationId;
@@ -19,19 +19,18 @@ impl Selection<'_> {
     /// Adds the late messages that led to the answer of a read. Returns a sentence about the most suspicious one.
     pub(super) fn add_late_messages(&mut self, read: OperationId) -> Option<String> {
         let run = self.run;
-        let (arrived, replied) = run.operations.get(&read)?.served?;
+        let Served { arrived, replied } = run.operations.get(&read)?.served?;
         let steps = &run.steps;
         let node = steps[replied].node?;
         if !matches!(steps[arrived].input, Input::Request(Some((_, RequestKind::Read(_))))) {
             return None;
         }
-        let past =
-            CausalPast::up_to([(node, steps[replied].line)].into_iter().collect(), false, run.recording);
+        let past = CausalPast::up_to([(node, steps[replied].line)].into_iter().collect(), run.recording);
         let is_late = |position: &usize| {
             past.inside[steps[*position].line]
                 && self.late_link(*position).is_some_and(|(sent, _)| sent < arrived)
         };
-        // A node forgets its messages when it restarts.
+        // Look back only as far as the node's last start, because it forgets its messages when it restarts.
         let booted =
             steps[..arrived].iter().rposition(|step| step.is_at(node) && matches!(step.input, Input::Boot));
         // Late messages that arrived while the read was waiting come first, starting with those at the answering node.
@@ -64,7 +63,8 @@ impl Selection<'_> {
         let steps = &self.run.steps;
         // The delay is measured from the step that produced the message, because it may have waited for the disk.
         let link = |received: usize| {
-            let sent = steps[received].cause.filter(|_| steps[received].received().is_some())?;
+            let sent = steps[received].cause?;
+            steps[received].received()?;
             (LATE <= steps[received].at - steps[sent].at).then_some((sent, received))
         };
         let message = steps[position].received()?;

@@ -58,7 +58,7 @@ use seaworthy_engine::base::property::{Property, Subjects};
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
-use selection::Rank;
+use selection::{Rank, Selection};
 use std::time::Duration;
 use steps::Steps;
 pub use subjects::subjects_of;
@@ -135,12 +135,14 @@ pub struct ShownStep {
 /// The property's definition, prefixed with `Property:`. Without that label, it would seem to contradict the verdict
 /// above it.
 fn labeled_statement(property: Property, report: &RunReport, recording: &Recording) -> String {
+    if property.custom_name().is_some() {
+        return statement(property);
+    }
     let rule_with_own_statement = report.evidence().rule.filter(|rule| {
         [OF_APPLICATIONS, OF_LIVELOCKS, OF_LAGGING_NODES].iter().any(|rules| rules.contains(rule))
             || rule.property == Property::SUSPECT
     });
     match rule_with_own_statement {
-        _ if property.custom_name().is_some() => statement(property),
         Some(rule) => format!("Property: {}", rule.statement),
         None => format!("Property: {}", statement_for(property, !recording.has_system_text)),
     }
@@ -216,8 +218,9 @@ impl Explanation {
         if report.violated().is_none_or(is_about_progress) {
             notes.extend(selection.add_stalled_transfer());
         }
-        let has_stalled =
-            report.violated().is_some_and(|it| is_about_progress(it) || it == Property::ELECTION_PROGRESS);
+        let has_stalled = report
+            .violated()
+            .is_some_and(|property| is_about_progress(property) || property == Property::ELECTION_PROGRESS);
         let lacks_leader = has_stalled && failed_elections::lacks_leader(&run);
         if lacks_leader {
             selection.add_refused_votes();
@@ -225,31 +228,15 @@ impl Explanation {
         notes.extend(selection.violating.and_then(|step| unwritten_entries::note(&run, step)));
         notes.extend(summary::damage(&run, subjects));
         notes.extend(omission(recording));
-        let mut shown = SortedMap::new();
-        let mut causes = Vec::new();
-        let mut lines = 0;
-        let lines_max = if run.has_system_text { OWN_STEP_LINES_MAX } else { STEP_LINES_MAX };
-        for (rank, position) in selection.best_first() {
-            let mut step = step_text::shown(&selection, position, rank == Rank::Fact);
-            if selection.violating == Some(position) {
-                // A step that panics records only its input, and a sync or background work has no trace line to take
-                // the number from.
-                step.number = report.steps;
-            }
-            lines += step.text_lines().len();
-            if lines_max < lines && !step.is_fact {
-                break;
-            }
-            causes.extend(matches!(rank, Rank::Origin | Rank::Cause | Rank::Context).then_some(position));
-            shown.insert(position, step);
-        }
+        let BestSteps { mut shown, causes } = BestSteps::that_fit(&selection, report);
+        let is_fact = false;
         for position in versions::changing_steps(&run, recording) {
-            shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
+            shown.get_or_insert_with(position, || step_text::shown(&selection, position, is_fact));
         }
         if recording.is_shrunk {
             let ranked = Vec::from_iter(shown.keys().copied());
             for position in small_runs::required_steps(&run, &ranked, is_wrong_answer) {
-                shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
+                shown.get_or_insert_with(position, || step_text::shown(&selection, position, is_fact));
             }
         }
         if run.has_system_text {
@@ -274,8 +261,9 @@ impl Explanation {
 
     /// The explanation as lines of text. The first line of a fact begins with `*`.
     pub fn text_lines(&self) -> Vec<String> {
-        let (lead, notes) =
-            self.notes.split_at(self.notes.iter().take_while(|note| note.starts_with(LEAD)).count());
+        // The notes that state the cause come before the statement, and the others after it.
+        let lead_count = self.notes.iter().take_while(|note| note.starts_with(LEAD)).count();
+        let (lead, notes) = self.notes.split_at(lead_count);
         let sentences = lead.iter().chain(&self.statement).chain(notes);
         let mut lines: Vec<String> = sentences.flat_map(|text| lines_of_note(text)).collect();
         if self.steps.iter().any(|step| step.is_fact) {
@@ -297,6 +285,40 @@ impl Explanation {
     /// The line that says how to stop at one of the steps. `replay` is the command that repeats the run.
     pub fn debug_line(&self, replay: &str) -> Option<String> {
         Some(format!("Debug:   {replay} {}", self.debug_options.as_ref()?))
+    }
+}
+
+/// The best-ranked steps of a selection, as many as an explanation has lines for. Facts are always included.
+struct BestSteps {
+    /// The steps, by their position in the run.
+    shown: SortedMap<usize, ShownStep>,
+    /// The positions of those that led to the facts, the most relevant first.
+    causes: Vec<usize>,
+}
+
+impl BestSteps {
+    fn that_fit(selection: &Selection, report: &RunReport) -> Self {
+        let mut shown = SortedMap::new();
+        let mut causes = Vec::new();
+        let mut line_count = 0;
+        let lines_max = if selection.run.has_system_text { OWN_STEP_LINES_MAX } else { STEP_LINES_MAX };
+        for (rank, position) in selection.best_first() {
+            let mut step = step_text::shown(selection, position, rank == Rank::Fact);
+            if selection.violating == Some(position) {
+                // Take this step's number from the report, since the trace may not have it: a step that panics records
+                // only its input, and a sync or background work has no trace line.
+                step.number = report.steps;
+            }
+            line_count += step.text_lines().len();
+            if lines_max < line_count && !step.is_fact {
+                break;
+            }
+            if matches!(rank, Rank::Origin | Rank::Cause | Rank::Context) {
+                causes.push(position);
+            }
+            shown.insert(position, step);
+        }
+        Self { shown, causes }
     }
 }
 
@@ -361,8 +383,8 @@ fn wrapped(start: &str, indent: usize, text: &str) -> Vec<String> {
     let width = |text: &str| text.chars().count();
     let clauses = text.split_inclusive("; ").flat_map(before_and_after_content);
     let pieces = clauses.flat_map(|clause| {
-        let is_long = WIDTH < indent.max(width(start)) + width(clause);
-        clause.split_inclusive(move |c| is_long && c == ' ')
+        let needs_several_lines = WIDTH < indent.max(width(start)) + width(clause);
+        clause.split_inclusive(move |c| needs_several_lines && c == ' ')
     });
     wrapping::wrapped(start, pieces, indent, WIDTH)
 }

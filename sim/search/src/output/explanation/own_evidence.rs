@@ -6,7 +6,7 @@
 
 use super::selection::Rank::{Background, Cause, Context, Fact, Origin};
 use super::selection::Selection;
-use super::steps::{Effect, Input, Step, TextWrite};
+use super::steps::{Effect, Input, Served, Step, TextWrite};
 use super::summary::LATE;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::observation::RequestKind;
@@ -28,18 +28,18 @@ impl Selection<'_> {
     pub(super) fn add_own_evidence(&mut self) {
         let steps = &self.run.steps;
         for request in self.followed_requests() {
-            let holds_it = |step: &Step| step.writes_text(|write| write.requests.contains(&request));
-            self.first(Cause, holds_it);
+            let writes_request = |step: &Step| step.writes_text(|write| write.requests.contains(&request));
+            self.first(Cause, writes_request);
             for node in self.run.nodes.keys() {
-                self.first(Context, |step| step.is_at(*node) && holds_it(step));
+                self.first(Context, |step| step.is_at(*node) && writes_request(step));
             }
-            self.losses(3, &|write| {
+            self.last_losses(3, &|write| {
                 write.removed.contains(&request) || write.is_lost && write.requests.contains(&request)
             });
         }
         self.subjects.values.iter().take(FOLLOWED_MAX).for_each(|value| self.follow_value(value));
-        self.losses(1, &|write| !write.removed.is_empty());
-        self.losses(2, &|write| write.is_lost);
+        self.last_losses(1, &|write| !write.removed.is_empty());
+        self.last_losses(2, &|write| write.is_lost);
         let is_late_change = |step: &Step| {
             step.changes_state()
                 && matches!(step.input, Input::Message { sent, is_duplicate, .. } if is_duplicate || LATE <= step.at - sent)
@@ -48,8 +48,9 @@ impl Selection<'_> {
             self.add_causes(late, &[Context]);
         }
         let forgets = |step: &Step| {
-            let (before, after) = step.state_texts;
-            matches!(step.input, Input::Boot) && !before.is_empty() && before != after
+            matches!(step.input, Input::Boot)
+                && !step.state_text_before.is_empty()
+                && step.state_text_before != step.state_text_after
         };
         for fact in self.ranked(Fact) {
             self.earlier_at_node(fact);
@@ -67,8 +68,8 @@ impl Selection<'_> {
         let mut seen = Vec::new();
         for (position, step) in steps.iter().enumerate().rev() {
             let written = step.effects.iter().find_map(kind_of_write);
-            let (text_before, text_after) = step.state_texts;
-            if written.is_none() && (text_before == text_after || step.at == Time::ZERO) {
+            let changes_text = step.state_text_before != step.state_text_after && step.at != Time::ZERO;
+            if written.is_none() && !changes_text {
                 continue;
             }
             let kind = (step.node, step.received_kind(), written);
@@ -89,10 +90,12 @@ impl Selection<'_> {
     pub(super) fn missed_exchanges(&mut self, node: NodeId) {
         let run = self.run;
         let operations = &self.subjects.operations;
-        let Some((_, reply)) = operations.iter().find_map(|operation| run.operations.get(operation)?.served)
+        let Some(Served { replied: reply, .. }) =
+            operations.iter().find_map(|operation| run.operations.get(operation)?.served)
         else {
             return;
         };
+        // The holder is the node that acknowledged the update.
         for from_holder in [true, false] {
             let arrives = |step: &Step| {
                 let is_wanted = |sent: usize| {
@@ -101,8 +104,10 @@ impl Selection<'_> {
                 step.is_at(node) && step.received().is_some() && step.cause.is_some_and(is_wanted)
             };
             let count = if from_holder { 3 } else { 1 };
-            let arrivals = self.last_in((reply..run.steps.len()).rev(), Cause, count, arrives);
-            self.quoted.extend(arrivals.last().filter(|_| from_holder));
+            let arrivals = self.first_in(&mut (reply..run.steps.len()), Cause, count, &arrives);
+            if from_holder {
+                self.quoted.extend(arrivals.last());
+            }
             for arrival in arrivals {
                 self.add_causes(arrival, &[Cause]);
                 self.first(Context, |step| step.cause == Some(arrival) && step.received().is_some());
@@ -114,23 +119,23 @@ impl Selection<'_> {
     fn followed_requests(&self) -> Vec<RequestId> {
         let subjects = self.subjects;
         let mut found = Vec::from_iter(subjects.request);
+        let mut follow = |request: RequestId| {
+            if found.len() < FOLLOWED_MAX && !found.contains(&request) {
+                found.push(request);
+            }
+        };
         for step in &self.run.steps {
-            let asked = match step.input {
-                Input::Request(Some((caller, RequestKind::Write { session, sequence }))) => caller
-                    .operation
-                    .filter(|operation| subjects.operations.contains(operation) && session.0 != 0)
-                    .map(|_| (session.0, sequence)),
-                _ => None,
-            };
-            let applied = step.effects.iter().filter_map(|effect| match effect {
-                Effect::Applied { id, request: Some((session, sequence)), .. } => {
-                    subjects.indexes.contains(&id.index).then_some((session.0, *sequence))
-                }
-                _ => None,
-            });
-            for request in asked.into_iter().chain(applied) {
-                if found.len() < FOLLOWED_MAX && !found.contains(&request) {
-                    found.push(request);
+            if let Input::Request(Some((caller, RequestKind::Write { session, sequence }))) = step.input
+                && caller.operation.is_some_and(|operation| subjects.operations.contains(&operation))
+                && session.0 != 0
+            {
+                follow((session.0, sequence));
+            }
+            for effect in &step.effects {
+                if let Effect::Applied { id, request: Some((session, sequence)), .. } = effect
+                    && subjects.indexes.contains(&id.index)
+                {
+                    follow((session.0, *sequence));
                 }
             }
         }
@@ -140,26 +145,27 @@ impl Selection<'_> {
     /// Selects the first step that writes or logs a value. For each node, it adds the last write that contains the
     /// value, and the next write, which may have dropped it.
     fn follow_value(&mut self, value: &str) {
-        let is_in = |text: &str| {
+        let mentions_value = |text: &str| {
             text.match_indices(value).any(|(start, _)| {
                 !text[..start].ends_with(char::is_alphanumeric)
                     && !text[start + value.len()..].starts_with(char::is_alphanumeric)
             })
         };
-        let writes_it = |step: &Step| step.writes_text(|write| is_in(write.text));
-        let logs_it = |effect: &Effect| matches!(effect, Effect::Other(line) if is_in(&line.text));
-        self.first(Origin, |step| writes_it(step) || step.effects.iter().any(logs_it));
+        let writes_value = |step: &Step| step.writes_text(|write| mentions_value(write.text));
+        let logs_value =
+            |effect: &Effect| matches!(effect, Effect::Other(line) if mentions_value(&line.text));
+        self.first(Origin, |step| writes_value(step) || step.effects.iter().any(logs_value));
         for &node in self.run.nodes.keys() {
-            self.first(Cause, |step| step.is_at(node) && writes_it(step));
-            for last in self.last(Origin, 1, |step| step.is_at(node) && writes_it(step)) {
-                let later = (last + 1..self.run.steps.len()).rev();
-                self.last_in(later, Cause, 1, |step| step.is_at(node) && step.writes_text(|_| true));
+            self.first(Cause, |step| step.is_at(node) && writes_value(step));
+            for last in self.last(Origin, 1, |step| step.is_at(node) && writes_value(step)) {
+                let mut later = last + 1..self.run.steps.len();
+                self.first_in(&mut later, Cause, 1, &|step| step.is_at(node) && step.writes_text(|_| true));
             }
         }
     }
 
     /// Selects the last `count` steps with a write that matches `is_loss`, and what led to them.
-    fn losses(&mut self, count: usize, is_loss: &dyn Fn(&TextWrite) -> bool) {
+    fn last_losses(&mut self, count: usize, is_loss: &dyn Fn(&TextWrite) -> bool) {
         for loss in self.last(Cause, count, |step| step.writes_text(is_loss)) {
             self.add_causes(loss, &[Cause, Context]);
             self.earlier_at_node(loss);

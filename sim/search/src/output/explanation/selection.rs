@@ -3,6 +3,7 @@
 use super::causal_past::CausalPast;
 use super::steps::{Effect, Input, Step, Steps};
 use seaworthy_core::role::Role;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::collections::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::base::property::Subjects;
@@ -29,6 +30,14 @@ pub(super) enum Rank {
     Traffic,
 }
 
+/// How often a step with the same input occurs.
+#[derive(Clone, Copy)]
+pub(super) struct Repetitions {
+    pub(super) count: usize,
+    /// The position of the first occurrence.
+    pub(super) first_step: usize,
+}
+
 /// The ranks of the steps of a run. Steps without one are not shown.
 pub(super) struct Selection<'a> {
     pub(super) run: &'a Steps<'a>,
@@ -36,8 +45,8 @@ pub(super) struct Selection<'a> {
     ranks: SortedMap<usize, Rank>,
     /// The step in which a checker has stopped the run; `None` if time ran out.
     pub(super) violating: Option<usize>,
-    /// For a step that stands for several with the same input: how many there are, and the position of the first.
-    pub(super) repetitions: SortedMap<usize, (usize, usize)>,
+    /// The steps that stand for several with the same input.
+    pub(super) repetitions: SortedMap<usize, Repetitions>,
     /// The steps whose message is also shown as the system prints it.
     pub(super) quoted: Vec<usize>,
     /// Whether changes of leases are shown.
@@ -100,7 +109,7 @@ impl<'a> Selection<'a> {
     }
 
     /// Adds the first `count` of `steps` that are `wanted`. This is not generic, so that it is compiled only once.
-    fn first_in(
+    pub(super) fn first_in(
         &mut self,
         steps: &mut dyn Iterator<Item = usize>,
         rank: Rank,
@@ -135,24 +144,22 @@ impl<'a> Selection<'a> {
         if let Some(violating) = self.violating {
             self.add_causes(violating, &[Rank::Cause, Rank::Cause, Rank::Context]);
         }
-        // `ends` holds the trace line of each node's last essential step. The causal past is computed from there.
-        let essential = self.ranks.iter().filter(|(_, rank)| **rank <= Rank::Cause && !facts.is_empty());
-        let ends: SortedMap<_, _> =
-            essential.filter_map(|(step, _)| Some((steps[*step].node?, steps[*step].line))).collect();
+        let ends = if facts.is_empty() { SortedMap::new() } else { self.last_essential_lines() };
         let past = if ends.is_empty() {
             CausalPast::of(None, &[], self.run.recording)
         } else {
-            CausalPast::up_to(ends.clone(), false, self.run.recording)
+            CausalPast::up_to(ends.clone(), self.run.recording)
         };
         let is_past =
             |step: &Step| matches!(step.input, Input::Action(_) | Input::Text) || past.inside[step.line];
         let is_involved = |step: &Step| step.node.is_some_and(|node| ends.contains_key(&node));
-        // Changes before the first selected step rarely have anything to do with the facts, except in a short run.
-        let since = if steps.len() <= SHORT_RUN { 0 } else { self.ranks.keys().next().copied().unwrap_or(0) };
+        // In a long run, skip the changes before the first selected step. They rarely have anything to do with the facts.
+        let is_short_run = steps.len() <= SHORT_RUN;
+        let since = if is_short_run { 0 } else { self.ranks.keys().next().copied().unwrap_or(0) };
         let recent = || (since..steps.len()).filter(|step| is_past(&steps[*step]));
         self.last_in(recent(), Rank::Context, 2, |step| step.is_disturbance() && is_involved(step));
         self.last_in(recent(), Rank::Context, 2, |step| step.becomes(Role::Leader).is_some());
-        if steps.len() <= SHORT_RUN {
+        if is_short_run {
             self.last_in(recent(), Rank::Context, 6, |step| step.is_disturbance());
             self.last_in(recent(), Rank::Background, SHORT_RUN, |step| {
                 step.changes_state() && (ends.is_empty() || is_involved(step))
@@ -163,40 +170,45 @@ impl<'a> Selection<'a> {
         }
     }
 
+    /// The trace line of each node's last step that ranks as a cause or better. The causal past ends at these lines.
+    fn last_essential_lines(&self) -> SortedMap<NodeId, usize> {
+        let steps = &self.run.steps;
+        let essential = self.ranks.iter().filter(|(_, rank)| **rank <= Rank::Cause);
+        essential.filter_map(|(step, _)| Some((steps[*step].node?, steps[*step].line))).collect()
+    }
+
     /// Adds the last faults, losses, messages and changes, for a system whose state and messages have no known meaning.
     fn add_recent_past(&mut self, is_past: impl Fn(&Step) -> bool) {
         const PER_LINK_AND_KIND: usize = 2;
         const TRAFFIC_MAX: usize = 6;
-        // The effect of lost writes often shows much later.
+        // Crashes and restarts get their own allowance, because the effect of lost writes often shows much later.
         self.last(Rank::Context, 4, |step| {
             is_past(step) && matches!(step.input, Input::Crash | Input::Boot) && step.is_disturbance()
         });
         self.last(Rank::Context, 3, |step| is_past(step) && step.is_disturbance());
         self.last(Rank::Context, 2, |step| is_past(step) && step.has_lost_message());
-        // The limit keeps heartbeats from filling the explanation.
+        // Only a few different texts count for each link and kind of message, or heartbeats would fill the explanation.
         let mut texts: SortedMap<_, SortedSet<&str>> = SortedMap::new();
         let past = self.run.steps.iter().enumerate().rev().filter(|(_, step)| is_past(step));
-        // If writes are unknown, messages and applied entries are the only sign of what a node knows, so they rank
-        // higher.
-        let knows_writes =
-            self.run.steps.iter().any(|step| step.writes_text(|write| write.text != UNKNOWN_WRITE));
-        let mut changes = Vec::new();
-        let mut traffic = Vec::new();
+        let mut latest_first = Vec::new();
         for (position, step) in past {
             let is_new = step.received().is_some_and(|message| {
                 let seen = texts.get_or_default((message.from, message.to, step.received_kind()));
                 seen.len() < PER_LINK_AND_KIND && seen.insert(step.text)
             });
             if is_new || step.changes_state() || matches!(step.input, Input::Text) {
-                if knows_writes {
-                    traffic.push(position);
-                } else {
-                    changes.push(position);
-                }
+                latest_first.push(position);
             }
         }
-        self.add(Rank::Traffic, traffic.into_iter().take(TRAFFIC_MAX));
-        self.add(Rank::Background, changes.into_iter().take(SHORT_RUN));
+        // If writes are unknown, messages and applied entries are the only sign of what a node knows, so they rank
+        // higher.
+        let knows_writes =
+            self.run.steps.iter().any(|step| step.writes_text(|write| write.text != UNKNOWN_WRITE));
+        if knows_writes {
+            self.add(Rank::Traffic, latest_first.into_iter().take(TRAFFIC_MAX));
+        } else {
+            self.add(Rank::Background, latest_first.into_iter().take(SHORT_RUN));
+        }
     }
 
     /// Lists the selected steps from the best rank to the worst, and the latest first within each rank.

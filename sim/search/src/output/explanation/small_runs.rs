@@ -26,7 +26,7 @@ pub(super) fn required_steps(run: &Steps, shown: &[usize], is_wrong_answer: bool
     if run.operations.len() <= operations_max {
         for steps in run.operations.values() {
             required.push(steps.began);
-            required.extend(steps.served.map(|(_, replied)| replied).into_iter().chain(steps.ended));
+            required.extend(steps.served.map(|served| served.replied).into_iter().chain(steps.ended));
         }
     }
     let is_fault = |step: &Step| step.is_disturbance();

@@ -1,9 +1,11 @@
 //! Formats one step of an explanation in the trace's notation, for example `n2 ← n1@3 RequestVote last 7@2 ⇨ follower
 //! @3; writes term 3, vote n1`.
 
+mod sent_messages;
+
 use super::ShownStep;
-use super::selection::Selection;
-use super::steps::{Caller, Effect, Fate, Input, Step, TextWrite, match_index};
+use super::selection::{Repetitions, Selection};
+use super::steps::{Caller, Effect, Input, Step, TextWrite, match_index};
 use super::summary::{LATE, clock, rounded};
 use crate::output::cut_links::CutPeriod;
 use seaworthy_core::raft::ReadMode;
@@ -17,7 +19,7 @@ use seaworthy_engine::engine::trace::bracketed_text::{fields, request_text};
 use seaworthy_engine::engine::trace::brief_message::brief_message;
 use seaworthy_engine::engine::trace::shortened::{Width, shortened};
 use seaworthy_engine::engine::trace::system_text::VALUE_WIDTH;
-use seaworthy_engine::engine::trace::{MessageLabel, Record, Write, entries_text, write_content};
+use seaworthy_engine::engine::trace::{MessageLabel, Record, Write, entries_text};
 use seaworthy_engine::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_engine::scenarios::model::Action;
 use std::{fmt, mem};
@@ -25,35 +27,39 @@ use std::{fmt, mem};
 /// How many effects of one kind are shown for a step.
 const EFFECTS_MAX: usize = 4;
 
-/// How many of a step's messages are considered. If there are more, the middle ones are skipped.
-const MESSAGES_MAX: usize = 64;
-
 /// How many logged lines are shown for the step that violates the property.
 const LOGGED_MAX: usize = 24;
+
+/// How often a step must occur for its repetitions to be mentioned.
+const REPETITIONS_MIN: usize = 3;
 
 /// Formats the step at `position`: its input, followed by `⇨` and its effects.
 pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> ShownStep {
     let step = &selection.run.steps[position];
     let message = quoted_message(selection, position);
     let mut text = input(selection, position, message.is_some());
-    text.extend(step.early_by.map(|by| format!(" ({} early)", rounded(by))));
-    if let Some((count @ 3.., first)) = selection.repetitions.get(&position) {
-        text += &format!(" ({count} times since {})", clock(selection.run.steps[*first].at));
+    if let Some(early_by) = step.early_by {
+        text += &format!(" ({} early)", rounded(early_by));
     }
-    let states = step.before.zip(step.after).filter(|_| selection.run.shows_raft_state);
-    let mut texts: Vec<String> = step.effects.iter().filter_map(other).collect();
-    let has_own_lines = selection.violating == Some(position) && 1 < texts.len();
-    let logged = if has_own_lines { without_middle(mem::take(&mut texts), LOGGED_MAX) } else { Vec::new() };
+    if let Some(&Repetitions { count, first_step }) = selection.repetitions.get(&position)
+        && REPETITIONS_MIN <= count
+    {
+        text += &format!(" ({count} times since {})", clock(selection.run.steps[first_step].at));
+    }
+    let states = if selection.run.shows_raft_state { step.before.zip(step.after) } else { None };
+    let mut texts: Vec<String> = step.effects.iter().filter_map(logged_text).collect();
+    let logs_below_step = selection.violating == Some(position) && 1 < texts.len();
+    let logged = if logs_below_step { without_middle(mem::take(&mut texts), LOGGED_MAX) } else { Vec::new() };
     let effects = [
         states.map_or(Vec::new(), |(before, after)| role_and_vote(step, before, after)),
-        Vec::from_iter(own_role(step).filter(|_| selection.run.has_system_text)),
+        if selection.run.has_system_text { Vec::from_iter(role_in_other_system(step)) } else { Vec::new() },
         abridged(writes(step)),
         step.effects.iter().filter_map(stated_text).collect(),
         states.map_or(Vec::new(), |(before, after)| progress(step, before, after, selection.shows_leases)),
         applied(selection, step),
         abridged(replies(selection, step)),
-        messages(selection, step),
-        Vec::from_iter(own_state(step, is_fact)),
+        sent_messages::messages(selection, step),
+        Vec::from_iter(described_state(step, is_fact)),
         abridged(texts),
     ]
     .concat();
@@ -90,8 +96,10 @@ fn quoted_message(selection: &Selection, position: usize) -> Option<String> {
     let is_unknown = matches!(message.kind, MessageKind::Other(_));
     let width = if is_unknown { Width { named: 4 * width.bare, ..width } } else { width };
     let is_in_trace = is_unknown && content.len() <= VALUE_WIDTH;
-    (!content.is_empty() && !is_in_trace && selection.quoted.contains(&position))
-        .then(|| shortened(content, &[], width))
+    if content.is_empty() || is_in_trace || !selection.quoted.contains(&position) {
+        return None;
+    }
+    Some(shortened(content, &[], width))
 }
 
 /// Formats the arrival of a message of a system-specific kind, with a brief form of its content. Returns `None` for a
@@ -111,8 +119,9 @@ fn input(selection: &Selection, position: usize, is_quoted: bool) -> String {
     let node = list_nodes(step.node.into_iter());
     match step.input {
         Input::Message { message, sent, is_duplicate, label, .. } => {
-            let is_in_line = is_quoted && matches!(message.kind, MessageKind::Other(_));
-            let text = if is_in_line { &Record::Delivered { message }.to_string() } else { step.text };
+            let content_is_shown_below = is_quoted && matches!(message.kind, MessageKind::Other(_));
+            let text =
+                if content_is_shown_below { &Record::Delivered { message }.to_string() } else { step.text };
             let text = brief_arrival(selection, position).unwrap_or_else(|| text.to_owned());
             let text = format!("{text}{}", round(selection, label));
             let mut remarks = Vec::new();
@@ -122,7 +131,9 @@ fn input(selection: &Selection, position: usize, is_quoted: bool) -> String {
             if LATE <= step.at - sent {
                 remarks.push(format!("sent {} ago", rounded(step.at - sent)));
             }
-            remarks.extend(step.before.into_iter().flat_map(|view| receiver_state(&message, view)));
+            if let Some(view) = step.before {
+                remarks.extend(receiver_state(&message, view));
+            }
             if remarks.is_empty() { text } else { format!("{text} ({})", remarks.join(", ")) }
         }
         Input::Request(Some((caller, asks))) => {
@@ -158,7 +169,7 @@ fn action_text(action: &Action, at: Time, cuts: &[CutPeriod]) -> String {
 }
 
 /// The parts of the receiver's state that Raft compares with this message, if they are unusual.
-fn receiver_state(message: &MessageFacts, view: &View) -> impl Iterator<Item = String> + use<> {
+fn receiver_state(message: &MessageFacts, view: &View) -> Vec<String> {
     let is_old = Term::ZERO < message.term && message.term < view.term;
     let log_matters = match message.kind {
         MessageKind::RequestVote
@@ -166,12 +177,19 @@ fn receiver_state(message: &MessageFacts, view: &View) -> impl Iterator<Item = S
         | MessageKind::InstallSnapshot
         | MessageKind::TimeoutNow => true,
         MessageKind::AppendEntries => {
-            message.about != view.last && (0 < message.entries || message.about != EntryId::ZERO)
+            let is_bare_heartbeat = message.entries == 0 && message.about == EntryId::ZERO;
+            !is_bare_heartbeat && message.about != view.last
         }
         _ => false,
     };
-    let term = is_old.then(|| format!("own term {}", view.term));
-    term.into_iter().chain(log_matters.then(|| format!("own last {}", view.last)))
+    let mut parts = Vec::new();
+    if is_old {
+        parts.push(format!("own term {}", view.term));
+    }
+    if log_matters {
+        parts.push(format!("own last {}", view.last));
+    }
+    parts
 }
 
 fn role_and_vote(step: &Step, before: &View, after: &View) -> Vec<String> {
@@ -179,25 +197,29 @@ fn role_and_vote(step: &Step, before: &View, after: &View) -> Vec<String> {
     if (before.role, before.term) != (after.role, after.term) {
         changes.push(format!("{} @{}", after.role.name(), after.term));
     }
-    let earlier = before.vote.filter(|_| before.term == after.term);
-    if earlier != after.vote
-        && !step.writes(|write| matches!(write, Write::HardState(written) if written.vote == after.vote))
-    {
+    let earlier_vote_in_term = if before.term == after.term { before.vote } else { None };
+    let stores_vote =
+        |write: &Write| matches!(write, Write::HardState(written) if written.vote == after.vote);
+    if earlier_vote_in_term != after.vote && !step.writes(stores_vote) {
         changes.push(format!("{} (not written)", vote(after.vote)));
     }
     changes
 }
 
 /// The new role or term of a node in a system that exposes them, although it is not a Raft.
-fn own_role(step: &Step) -> Option<String> {
-    let after = step.after.filter(|_| step.changes(|view| (view.role, view.term)))?;
+fn role_in_other_system(step: &Step) -> Option<String> {
+    let after = step.after?;
+    if !step.changes(|view| (view.role, view.term)) {
+        return None;
+    }
     let term = if after.term == Term::ZERO { String::new() } else { format!(" @{}", after.term) };
     Some(format!("{}{term}", after.role.name()))
 }
 
 /// The parts of `Replica::state_text` that changed in this step, or the whole text if the step is a fact.
-fn own_state(step: &Step, is_fact: bool) -> Option<String> {
-    let (before, after) = step.state_texts;
+fn described_state(step: &Step, is_fact: bool) -> Option<String> {
+    let before = step.state_text_before;
+    let after = step.state_text_after;
     if after.is_empty() || before == after && !is_fact {
         return None;
     }
@@ -246,7 +268,7 @@ fn progress(step: &Step, before: &View, after: &View, shows_leases: bool) -> Vec
     }
     let has_new_membership = |write: &Write| match write {
         Write::Entries { memberships, .. } => {
-            memberships.last().is_some_and(|last| last.1 == *after.membership)
+            memberships.last().is_some_and(|(_, written)| *written == *after.membership)
         }
         _ => false,
     };
@@ -275,11 +297,11 @@ fn writes(step: &Step) -> Vec<String> {
         }
         _ => None,
     };
-    let groups = step.effects.chunk_by(|one, next| {
-        hard_state(one)
-            .zip(hard_state(next))
-            .is_some_and(|(one, next)| one.term == next.term && one.vote.is_none())
-    });
+    let is_term_then_vote = |one: &Effect, next: &Effect| match (hard_state(one), hard_state(next)) {
+        (Some(one), Some(next)) => one.term == next.term && one.vote.is_none(),
+        _ => false,
+    };
+    let groups = step.effects.chunk_by(is_term_then_vote);
     let texts = Vec::from_iter(groups.filter_map(|group| storage(group.last()?)));
     let counted = |equal: &[String]| match equal.len() {
         1 => equal[0].clone(),
@@ -324,27 +346,32 @@ fn written(write: &Write) -> String {
 /// The applied entries, and the requests in those that the violation names.
 fn applied(selection: &Selection, step: &Step) -> Vec<String> {
     if selection.run.has_system_text {
-        return Vec::from_iter(own_applied(selection, step));
+        return Vec::from_iter(applied_in_other_system(selection, step));
     }
     let mut ids = Vec::new();
     let mut requests = Vec::new();
     for effect in &step.effects {
         let Effect::Applied { id, executed, request: held } = *effect else { continue };
         ids.push(id);
-        let Some((session, sequence)) = held.filter(|_| selection.shows_requests) else { continue };
+        let Some((session, sequence)) = held else { continue };
         let subjects = selection.subjects;
-        if subjects.indexes.contains(&id.index) || subjects.request.is_some_and(|named| named.0 == session.0)
-        {
+        let is_named = subjects.indexes.contains(&id.index)
+            || subjects.request.is_some_and(|(named_session, _)| named_session == session.0);
+        if selection.shows_requests && is_named {
             let outcome = if executed || session == SessionId::ZERO { "" } else { ", not executed" };
             requests.push(format!("{id} is {}{outcome}", request(session, sequence)));
         }
     }
-    let all = (!ids.is_empty()).then(|| format!("applies {}", entries_text(&ids)));
-    all.into_iter().chain(abridged(requests)).collect()
+    if ids.is_empty() {
+        return Vec::new();
+    }
+    let mut texts = vec![format!("applies {}", entries_text(&ids))];
+    texts.extend(abridged(requests));
+    texts
 }
 
 /// `applies its 3rd entry (s1.2)`, or `applies its 1st to 7th entries` with the requests that the violation names.
-fn own_applied(selection: &Selection, step: &Step) -> Option<String> {
+fn applied_in_other_system(selection: &Selection, step: &Step) -> Option<String> {
     let applied: Vec<_> = (step.effects.iter())
         .filter_map(|effect| match *effect {
             Effect::Applied { id, request, .. } => Some((id.index, request)),
@@ -393,65 +420,11 @@ fn replies(selection: &Selection, step: &Step) -> Vec<String> {
     named.into_iter().rev().chain(others).collect()
 }
 
-/// Describes the messages that a step sends. Equal messages to several nodes are joined: `→ n2, n3 ⇥ n4 (cut)
-/// RequestVote last 7@2`.
-fn messages(selection: &Selection, step: &Step) -> Vec<String> {
-    let mut sent: Vec<&Effect> =
-        step.effects.iter().filter(|effect| matches!(effect, Effect::Sent { .. })).collect();
-    let count = sent.len();
-    if MESSAGES_MAX < count {
-        sent.drain(MESSAGES_MAX / 2..count - MESSAGES_MAX / 2);
-    }
-    let sent = sent.into_iter().filter_map(|effect| match effect {
-        Effect::Sent { message, waited, fate, label } => {
-            let content = match label {
-                Some(MessageLabel::Wraps(inner)) => format!("{}({inner:?})", message.kind),
-                _ => format!("{}{}", fmt::from_fn(|f| write_content(f, message)), round(selection, *label)),
-            };
-            Some(((selection.run.replies.complete(message, content), *waited), (*fate, message.to)))
-        }
-        _ => None,
-    });
-    let receivers = |(fate, nodes): (Fate, Vec<NodeId>)| match (fate, list_nodes(nodes.into_iter())) {
-        (Fate::Left, nodes) => format!("→ {nodes}"),
-        (Fate::Held, nodes) => format!("→ {nodes} (not sent)"),
-        (Fate::Lost(cause), nodes) => format!("⇥ {nodes} ({})", cause.name()),
-    };
-    let text = |((content, waited), fates): ((String, bool), Vec<_>)| {
-        let receivers: Vec<String> = grouped(fates).into_iter().map(receivers).collect();
-        let when = if waited {
-            "after sync "
-        } else if step.writes_text(|_| true) {
-            "before sync "
-        } else {
-            ""
-        };
-        format!("{when}{} {content}", receivers.join(" "))
-    };
-    let mut texts = abridged(grouped(sent).into_iter().map(text).collect());
-    if MESSAGES_MAX < count {
-        texts.push(format!("{count} messages in all"));
-    }
-    texts
-}
-
-/// Groups values by key, in the order in which the keys first appear.
-fn grouped<K: PartialEq, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<(K, Vec<V>)> {
-    let mut groups: Vec<(K, Vec<V>)> = Vec::new();
-    for (key, value) in pairs {
-        match groups.iter_mut().find(|group| group.0 == key) {
-            Some((_, values)) => values.push(value),
-            None => groups.push((key, vec![value])),
-        }
-    }
-    groups
-}
-
 fn stated_text(effect: &Effect) -> Option<String> {
     if let Effect::Stated(text) = effect { Some(text.clone()) } else { None }
 }
 
-fn other(effect: &Effect) -> Option<String> {
+fn logged_text(effect: &Effect) -> Option<String> {
     if let Effect::Other(line) = effect { Some(line.text.clone()) } else { None }
 }
 

@@ -62,10 +62,17 @@ pub(super) struct Node<'a> {
 #[derive(Clone, Copy, Default)]
 pub(super) struct OperationSteps {
     pub(super) began: usize,
-    /// The step in which the decisive request arrived at a node, and the step that sent the reply which ended the
-    /// operation.
-    pub(super) served: Option<(usize, usize)>,
+    pub(super) served: Option<Served>,
     pub(super) ended: Option<usize>,
+}
+
+/// The steps in which a node served an operation.
+#[derive(Clone, Copy)]
+pub(super) struct Served {
+    /// The step in which the decisive request arrived.
+    pub(super) arrived: usize,
+    /// The step that sent the reply which ended the operation.
+    pub(super) replied: usize,
 }
 
 /// One input with all its effects.
@@ -87,9 +94,11 @@ pub(super) struct Step<'a> {
     pub(super) before: Option<&'a View>,
     /// The node's state after the step, or `None` if it did not run or a checker stopped it midway.
     pub(super) after: Option<&'a View>,
-    /// The system's own description of the node's state before and after the step, or empty if there is none. When a
-    /// node restarts, the first text is its state before the crash.
-    pub(super) state_texts: (&'a str, &'a str),
+    /// The system's own description of the node's state before the step, or empty if there is none. When a node
+    /// restarts, this is its state before the crash.
+    pub(super) state_text_before: &'a str,
+    /// The same description after the step.
+    pub(super) state_text_after: &'a str,
     /// For a timeout that the scenario forced, how far the node's clock jumped to reach it.
     pub(super) early_by: Option<Span>,
 }
@@ -103,6 +112,7 @@ pub(super) enum Input<'a> {
         content: &'a str,
         label: Option<MessageLabel>,
     },
+    /// A request, with its sender and kind if a client sent it.
     Request(Option<(Caller, RequestKind)>),
     Timeout,
     /// An operator's instruction, or the end of background work.
@@ -246,13 +256,15 @@ impl Step<'_> {
     /// The term in which the node takes on `role` in this step.
     pub(super) fn becomes(&self, role: Role) -> Option<Term> {
         let is_new = self.before.is_none() || self.changes(|view| (view.role, view.term));
-        self.after.filter(|view| is_new && view.role == role).map(|view| view.term)
+        let after = self.after?;
+        (is_new && after.role == role).then_some(after.term)
     }
 
     /// Whether the step is a fault, a repair or an operator's action.
     pub(super) fn is_disturbance(&self) -> bool {
         match self.input {
             Input::Crash | Input::Fault | Input::Action(_) => true,
+            // Every node boots at the start of the run, so only a later boot counts.
             Input::Boot => Time::ZERO < self.at,
             _ => false,
         }

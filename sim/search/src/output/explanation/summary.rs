@@ -1,6 +1,6 @@
 //! Writes the sentences above an explanation's steps, and the final states of the nodes below them.
 
-use super::steps::{Effect, Input, Node, Step, Steps};
+use super::steps::{Effect, Input, Node, Served, Step, Steps};
 use crate::output::cut_links::CutPeriod;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -32,11 +32,12 @@ pub(super) fn missed(report: &RunReport, recording: &Recording) -> Option<String
 /// Describes a wrong answer: which node gave it, in which state, whether the node was cut off, and which node was
 /// leader.
 pub(super) fn notes(run: &Steps, subjects: &Subjects) -> Vec<String> {
-    let answer = subjects.operations.first().and_then(|operation| {
-        let (arrived, replied) = run.operations.get(operation)?.served?;
-        Some((operation.0, arrived, replied, run.steps[replied].after?))
-    });
-    let Some((operation, arrived, replied, view)) = answer else { return Vec::new() };
+    let Some(operation) = subjects.operations.first() else { return Vec::new() };
+    let Some(Served { arrived, replied }) = run.operations.get(operation).and_then(|steps| steps.served)
+    else {
+        return Vec::new();
+    };
+    let Some(view) = run.steps[replied].after else { return Vec::new() };
     let node = view.node;
     let at = run.steps[replied].at;
     let past = &run.steps[..=replied];
@@ -57,20 +58,22 @@ pub(super) fn notes(run: &Steps, subjects: &Subjects) -> Vec<String> {
     } else {
         String::new()
     };
-    let mut notes = vec![format!("{node} answered #{operation} {wait}, at {}{state}.", clock(at))];
+    let mut notes = vec![format!("{node} answered #{} {wait}, at {}{state}.", operation.0, clock(at))];
     if let Some((peers, since)) = cut_off(run, node, at) {
         notes.push(format!(
             "{node} was cut off from {} since {}.",
             list_nodes(peers.into_iter()),
             clock(Time(since.from))
         ));
-    } else if let Some(heard) =
-        past.iter().rfind(|step| step.is_at(node) && step.received().is_some()).filter(|step| step.at < at)
+    } else if let Some(heard) = past.iter().rfind(|step| step.is_at(node) && step.received().is_some())
+        && heard.at < at
     {
         notes.push(format!("{node} last heard from another node at {}.", clock(heard.at)));
     }
     let elections = past.iter().filter_map(|step| Some((step.becomes(Role::Leader)?, step.node?, step.at)));
-    if let Some((term, leader, elected)) = elections.max().filter(|_| run.shows_raft_state) {
+    if let Some((term, leader, elected)) = elections.max()
+        && run.shows_raft_state
+    {
         let commit =
             past.iter().filter_map(|step| step.after).map(|view| view.commit).fold(view.commit, Ord::max);
         notes.push(format!(
@@ -99,21 +102,19 @@ pub(super) fn notation(run: &Steps, shown: impl Iterator<Item = usize>) -> Vec<S
             _ => {}
         }
     }
-    let notes = [
-        (
-            has_requests,
-            "s1.2 is request 2 of session 1. With `s0.N Register`, client N asks for a new session.",
-        ),
-        (
-            has_entries,
+    let mut notes = Vec::new();
+    if has_requests {
+        notes.push("s1.2 is request 2 of session 1. With `s0.N Register`, client N asks for a new session.");
+    }
+    if has_entries {
+        notes.push(
             "Entries are counted in the order in which a node applies them. Your log's indexes may differ.",
-        ),
-        (
-            has_unknown_writes,
-            "To see writes and disks, add `const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;` to your `Replica`.",
-        ),
-    ];
-    notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()).collect()
+        );
+    }
+    if has_unknown_writes {
+        notes.push("To see writes and disks, add `const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;` to your `Replica`.");
+    }
+    notes.into_iter().map(str::to_owned).collect()
 }
 
 /// Describes the last damage to the disk of a node that the failure is about, since its effect may show much later.
@@ -132,13 +133,19 @@ pub(super) fn cut_off<'a>(run: &'a Steps, node: NodeId, at: Time) -> Option<(Vec
     let mut periods = run.cuts.iter().rev().skip_while(|period| at.0 < period.from);
     let mut since = periods.next().filter(|period| at.0 < period.until || period.until == run.end.0)?;
     let links: Vec<_> = since.links.iter().filter(|(_, to)| *to == node.get()).collect();
+    if links.is_empty() {
+        return None;
+    }
+    // Go back for as long as all of these links were cut without a break.
     for earlier in periods {
-        if earlier.until < since.from || !links.iter().all(|link| earlier.links.contains(link)) {
+        let has_gap = earlier.until < since.from;
+        if has_gap || !links.iter().all(|link| earlier.links.contains(link)) {
             break;
         }
         since = earlier;
     }
-    (!links.is_empty()).then(|| (links.iter().map(|(from, _)| NodeId::new(*from)).collect(), since))
+    let peers = links.iter().map(|(from, _)| NodeId::new(*from)).collect();
+    Some((peers, since))
 }
 
 /// Describes the end of the run, with one line per node and one for the links that are cut.
@@ -148,13 +155,14 @@ pub(super) fn states(run: &Steps) -> Vec<String> {
     for (id, node) in run.nodes.iter() {
         let crash = run.steps.iter().rfind(|step| step.is_at(*id) && matches!(step.input, Input::Crash));
         let since = crash.map_or(String::new(), |step| format!(" since {}", clock(step.at)));
-        let mut parts = Vec::from_iter(match node.view {
-            Some(view) if run.shows_raft_state => Some(raft_state(run, node, view)),
-            Some(view) => any_applied.then(|| format!("{id} applied {}", entry_count(view.applied.0))),
-            None if node.is_up => Some(format!("{id} starting")),
-            None if run.shows_writes => Some(format!("{id} down{since}; log {}", node.durable_log)),
-            None => Some(format!("{id} down{since}")),
-        });
+        let mut parts = match node.view {
+            Some(view) if run.shows_raft_state => vec![raft_state(run, node, view)],
+            Some(view) if any_applied => vec![format!("{id} applied {}", entry_count(view.applied.0))],
+            Some(_) => Vec::new(),
+            None if node.is_up => vec![format!("{id} starting")],
+            None if run.shows_writes => vec![format!("{id} down{since}; log {}", node.durable_log)],
+            None => vec![format!("{id} down{since}")],
+        };
         if let Some(&text) = node.end_texts.first().filter(|text| !text.is_empty()) {
             parts.push(if parts.is_empty() { format!("{id} {text}") } else { text.to_owned() });
         }
@@ -205,14 +213,19 @@ fn raft_state(run: &Steps, node: &Node, view: &View) -> String {
         view.role.name(),
         view.commit
     )];
-    parts.extend(run.shows_writes.then(|| format!("log {}", node.log)));
+    if run.shows_writes {
+        parts.push(format!("log {}", node.log));
+    }
     if node.durable_log.last() != node.log.last() {
         parts.push(format!("on disk up to {}", node.durable_log.last()));
         let node_steps = run.steps.iter().rev().filter(|step| step.is_at(view.node));
         let since_sync = node_steps.take_while(|step| !matches!(step.input, Input::Sync | Input::Boot));
         let oldest_write = since_sync.filter(|step| step.writes(|_| true)).last();
-        let oldest = oldest_write.filter(|step| LATE <= run.end - step.at);
-        parts.extend(oldest.map(|step| format!("waiting for a sync since {}", clock(step.at))));
+        if let Some(step) = oldest_write
+            && LATE <= run.end - step.at
+        {
+            parts.push(format!("waiting for a sync since {}", clock(step.at)));
+        }
     }
     let followers = view.followers.iter().filter(|follower| follower.node != view.node);
     let matched: Vec<String> =
@@ -220,7 +233,8 @@ fn raft_state(run: &Steps, node: &Node, view: &View) -> String {
     if !matched.is_empty() {
         parts.push(format!("match {}", matched.join(", ")));
     }
-    if view.membership.is_joint() || view.membership.voters.incoming.voters().len() != run.nodes.len() {
+    let all_nodes_vote = view.membership.voters.incoming.voters().len() == run.nodes.len();
+    if view.membership.is_joint() || !all_nodes_vote {
         parts.push(MembershipText(&view.membership).to_string());
     }
     parts.join("; ")
@@ -234,6 +248,8 @@ pub(super) fn clock(at: Time) -> String {
 
 /// Rounds a duration down to three significant digits.
 pub fn rounded(span: Span) -> Span {
-    let unit = 10_u64.pow(span.0.checked_ilog10().unwrap_or(0).saturating_sub(2));
+    const SIGNIFICANT_DIGITS: u32 = 3;
+    let digits = span.0.checked_ilog10().unwrap_or(0) + 1;
+    let unit = 10_u64.pow(digits.saturating_sub(SIGNIFICANT_DIGITS));
     Span(span.0 / unit * unit)
 }

@@ -60,8 +60,10 @@ fn log_after(steps: &[Step], node: NodeId) -> WrittenLog {
     for effect in steps.iter().filter(|step| step.is_at(node)).flat_map(|step| &step.effects) {
         match effect {
             Effect::Loaded(loaded) => log.clone_from(loaded),
-            // Entries that a snapshot covers may still be sent.
-            Effect::Wrote { write: write @ Write::Entries { .. }, .. } => _ = log.apply(write),
+            // Ignore snapshots, because the entries that one covers may still be sent.
+            Effect::Wrote { write: write @ Write::Entries { .. }, .. } => {
+                log.apply(write);
+            }
             _ => {}
         }
     }

@@ -43,12 +43,15 @@ pub(super) fn changing_steps(run: &Steps, recording: &Recording) -> Vec<usize> {
 
 /// The starts at which a node's version differs from its previous start.
 fn changes(starts: &[NodeStart]) -> Vec<NodeStart> {
-    let mut last = SortedMap::new();
-    let is_change = |start: &&NodeStart| {
-        let previous = last.insert(start.node, start.version);
-        previous.is_some_and(|version| version != start.version)
-    };
-    starts.iter().filter(is_change).copied().collect()
+    let mut versions = SortedMap::new();
+    let mut changes = Vec::new();
+    for start in starts {
+        let previous = versions.insert(start.node, start.version);
+        if previous.is_some_and(|version| version != start.version) {
+            changes.push(*start);
+        }
+    }
+    changes
 }
 
 /// A sentence such as `At the failure, n2, n3 had the old version, and n1 (since 2.000000s) had the new version.`
@@ -81,9 +84,11 @@ fn input_from_other_version(recording: &Recording) -> Option<String> {
     };
     let is_input = |record: Record| record.is_input() || matches!(record, Record::Booted { .. });
     let line = trace.iter().rposition(|line| line.record.is_some_and(is_input))?;
+    // A server's steps have no input records, so the last one found may be a start from long ago.
+    if recording.is_of_server && trace[line].at < trace.last()?.at {
+        return None;
+    }
     match trace[line].record? {
-        // A server's steps have no input records, so the last one found may be a start from long ago.
-        _ if recording.is_of_server && trace[line].at < trace.last()?.at => None,
         Record::Booted { node, .. } => {
             let mut own = starts.iter().rev().filter(|start| start.node == node).map(|start| start.version);
             let version = own.next()?;

@@ -51,7 +51,7 @@ impl PageData {
         let mut lines = Vec::new();
         let mut operations = Vec::new();
         let mut positions = BTreeMap::new();
-        for (number, (_, is_end, index)) in events.iter().enumerate() {
+        for (number, Event { is_end, operation: index, .. }) in events.iter().enumerate() {
             let at = number as u64 * EVENT_SPACING;
             let line = lines.len();
             let operation = &shown[*index];
@@ -112,7 +112,7 @@ impl PageData {
             cycle: cycle(history.cycle, &position),
             why: None,
             processes: Some(processes),
-            sources: events.iter().map(|(_, is_end, index)| history.source(*index, *is_end)).collect(),
+            sources: events.iter().map(|event| history.source(event.operation, event.is_end)).collect(),
         }
     }
 }
@@ -144,13 +144,22 @@ fn line_of_failure(operations: &[Operation], wrong: Option<usize>) -> Option<usi
     wrong.and_then(|wrong| operations[wrong].end).or(involved.filter_map(|operation| operation.end).max())
 }
 
-/// Sorts the starts and ends of the operations. Each event is its time, whether it is an end, and its operation's
-/// index.
-fn events_in_order(operations: &[ShownOperation]) -> Vec<(u64, bool, usize)> {
+/// The start or the end of an operation. The fields are in the order in which events are compared.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Event {
+    time: u64,
+    is_end: bool,
+    /// The operation's index in the counterexample.
+    operation: usize,
+}
+
+fn events_in_order(operations: &[ShownOperation]) -> Vec<Event> {
     let mut events = Vec::new();
     for (index, operation) in operations.iter().enumerate() {
-        events.push((operation.start, false, index));
-        events.extend(operation.end.map(|end| (end, true, index)));
+        events.push(Event { time: operation.start, is_end: false, operation: index });
+        if let Some(end) = operation.end {
+            events.push(Event { time: end, is_end: true, operation: index });
+        }
     }
     // An operation that starts when another one ends is concurrent with it: starts come first.
     events.sort_shared();

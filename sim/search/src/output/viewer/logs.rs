@@ -72,7 +72,8 @@ pub(super) fn progress(recording: &Recording) -> Vec<Progress> {
         let node = view.node.get();
         let commit = view.commit.0;
         let applied = view.applied.0;
-        if latest.insert(node, (commit, applied)) != Some((commit, applied)) {
+        let previous = latest.insert(node, (commit, applied));
+        if previous != Some((commit, applied)) {
             changes.push(Progress { node, line: placed.lines_before.saturating_sub(1), commit, applied });
         }
     }
@@ -83,8 +84,8 @@ pub(super) fn progress(recording: &Recording) -> Vec<Progress> {
         let Some(Record::Applied { node, id, .. }) = traced.record else { continue };
         let node = node.get();
         let applied = id.index.0;
-        let (commit, known) = latest.get(&node).copied().unwrap_or_default();
-        if known < applied {
+        let (commit, applied_before) = latest.get(&node).copied().unwrap_or_default();
+        if applied_before < applied {
             changes.push(Progress { node, line, commit: commit.max(applied), applied });
         }
     }

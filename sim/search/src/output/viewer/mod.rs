@@ -65,19 +65,25 @@ pub struct Origin {
 /// Renders the page for a run of `scenario`. The timeline needs a trace that was recorded in this process, so one that
 /// was read from a file is shown only as text. For a long run, the page shows only the end.
 pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording, origin: Origin) -> String {
+    let shortened = shortened_to_fit(recording);
+    let data = PageData::new(scenario, report, shortened.as_ref().unwrap_or(recording));
+    drop(shortened);
+    page_of(data, origin)
+}
+
+/// A copy of the recording with only as much of its end as fits on a page, or `None` if it needs no shortening.
+fn shortened_to_fit(recording: &Recording) -> Option<Recording> {
     let mut bytes = 0;
     let last_excess_line = recording.trace.iter().rposition(|line| {
         bytes += BYTES_PER_LINE + line.text.len();
         LINE_BYTES_MAX < bytes
-    });
-    let shortened = last_excess_line.filter(|line| recording.omitted.carried_lines < *line).map(|line| {
-        let mut shortened = recording.clone();
-        shortened.omit_before(recording.start_of_step(line), None);
-        shortened
-    });
-    let data = PageData::new(scenario, report, shortened.as_ref().unwrap_or(recording));
-    drop(shortened);
-    page_of(data, origin)
+    })?;
+    if last_excess_line <= recording.omitted.carried_lines {
+        return None;
+    }
+    let mut shortened = recording.clone();
+    shortened.omit_before(recording.start_of_step(last_excess_line), None);
+    Some(shortened)
 }
 
 /// The data behind [`page`], which the script's `showRun` takes as JSON.

@@ -150,6 +150,12 @@ pub(super) struct Absence {
     line: usize,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum AbsenceCause {
+    Crash,
+    Pause,
+}
+
 /// A message between a client and a node that arrived or was lost.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Call {
@@ -191,27 +197,21 @@ impl PageData {
         let end =
             recording.trace.last().map_or(Time::ZERO, |line| line.at).max(Time::ZERO + report.virtual_time);
         let mut builder = PageDataBuilder::new(end);
-        let mut history = HistoryRecord::all(&recording.history);
-        for line in &recording.trace {
-            match (&line.record, line.node) {
-                (Some(record), _) => builder.record(line, record),
-                // The lines of clients correspond to the events of the history, in the same order.
-                (None, None) => builder.client(line, history.next()),
-                (None, Some(node)) => builder.described(line, node),
-            }
-        }
-        builder.end_with(report);
-        let failed = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
+        builder.add_trace(recording);
+        builder.end_band_of_panicked_node(report);
+        let needs_explanation =
+            matches!(report.verdict, Verdict::Violation | Verdict::Expectation) || report.violation.is_some();
         let services = &recording.services;
-        for (shown, line) in builder.lines.iter_mut().zip(&recording.trace).filter(|_| !services.is_empty()) {
-            shown.4 = line_with_names(line, &line.text, services);
+        if !services.is_empty() {
+            for (Line(.., text), line) in builder.lines.iter_mut().zip(&recording.trace) {
+                *text = line_with_names(line, &line.text, services);
+            }
         }
         let PageDataBuilder {
             lines, bands, absences, calls, client_lines, mut operations, positions, ..
         } = builder;
-        let explanation = (failed || report.violation.is_some()).then(|| Explanation::new(report, recording));
-        let is_of_server = recording.is_of_server;
-        if is_of_server {
+        let explanation = needs_explanation.then(|| Explanation::new(report, recording));
+        if recording.is_of_server {
             operations.iter_mut().for_each(Operation::put_into_words);
         }
         let path = explanation.as_ref().map(|explanation| explanation.path.clone()).unwrap_or_default();
@@ -238,7 +238,7 @@ impl PageData {
             end: end.0,
             nodes: scenario.cluster.servers(),
             clients: operations.iter().map(|operation| operation.client).max().unwrap_or(0),
-            focus: line_of_failure(report, recording, wrong).filter(|_| explanation.is_some()),
+            focus: if needs_explanation { line_of_failure(report, recording, wrong) } else { None },
             fault: fault_that_matters(recording, &lines, explanation.as_ref()),
             packets: whole_packets(recording),
             lines,
@@ -248,7 +248,7 @@ impl PageData {
             progress: progress(recording),
             states: state_changes(recording),
             has_own_words: recording.has_system_text,
-            is_of_server,
+            is_of_server: recording.is_of_server,
             services: services.clone(),
             absences,
             cuts: cut_periods(&recording.trace, end),
@@ -302,6 +302,18 @@ impl PageDataBuilder {
         }
     }
 
+    fn add_trace(&mut self, recording: &Recording) {
+        let mut history = HistoryRecord::all(&recording.history);
+        for line in &recording.trace {
+            match (&line.record, line.node) {
+                (Some(record), _) => self.record(line, record),
+                // The lines of clients correspond to the events of the history, in the same order.
+                (None, None) => self.client(line, history.next()),
+                (None, Some(node)) => self.described(line, node),
+            }
+        }
+    }
+
     /// Adds a line of the trace that has a record.
     fn record(&mut self, traced: &TraceLine, record: &Record) {
         let at = traced.at;
@@ -319,9 +331,18 @@ impl PageDataBuilder {
             }
             Record::Committed { .. } | Record::Applied { .. } | Record::Stepped { .. } => Kind::Log,
             Record::Synced { .. } => Kind::Disk,
-            Record::RequestDelivered { client, node } => self.call(client.0, node, "request"),
-            Record::ReplyDelivered { client, node } => self.call(client.0, node, "reply"),
-            Record::CallLost { client, node } => self.call(client.0, node, "lost"),
+            Record::RequestDelivered { client, node } => {
+                self.add_call(client.0, node, "request");
+                Kind::Client
+            }
+            Record::ReplyDelivered { client, node } => {
+                self.add_call(client.0, node, "reply");
+                Kind::Client
+            }
+            Record::CallLost { client, node } => {
+                self.add_call(client.0, node, "lost");
+                Kind::Client
+            }
             Record::Booted { .. }
             | Record::Resumed { .. }
             | Record::LinksHealed { .. }
@@ -343,7 +364,7 @@ impl PageDataBuilder {
         if let Some(client) = traced.event().and_then(TraceEvent::client) {
             self.client_lines.push((self.lines.len(), client));
             if client != 0 && matches!(traced.event(), Some(TraceEvent::Asked(_))) {
-                self.call(client, node, "request");
+                self.add_call(client, node, "request");
             }
         }
         self.line(traced, traced.event().map_or(Kind::Message, kind_of_event));
@@ -355,9 +376,9 @@ impl PageDataBuilder {
             Record::Crashed { node, .. } => {
                 self.end_absence(node, at);
                 self.end_band(node, at);
-                self.start_absence(node, at, false);
+                self.start_absence(node, at, AbsenceCause::Crash);
             }
-            Record::Paused { node } => self.start_absence(node, at, true),
+            Record::Paused { node } => self.start_absence(node, at, AbsenceCause::Pause),
             _ => {}
         }
     }
@@ -378,15 +399,16 @@ impl PageDataBuilder {
     fn client(&mut self, traced: &TraceLine, event: Option<HistoryRecord>) {
         let line = self.lines.len();
         if let Some(event) = event {
-            match (event.kind, self.positions.get(&OperationId(event.op)).copied()) {
-                (kind, Some(operation)) => {
-                    let operation = &mut self.operations[operation];
+            match self.positions.get(&OperationId(event.op)).copied() {
+                // The operation has already begun, so this event ends it.
+                Some(position) => {
+                    let operation = &mut self.operations[position];
                     operation.until = traced.at.0;
                     operation.end = Some(line);
-                    operation.outcome = Some(kind);
+                    operation.outcome = Some(event.kind);
                     operation.answer = event.answer;
                 }
-                (_, None) => {
+                None => {
                     self.positions.insert(OperationId(event.op), self.operations.len());
                     self.operations.push(Operation {
                         client: event.process,
@@ -407,16 +429,15 @@ impl PageDataBuilder {
     }
 
     /// Closes the band of a node that panicked. The run ends before a trace line can record that.
-    fn end_with(&mut self, report: &RunReport) {
+    fn end_band_of_panicked_node(&mut self, report: &RunReport) {
         let panic = report.violation.as_ref().filter(|found| found.property == Property::NoPanic);
         if let Some(node) = panic.and_then(|found| found.node) {
             self.end_band(node, self.end);
         }
     }
 
-    fn call(&mut self, client: u32, node: NodeId, what: &'static str) -> Kind {
+    fn add_call(&mut self, client: u32, node: NodeId, what: &'static str) {
         self.calls.push(Call { client, node: node.get(), what, line: self.lines.len() });
-        Kind::Client
     }
 
     fn start_band(&mut self, node: NodeId, at: Time, role: Role, term: u64) {
@@ -440,12 +461,16 @@ impl PageDataBuilder {
         }
     }
 
-    fn start_absence(&mut self, node: NodeId, at: Time, paused: bool) {
+    fn start_absence(&mut self, node: NodeId, at: Time, cause: AbsenceCause) {
         self.current_absence.insert(node.get(), self.absences.len());
-        let from = at.0;
-        let until = self.end.0;
-        let line = self.lines.len();
-        self.absences.push(Absence { node: node.get(), from, until, is_open: true, paused, line });
+        self.absences.push(Absence {
+            node: node.get(),
+            from: at.0,
+            until: self.end.0,
+            is_open: true,
+            paused: cause == AbsenceCause::Pause,
+            line: self.lines.len(),
+        });
     }
 
     fn end_absence(&mut self, node: NodeId, at: Time) {

@@ -9,11 +9,12 @@ impl<'a> Grouping<'a> {
         let position = self.position();
         self.pending.writes.get_or_default(node).push_back(position);
         self.run.shows_writes = true;
-        // Some libraries write the same term and vote again with all entries.
-        if let Write::HardState(state) = write
-            && self.node(node).hard_state.replace(*state) == Some(*state)
-        {
-            return;
+        if let Write::HardState(state) = write {
+            let previous = self.node(node).hard_state.replace(*state);
+            // Don't show an unchanged term and vote, which some libraries write again with all entries.
+            if previous == Some(*state) {
+                return;
+            }
         }
         self.add(Effect::Wrote { write, removed });
     }
@@ -22,9 +23,11 @@ impl<'a> Grouping<'a> {
     pub(super) fn durable(&mut self, node: NodeId, write: &'a Write) {
         self.continue_sync(node);
         self.node(node).durable_log.apply(write);
-        match &mut self.node(node).omitted_writes {
-            0 => self.current().cause = self.pending.writes.get_or_default(node).pop_front(),
-            omitted => *omitted -= 1,
+        // Writes from the omitted part of the run become durable first, and have no step to link to.
+        if 0 < self.node(node).omitted_writes {
+            self.node(node).omitted_writes -= 1;
+        } else {
+            self.current().cause = self.pending.writes.get_or_default(node).pop_front();
         }
         self.add(Effect::Durable(write));
     }
@@ -41,8 +44,8 @@ impl<'a> Grouping<'a> {
     /// Marks the node's oldest pending text write as durable. `removed` lists the requests that it takes off the disk.
     pub(super) fn text_write_is_durable(&mut self, node: NodeId, removed: &'a [RequestId]) {
         self.continue_sync(node);
-        if let omitted @ 1.. = &mut self.node(node).omitted_texts {
-            *omitted -= 1;
+        if 0 < self.node(node).omitted_texts {
+            self.node(node).omitted_texts -= 1;
             return;
         }
         let Some((step, effect)) = self.node(node).pending_writes.pop_front() else { return };
@@ -66,7 +69,8 @@ impl<'a> Grouping<'a> {
     /// Begins a sync step, unless one is already open. One sync can make several writes durable before the node runs.
     pub(super) fn continue_sync(&mut self, node: NodeId) {
         let step = self.current();
-        if !(matches!(step.input, Input::Sync) && step.is_at(node) && step.after.is_none()) {
+        let is_open_sync = matches!(step.input, Input::Sync) && step.is_at(node) && step.after.is_none();
+        if !is_open_sync {
             self.begin(Some(node), Input::Sync, "");
         }
     }
