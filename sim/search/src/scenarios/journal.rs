@@ -19,8 +19,14 @@ const FAILURES: &str = "failures";
 
 static FOLDER: OnceLock<PathBuf> = OnceLock::new();
 
-/// One file per run in progress, named by its position in this list, with the thread that currently uses it.
-static SLOTS: Mutex<Vec<(Option<ThreadId>, Arc<File>)>> = Mutex::new(Vec::new());
+static SLOTS: Mutex<Vec<Slot>> = Mutex::new(Vec::new());
+
+/// A file for one run in progress, named by its position in [`SLOTS`].
+struct Slot {
+    /// The thread that currently uses the file.
+    user: Option<ThreadId>,
+    file: Arc<File>,
+}
 
 /// Everything that is needed to repeat a run.
 #[derive(Serialize, Deserialize)]
@@ -44,7 +50,7 @@ pub fn open(folder: &Path) {
 
 /// Records the run that this thread is starting, unless a caller has already done so.
 pub(crate) fn begin<'a>(run: impl FnOnce() -> NotedRun<'a>) -> Option<InProgress> {
-    let noted = free_slot(FOLDER.get()?)?;
+    let noted = claim_slot(FOLDER.get()?)?;
     noted.set_first_line(serde_json::to_vec(&run()).ok()?);
     Some(noted)
 }
@@ -53,26 +59,24 @@ pub(crate) fn begin<'a>(run: impl FnOnce() -> NotedRun<'a>) -> Option<InProgress
 /// again.
 pub fn begin_named(argument: &str, seed: u64) -> Option<InProgress> {
     let is_pipe = ["-", "/dev/", "/proc/"].iter().any(|start| argument.starts_with(start));
-    if is_pipe || argument.contains("#run=") {
-        None
-    } else {
-        begin(|| NotedRun::Named(argument.into(), seed))
-    }
+    let is_playground_link = argument.contains("#run=");
+    if is_pipe || is_playground_link { None } else { begin(|| NotedRun::Named(argument.into(), seed)) }
 }
 
 /// Claims an unused file for this thread. Returns `None` if the thread already holds one.
-fn free_slot(folder: &Path) -> Option<InProgress> {
+fn claim_slot(folder: &Path) -> Option<InProgress> {
     let mut slots = SLOTS.lock().ok()?;
     let thread = Some(thread::current().id());
-    if slots.iter().any(|(user, _)| *user == thread) {
+    if slots.iter().any(|slot| slot.user == thread) {
         return None;
     }
-    let slot = slots.iter().position(|(user, _)| user.is_none()).unwrap_or(slots.len());
+    let slot = slots.iter().position(|slot| slot.user.is_none()).unwrap_or(slots.len());
     if slot == slots.len() {
-        slots.push((None, Arc::new(File::create(folder.join(slot.to_string())).ok()?)));
+        let file = File::create(folder.join(slot.to_string())).ok()?;
+        slots.push(Slot { user: None, file: Arc::new(file) });
     }
-    slots[slot].0 = thread;
-    Some(InProgress { slot, file: Arc::clone(&slots[slot].1) })
+    slots[slot].user = thread;
+    Some(InProgress { slot, file: Arc::clone(&slots[slot].file) })
 }
 
 impl InProgress {
@@ -87,7 +91,7 @@ impl Drop for InProgress {
     fn drop(&mut self) {
         self.set_first_line(Vec::new());
         if let Ok(mut slots) = SLOTS.lock() {
-            slots[self.slot].0 = None;
+            slots[self.slot].user = None;
         }
     }
 }

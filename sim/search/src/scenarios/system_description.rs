@@ -165,11 +165,17 @@ impl SystemDescription {
     #[doc(hidden)]
     pub fn name_with_unchecked(&self) -> String {
         let unchecked: SortedSet<_> = self.declaration.unchecked.by_user.iter().collect();
-        let text =
-            unchecked.iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"));
-        let rules = PropertyRule::all().filter(|rule| self.declaration.unchecked.rules.contains(rule));
-        let text = rules.fold(text, |text, rule| format!("{text} without {}", rule.name));
-        if self.declaration.unchecked.harms_only { format!("{text}, harms only") } else { text }
+        let mut text = self.name.clone();
+        for property in unchecked.iter() {
+            text += &format!(" without {property}");
+        }
+        for rule in PropertyRule::all().filter(|rule| self.declaration.unchecked.rules.contains(rule)) {
+            text += &format!(" without {}", rule.name);
+        }
+        if self.declaration.unchecked.harms_only {
+            text += ", harms only";
+        }
+        text
     }
 
     /// When a custom property, an assertion or a property of convergence is checked; `None` for all others.
@@ -178,10 +184,11 @@ impl SystemDescription {
         if property.definition().is_some_and(|row| row.is_eventual) {
             return Some(When::Eventually);
         }
-        let own = self.properties.iter().find(|(other, _)| *other == property).map(|(_, when)| *when);
-        own.or_else(|| {
-            (self.declaration.may_assert() && property.custom_name().is_some()).then_some(When::Always)
-        })
+        if let Some(&(_, when)) = self.properties.iter().find(|(custom, _)| *custom == property) {
+            return Some(when);
+        }
+        let is_assertion = self.declaration.may_assert() && property.custom_name().is_some();
+        is_assertion.then_some(When::Always)
     }
 
     /// Returns whether a property applies to the system and is enabled.
@@ -252,9 +259,11 @@ impl SystemDescription {
 
     /// Whether the claim of a scenario is about this kind of system.
     pub(crate) fn is_addressed_by(&self, scenario: &Scenario) -> bool {
+        // Bundled scenarios inject faults before a server has started, and a server obeys none of their settings.
+        if self.declaration.server.is_some() {
+            return false;
+        }
         match scenario.holds_for.unwrap_or(HoldsFor::Seaworthy) {
-            // Bundled scenarios inject faults before a server has started, and a server obeys none of their settings.
-            _ if self.declaration.server.is_some() => false,
             HoldsFor::AnySystem => true,
             HoldsFor::AnyRaft => self.class != HoldsFor::AnySystem,
             class => self.class == class,
@@ -287,7 +296,8 @@ impl SystemDescription {
     pub fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
         restrict(&mut scenario, &self.declaration);
         self.add_commands_and_fault_points(&mut scenario, seed);
-        self.validate(&scenario).is_ok().then(|| self.declaration.with_defaults(&scenario).into_owned())
+        self.validate(&scenario).ok()?;
+        Some(self.declaration.with_defaults(&scenario).into_owned())
     }
 
     /// Gives a random scenario this system's commands, and enables the fault points that `seed` selects.
@@ -298,7 +308,7 @@ impl SystemDescription {
         }
         self.adapt_commands(&mut scenario.timeline, &scenario.operations, seed);
         self.reset_fields_of_the_store(scenario);
-        // The generator for servers chooses its own, lower rates, and may have left all fault points off on purpose.
+        // Leave a server's fault points alone: its generator chooses lower rates, and may have left all of them off on purpose.
         if self.draws_fault_points && self.declaration.server.is_none() && scenario.fault_points.is_empty() {
             let rules = self.fault_points.iter().filter_map(|name| FaultPointRule::random(name, seed));
             scenario.fault_points.extend(rules);
@@ -327,8 +337,9 @@ impl SystemDescription {
             timeline.retain(|event| !matches!(event.action, Action::Invoke { .. }));
         }
         for (number, mut event) in (0_u64..).zip(std::mem::take(timeline)) {
+            let event_seed = seed ^ (number << 32);
             if let Action::Invoke { command, .. } = &mut event.action
-                && let Some(own) = self.commands.instead_of(command, seed ^ (number << 32))
+                && let Some(own) = self.commands.instead_of(command, event_seed)
             {
                 if self.commands.check(&own).is_err() {
                     continue;

@@ -21,12 +21,18 @@ struct Template {
 struct Outage {
     action: &'static str,
     repair: &'static str,
-    /// The claim's wording for what happens to the node, and for what happens at the repair.
-    words: [&'static str; 2],
+    /// The claim's wording for what happens to the node.
+    fault_words: &'static str,
+    /// The claim's wording for what happens at the repair.
+    repair_words: &'static str,
 }
 
-const ISOLATION: Outage =
-    Outage { action: "isolate", repair: r#""heal": {}"#, words: ["loses all its links", "gets them back"] };
+const ISOLATION: Outage = Outage {
+    action: "isolate",
+    repair: r#""heal": {}"#,
+    fault_words: "loses all its links",
+    repair_words: "gets them back",
+};
 
 const FOR_RAFT: Template = Template {
     nodes: 5,
@@ -44,17 +50,21 @@ impl Template {
         let name = name_for(name);
         let claim = self.claim();
         let end = 2 * seconds;
+        // The run goes on after the repair for two thirds of the outage's length.
+        let duration = end + 2 * seconds / 3;
         let loss = if self.has_loss { r#", "loss": 0.01"# } else { "" };
         let mut fields = vec![
             format!(r#""name": "{name}""#),
             format!(r#""claim": "{claim}""#),
-            format!(r#""duration": "{}s""#, 8 * seconds / 3),
+            format!(r#""duration": "{duration}s""#),
             format!(r#""cluster": {{ "nodes": {nodes} }}"#),
             format!(
                 r#""network": {{ "latency": {{ "uniform": {{ "min": "1ms", "max": "10ms" }} }}{loss} }}"#
             ),
         ];
-        fields.extend(self.has_clients.then(|| r#""workload": { "clients": 3 }"#.to_owned()));
+        if self.has_clients {
+            fields.push(r#""workload": { "clients": 3 }"#.to_owned());
+        }
         if let Some(Outage { action, repair, .. }) = self.outage {
             let target = if self.hits_leader { r#""leader""# } else { "1" };
             let events = [
@@ -64,22 +74,24 @@ impl Template {
             fields.push(list("timeline", &events));
         }
         if self.has_clients {
-            let elected = format!(r#"{{ "at": "{end}s", "that": {{ "leader_exists": true }} }}"#);
-            let expectations = [elected, r#"{ "that": { "converged": true } }"#.to_owned()];
-            let skipped = if self.expects_new_leader { 0 } else { 1 };
-            fields.push(list("expect", &expectations[skipped..]));
+            let mut expectations = Vec::new();
+            if self.expects_new_leader {
+                expectations.push(format!(r#"{{ "at": "{end}s", "that": {{ "leader_exists": true }} }}"#));
+            }
+            expectations.push(r#"{ "that": { "converged": true } }"#.to_owned());
+            fields.push(list("expect", &expectations));
         }
         format!("{{\n  {}\n}}\n", fields.join(",\n  "))
     }
 
     fn claim(&self) -> String {
         let result = if self.has_clients { "no data is lost" } else { "all properties hold" };
-        let Some(Outage { words: [fault, repair], .. }) = self.outage else {
+        let Some(Outage { fault_words, repair_words, .. }) = self.outage else {
             return format!("All nodes keep running, and {result}.");
         };
         let node = if self.hits_leader { "leader" } else { "node" };
-        let next = if self.expects_new_leader { "is replaced" } else { repair };
-        format!("A {node} that {fault} {next}, and {result}.")
+        let next = if self.expects_new_leader { "is replaced" } else { repair_words };
+        format!("A {node} that {fault_words} {next}, and {result}.")
     }
 }
 
@@ -107,8 +119,12 @@ pub fn template_for(system: &Declaration, name: &str) -> String {
     use seaworthy_engine::base::cluster::quorums::Quorum;
     use seaworthy_engine::base::fault::FaultKind;
     use seaworthy_engine::base::time::Span;
-    const CRASH: Outage =
-        Outage { action: "crash", repair: r#""restart": "all""#, words: ["crashes", "starts again"] };
+    const CRASH: Outage = Outage {
+        action: "crash",
+        repair: r#""restart": "all""#,
+        fault_words: "crashes",
+        repair_words: "starts again",
+    };
     let capabilities = &system.capabilities;
     let design = &system.design;
     let nodes = system.voters_near(FOR_RAFT.nodes);
@@ -121,7 +137,7 @@ pub fn template_for(system: &Declaration, name: &str) -> String {
         .find_map(|(kinds, outage)| kinds.iter().all(|kind| system.supports(*kind)).then_some(outage));
     let hits_leader = system.has_clients && !system.converges;
     let others_can_elect = design.quorums.size(Quorum::Both, nodes as usize) < nodes as usize;
-    // The outage lasts for at least six election timeouts.
+    // Stretch the outage by one factor for every 500 ms of the election timeout, so that it lasts for at least six timeouts.
     let slowness = design.timeouts.map_or(1, |own| own.election_max.0.div_ceil(Span::millis(500).0));
     let template = Template {
         nodes,

@@ -47,8 +47,9 @@ pub fn index() -> String {
     );
     let mut topic = None;
     for bundled in bundled() {
-        if topic.replace(bundled.topic()) != Some(bundled.topic()) {
-            let name = bundled.topic();
+        let name = bundled.topic();
+        if topic != Some(name) {
+            topic = Some(name);
             let title = if name.is_empty() { "other" } else { name };
             write!(text, "\n## {title}\n| scenario | claim | holds for |\n|---|---|---|\n")
                 .expect("a string takes all");

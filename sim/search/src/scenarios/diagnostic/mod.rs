@@ -21,6 +21,9 @@ const LONG_LINE: usize = 200;
 /// The number of characters of a long line that are shown before, under and after the caret.
 const MARGIN: usize = 80;
 
+/// A longer file name is shortened.
+const FILE_NAME_MAX: usize = 300;
+
 /// A problem in a scenario, without a position in a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Problem {
@@ -113,19 +116,21 @@ impl Diagnostics {
         help: &str,
     ) -> Self {
         let (text, span) = line;
+        let (line_number, column) = place;
         let diagnostic = Diagnostic {
             code,
             message: message.into(),
             path: String::new(),
-            line: place.0,
-            column: place.1,
+            line: line_number,
+            column,
             help: help.into(),
             span,
         };
         Self { problems: vec![diagnostic], ..Self::new(name, text) }
     }
 
-    /// Collects the errors of a file that is not a scenario. Each comes with the byte range that it is about.
+    /// Collects the errors of a file that is not a scenario. Each comes with the byte range that it is about. A problem
+    /// without a range concerns the file as a whole, and is reported alone.
     #[doc(hidden)]
     pub fn of_other_file(
         name: &str,
@@ -209,11 +214,12 @@ impl Diagnostics {
     }
 
     fn render_one(&self, renderer: &Renderer, level: Level<'_>, problem: &Diagnostic) -> String {
-        let name = shown(&self.name, 300);
+        let name = shown(&self.name, FILE_NAME_MAX);
         // Sanitizing the texts ensures that the only escape sequences in the result are the renderer's own.
         let title = level.primary_title(safe_text(&problem.message)).id(problem.code);
         let help = Level::HELP.message(safe_text(&problem.help));
-        if problem.line == 0 {
+        let is_file_unread = problem.line == 0;
+        if is_file_unread {
             let report: Report<'_> = &[title.element(Origin::path(name.as_str())).element(help)];
             return renderer.render(report);
         }
@@ -223,7 +229,7 @@ impl Diagnostics {
         let report: Report<'_> =
             &[title.element(snippet.annotation(AnnotationKind::Primary.span(span))).element(help)];
         let text = renderer.render(report);
-        // The renderer counts columns in the excerpt, which may be cut at the front.
+        // The renderer counts columns in the excerpt, which may be cut at the front, so put the file's column in its place.
         let place = |column: usize| format!("{name}:{}:{column}", problem.line);
         if column == problem.column { text } else { text.replacen(&place(column), &place(problem.column), 1) }
     }
@@ -243,16 +249,18 @@ impl Diagnostics {
         let marked = &line[from..until];
         let after = &line[until..];
 
-        let margin = if line.chars().nth(LONG_LINE).is_some() { MARGIN } else { LONG_LINE };
+        let is_longer_than = |part: &str, length: usize| part.chars().nth(length).is_some();
+        let margin = if is_longer_than(line, LONG_LINE) { MARGIN } else { LONG_LINE };
         let skipped = before.chars().count().saturating_sub(margin);
         let mut text = String::from(if skipped > 0 { "..." } else { "" });
         text.extend(before.chars().skip(skipped).map(printable_character));
-        let caret = text.len();
+        let caret_start = text.len();
         text.extend(marked.chars().take(margin).map(printable_character));
-        let caret = caret..text.len();
+        let caret = caret_start..text.len();
         text.extend(after.chars().take(margin).map(printable_character));
-        let cut = marked.chars().nth(margin).is_some() || after.chars().nth(margin).is_some();
-        text.push_str(if cut { "..." } else { "" });
+        if is_longer_than(marked, margin) || is_longer_than(after, margin) {
+            text.push_str("...");
+        }
         (text, caret)
     }
 }

@@ -32,17 +32,18 @@ pub(super) fn tree<'t>(name: &str, text: &'t str) -> Result<Value<'t>, Diagnosti
     if text.len() as u64 > MAX_BYTES {
         return Err(too_large(name, text.len() as u64));
     }
-    let (problem, span) = match parse_to_ast(text, &CollectOptions::default(), &SYNTAX).map(|it| it.value) {
-        Ok(Some(tree)) => match first_too_deep(&tree, MAX_DEPTH) {
-            None => return Ok(tree),
-            Some(bracket) => (problem_of(&ParseErrorKind::NestingDepthExceeded), bracket..bracket + 1),
-        },
-        Ok(None) => {
-            let help = "run `seaworthy new FILE` to create a starter scenario";
-            (problem("E0005", "the file is empty".into(), help), 0..1)
-        }
-        Err(error) => (problem_of(error.kind()), error.range().start..error.range().end),
-    };
+    let (problem, span) =
+        match parse_to_ast(text, &CollectOptions::default(), &SYNTAX).map(|parsed| parsed.value) {
+            Ok(Some(tree)) => match first_too_deep(&tree, MAX_DEPTH) {
+                None => return Ok(tree),
+                Some(bracket) => (problem_of(&ParseErrorKind::NestingDepthExceeded), bracket..bracket + 1),
+            },
+            Ok(None) => {
+                let help = "run `seaworthy new FILE` to create a starter scenario";
+                (problem("E0005", "the file is empty".into(), help), 0..1)
+            }
+            Err(error) => (problem_of(error.kind()), error.range().start..error.range().end),
+        };
     let mut diagnostics = Diagnostics::new(name, text);
     diagnostics.add(problem, span);
     Err(diagnostics)

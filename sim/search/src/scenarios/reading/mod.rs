@@ -31,7 +31,8 @@ impl SystemDescription {
     /// # Errors
     /// Returns the first JSON syntax error, or else up to 100 problems with the scenario's structure and values.
     pub fn parse(&self, name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        const BYTE_ORDER_MARK: char = '\u{feff}';
+        let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
         let mut tree = json_syntax::tree(name, text)?;
         let mut diagnostics = Diagnostics::new(name, text);
         normalize::normalize(&mut tree, schema_tree::scenario(), &mut diagnostics);
@@ -49,13 +50,7 @@ impl SystemDescription {
         let mut scenario: Scenario = match serde_json::from_str(&normalize::to_text(&tree)) {
             Ok(scenario) => scenario,
             Err(error) => {
-                let path = String::new();
-                let span = json_path::opening(&tree);
-                let message = error.to_string();
-                let message = message.split(" at line ").next().unwrap_or(&message).into();
-                let help =
-                    "an earlier check should have caught this: please report it, and include the file".into();
-                diagnostics.add(Problem { code: "E0111", message, path, help }, span);
+                diagnostics.add(unexpected_problem(&error), json_path::opening(&tree));
                 return Err(diagnostics);
             }
         };
@@ -101,7 +96,7 @@ impl SystemDescription {
 
     /// Like [`load`](Self::load), but reads from an open file or pipe. `name` is used only in messages.
     pub(crate) fn read(&self, name: &str, file: impl Read) -> Result<(Scenario, Diagnostics), Diagnostics> {
-        // The length of a device or a pipe is not known in advance.
+        // Read one byte beyond the limit to detect an excess, since the length of a device or a pipe is not known in advance.
         let mut bytes = Vec::new();
         file.take(json_syntax::MAX_BYTES + 1)
             .read_to_end(&mut bytes)
@@ -119,6 +114,15 @@ impl SystemDescription {
         })?;
         self.parse(name, &text)
     }
+}
+
+/// The problem for a file that has passed the check of its structure, but that serde refuses.
+fn unexpected_problem(error: &serde_json::Error) -> Problem {
+    // Drop serde's position, which refers to the normalized text and not to the file.
+    let message = error.to_string();
+    let message = message.split(" at line ").next().unwrap_or(&message).into();
+    let help = "an earlier check should have caught this: please report it, and include the file".into();
+    Problem { code: "E0111", message, path: String::new(), help }
 }
 
 fn unreadable(name: &str, error: &std::io::Error) -> Diagnostics {

@@ -37,7 +37,7 @@ pub(super) fn replace(
     }
     let written =
         tree.as_object().and_then(|root| root.get_object("cluster")?.get_number("nodes")?.value.parse().ok());
-    // Validation reports a size outside of these bounds.
+    // Just clamp an impossible size, since validation reports it later.
     let nodes = written.unwrap_or(Cluster::default().nodes).clamp(roles.min_nodes(), NUMBERS.len() as u64);
     Replacer { roles, nodes, diagnostics }.value(tree, schema, "");
 }
@@ -58,6 +58,7 @@ impl Replacer<'_> {
                 let message = format!("{} is neither a node nor a role", quoted(name));
                 self.diagnostics
                     .add(Problem { code: "E0106", message, path: String::new(), help }, bytes(value));
+                // Put a valid node in its place, so that later stages don't report the name again.
                 set_number(value, 1);
             }
             return;

@@ -23,9 +23,12 @@ pub(super) fn validate_rest(tree: &mut Value<'_>, system: &SystemDescription, di
     let Some(text) = repair.value(tree, schema_tree::scenario(), &Path::ROOT) else { return };
     let Repair { diagnostics, unknown } = repair;
     let Ok(scenario) = serde_json::from_str::<Scenario>(&text) else { return };
-    for problem in validation::problems(&scenario, system).0 {
-        let is_unknown = |place: &str| unknown.iter().any(|unknown| overlap(place, unknown));
-        if !is_unknown(&problem.path) && !dependencies_of(&problem).into_iter().any(is_unknown) {
+    let (problems, _) = validation::problems(&scenario, system);
+    let is_unknown = |place: &str| unknown.iter().any(|unknown| overlap(place, unknown));
+    for problem in problems {
+        let may_result_from_repair =
+            is_unknown(&problem.path) || dependencies_of(&problem).into_iter().any(is_unknown);
+        if !may_result_from_repair {
             let span = json_path::locate(tree, &problem.path);
             diagnostics.add(problem, span);
         }
@@ -35,6 +38,7 @@ pub(super) fn validate_rest(tree: &mut Value<'_>, system: &SystemDescription, di
 /// The paths, besides the problem's own, whose values its check depends on. `seaworthy explain` describes the codes.
 fn dependencies_of(problem: &Problem) -> Vec<&str> {
     let path = problem.path.as_str();
+    // For `timeline[2].do`, the section is `timeline` and the element is `timeline[2]`.
     let section = path.split(['.', '[']).next().unwrap_or(path);
     let element = path.split_inclusive(']').next().filter(|first| first.ends_with(']')).unwrap_or(section);
     match problem.code {
@@ -103,22 +107,19 @@ impl Repair<'_> {
             }
             let name = property.name.as_str();
             let position_of = |name: &str| fields.iter().position(|field| field.name == name);
-            let free =
+            let names_not_given =
                 fields.iter().zip(&given).filter(|(_, given)| !**given).map(|(field, _)| field.name.as_str());
-            if position_of(name).is_none() {
-                self.unknown.push(path.key(name).to_string());
-                // The field may belong in another section, whose value is then unknown too. List elements are not
-                // affected.
-                let sections = schema_tree::scenario().sections_with(name, "");
-                for (section, _) in sections.iter().filter(|(section, _)| !section.contains("[]")) {
-                    self.unknown.push(format!("{section}.{name}").trim_start_matches('.').to_owned());
+            let position = match position_of(name) {
+                Some(position) => position,
+                None => {
+                    self.note_stray_field(name, path);
+                    let Some(meant) = nearest(name, names_not_given).and_then(position_of) else { continue };
+                    meant
                 }
-            }
-            let Some(position) = position_of(name).or_else(|| position_of(nearest(name, free)?)) else {
-                continue;
             };
             let Field { name, form, .. } = &fields[position];
-            if texts[position].is_some() {
+            let is_given_twice = texts[position].is_some();
+            if is_given_twice {
                 self.unknown.push(path.key(name).to_string());
             } else {
                 texts[position] = self.property(property, name, form, path);
@@ -137,6 +138,16 @@ impl Repair<'_> {
             }
         }
         format!("{{{}}}", members.join(","))
+    }
+
+    /// Marks a field that the object at `path` can't have as unknown. It may belong in another section, so the value
+    /// there becomes unknown too, except in the elements of lists.
+    fn note_stray_field(&mut self, name: &str, path: &Path<'_>) {
+        self.unknown.push(path.key(name).to_string());
+        let sections = schema_tree::scenario().sections_with(name, "");
+        for (section, _) in sections.iter().filter(|(section, _)| !section.contains("[]")) {
+            self.unknown.push(format!("{section}.{name}").trim_start_matches('.').to_owned());
+        }
     }
 
     fn choice(&mut self, object: &mut Object<'_>, variants: &[Variant], path: &Path<'_>) -> Option<String> {

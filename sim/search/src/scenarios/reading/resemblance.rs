@@ -45,7 +45,7 @@ pub(super) fn list_for(value: &Value<'_>, path: &str) -> Option<String> {
         Kind::List(item) => Some((score(value, item), section)),
         _ => None,
     });
-    // One key, such as `node`, would fit many lists.
+    // Require at least two matches, because a single key such as `node` would fit many lists.
     let section = best(scores, object.properties.len().max(2 * MATCH))?;
     Some(format!("its fields resemble an entry of {}", quoted(&section.name)))
 }

@@ -179,6 +179,7 @@ impl Reader<'_> {
             let name = reference.strip_prefix("#/$defs/").expect("references go to definitions");
             return self.definition(name);
         }
+        // An `Option` appears as a choice between its content and null.
         if let Some(options) = node["anyOf"].as_array() {
             let value = options.iter().find(|option| option["type"] != "null").expect("more than null");
             return SchemaNode { nullable: true, ..self.form(value) };
@@ -188,10 +189,8 @@ impl Reader<'_> {
             other => other.as_str().into_iter().collect(),
         };
         let (noun, kind) = if let Some(options) = node["oneOf"].as_array() {
-            (
-                "one of several names",
-                Kind::Choice(options.iter().flat_map(|option| self.variants(option)).collect()),
-            )
+            let variants = options.iter().flat_map(|option| self.variants(option)).collect();
+            ("one of several names", Kind::Choice(variants))
         } else {
             match types.first().copied() {
                 Some("object") if node["additionalProperties"].is_object() => {
@@ -216,6 +215,7 @@ impl Reader<'_> {
             "Duration" => Kind::Duration,
             "Probability" => Kind::Probability,
             "Target" => {
+                // The first option is a node's number, and the second lists the roles.
                 let roles = node["anyOf"][1]["enum"].as_array().expect("roles have names");
                 Kind::Target { roles: roles.iter().filter_map(Value::as_str).map(Into::into).collect() }
             }
@@ -249,8 +249,8 @@ impl Reader<'_> {
         if node["const"].is_string() {
             return vec![unit(&node["const"])];
         }
-        let field = |field: Field| Variant { name: field.name, content: Some(field.form) };
-        self.fields(node).into_iter().map(field).collect()
+        let variant_with_content = |field: Field| Variant { name: field.name, content: Some(field.form) };
+        self.fields(node).into_iter().map(variant_with_content).collect()
     }
 }
 

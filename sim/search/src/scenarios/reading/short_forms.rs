@@ -28,17 +28,19 @@ pub(super) fn expand(value: &mut Value<'_>, form: &SchemaNode) {
         Value::Object(Object { range, properties: vec![ObjectProp { name, value }] })
     };
     *value = match (&form.kind, &*value) {
-        (Kind::Choice(_), Value::StringLit(text)) => match form
-            .under(&text.value)
-            .map(|content| &content.kind)
-        {
-            Some(Kind::Object(fields)) if fields.is_empty() => {
-                object(&text.value, Value::Object(Object { range, properties: Vec::new() }))
+        (Kind::Choice(_), Value::StringLit(text)) => {
+            let content_kind = form.under(&text.value).map(|content| &content.kind);
+            match content_kind {
+                Some(Kind::Object(fields)) if fields.is_empty() => {
+                    object(&text.value, Value::Object(Object { range, properties: Vec::new() }))
+                }
+                Some(Kind::Boolean) => {
+                    object(&text.value, Value::BooleanLit(BooleanLit { range, value: true }))
+                }
+                None if form.schema_name == "Distribution" => object("constant", value.clone()),
+                _ => return,
             }
-            Some(Kind::Boolean) => object(&text.value, Value::BooleanLit(BooleanLit { range, value: true })),
-            None if form.schema_name == "Distribution" => object("constant", value.clone()),
-            _ => return,
-        },
+        }
         (Kind::Object(_), Value::Array(_)) if form.under("groups").is_some() => {
             object("groups", value.clone())
         }
@@ -53,40 +55,49 @@ pub(super) fn expand(value: &mut Value<'_>, form: &SchemaNode) {
 /// Turns a `pause` with a `for` into a `pause_for`. The `for` may stand beside `pause`, in it, or beside `do`.
 fn expand_pause(value: &mut Value<'_>, form: &SchemaNode) {
     let Value::Object(Object { properties, .. }) = value else { return };
-    let position =
-        |properties: &[ObjectProp<'_>], name| properties.iter().position(|it| it.name.as_str() == name);
-    match (form.schema_name.as_str(), position(properties, "for")) {
-        ("TimelineEvent", Some(for_position)) => {
-            let for_property = properties[for_position].clone();
-            if let Some(action) = position(properties, "do")
-                && let Value::Object(action) = &mut properties[action].value
-                && action.get("pause").is_some()
-            {
-                action.properties.push(for_property);
-                properties.remove(for_position);
-            }
-        }
-        ("Action", for_position) => {
-            let Some(pause) = position(properties, "pause") else { return };
-            let for_property = for_position.map(|position| properties[position].clone());
-            let range = properties[pause].range();
-            let ObjectProp { name, value } = &mut properties[pause];
-            let named = |text: &'static str| {
-                ObjectPropName::String(StringLit { range: name.range(), value: text.into() })
-            };
-            if let Some(for_property) = for_property {
-                let node = ObjectProp { name: named("node"), value: value.clone() };
-                *value = Value::Object(Object { range, properties: vec![node, for_property] });
-            }
-            if value.as_object().is_some_and(|content| content.get("for").is_some()) {
-                *name = named("pause_for");
-            }
-            if let Some(for_position) = position(properties, "for") {
-                properties.remove(for_position);
-            }
-        }
+    match form.schema_name.as_str() {
+        "TimelineEvent" => move_for_into_action(properties),
+        "Action" => merge_pause_and_for(properties),
         _ => {}
     }
+}
+
+/// Moves an event's `for` into its action, if that is a `pause`.
+fn move_for_into_action(event: &mut Vec<ObjectProp<'_>>) {
+    let Some(for_position) = position_of("for", event) else { return };
+    let for_property = event[for_position].clone();
+    if let Some(do_position) = position_of("do", event)
+        && let Value::Object(action) = &mut event[do_position].value
+        && action.get("pause").is_some()
+    {
+        action.properties.push(for_property);
+        event.remove(for_position);
+    }
+}
+
+/// Moves an action's `for` into its `pause`, and renames a `pause` that contains a `for` to `pause_for`.
+fn merge_pause_and_for(action: &mut Vec<ObjectProp<'_>>) {
+    let Some(pause_position) = position_of("pause", action) else { return };
+    let for_position = position_of("for", action);
+    let for_property = for_position.map(|position| action[position].clone());
+    let range = action[pause_position].range();
+    let ObjectProp { name, value } = &mut action[pause_position];
+    let key =
+        |text: &'static str| ObjectPropName::String(StringLit { range: name.range(), value: text.into() });
+    if let Some(for_property) = for_property {
+        let node = ObjectProp { name: key("node"), value: value.clone() };
+        *value = Value::Object(Object { range, properties: vec![node, for_property] });
+    }
+    if value.as_object().is_some_and(|content| content.get("for").is_some()) {
+        *name = key("pause_for");
+    }
+    if let Some(for_position) = for_position {
+        action.remove(for_position);
+    }
+}
+
+fn position_of(name: &str, properties: &[ObjectProp<'_>]) -> Option<usize> {
+    properties.iter().position(|property| property.name.as_str() == name)
 }
 
 /// Whether `value` is a bare statement, written where a whole expectation belongs.
@@ -112,10 +123,9 @@ fn is_element(value: &Value<'_>, item: &SchemaNode) -> bool {
 /// Whether `value` is a list of numbers where a list of lists belongs. It stays unexpanded, and is reported as an
 /// error.
 pub(super) fn is_ambiguous(value: &Value<'_>, form: &SchemaNode) -> bool {
-    matches!(&form.kind, Kind::List(item) if matches!(item.kind, Kind::List(_)))
-        && value
-            .as_array()
-            .is_some_and(|array| array.elements.iter().all(|element| element.as_number_lit().is_some()))
+    let wants_list_of_lists = matches!(&form.kind, Kind::List(item) if matches!(item.kind, Kind::List(_)));
+    let is_number = |element: &Value<'_>| element.as_number_lit().is_some();
+    wants_list_of_lists && value.as_array().is_some_and(|array| array.elements.iter().all(is_number))
 }
 
 /// Adds the short forms to the JSON Schema, for editors.
@@ -149,6 +159,7 @@ fn add_below(node: &mut Json) {
     let item = node.get("items").filter(|item| item.get("$ref").is_some() || item["type"] == "string");
     let only_field = || node.pointer("/properties/groups").or(node.pointer("/properties/that"));
     if let Some(short) = item.or_else(only_field).cloned() {
+        // Offer both forms, and move the annotations up so that they apply to either.
         let mut both = json!({});
         for key in ["description", "default", "deprecated", "deprecationMessage"] {
             if let Some(annotation) = node.as_object_mut().and_then(|fields| fields.remove(key)) {

@@ -21,6 +21,16 @@ pub(super) fn check(tree: &Value<'_>, form: &SchemaNode, path: &Path<'_>, diagno
     Checker { diagnostics, is_trial: false }.value(tree, form, None, path);
 }
 
+/// The lengths to which messages shorten a path or name, and a number.
+const NAME_SHOWN_MAX: usize = 200;
+const NUMBER_SHOWN_MAX: usize = 40;
+
+/// A hint repeats a number with a unit added only if it has at most this many characters.
+const HINTED_NUMBER_MAX: usize = 9;
+
+/// A hint lists at most this many sections in which a name would be valid.
+const HINTED_SECTIONS_MAX: usize = 4;
+
 struct Checker<'d> {
     diagnostics: &'d mut Diagnostics,
     /// Whether this checker is only trying a value in another place. If so, it tries no further places, because their
@@ -37,7 +47,7 @@ impl Checker<'_> {
         message: String,
         help: String,
     ) {
-        let path = shown(&path.to_string(), 200);
+        let path = shown(&path.to_string(), NAME_SHOWN_MAX);
         self.diagnostics.add(Problem { code, message, path, help }, span);
     }
 
@@ -68,7 +78,7 @@ impl Checker<'_> {
                 self.integer(number.value, (*min, *max), value, form, field, path);
             }
             (Kind::Target { .. }, Value::NumberLit(number)) if number.value.starts_with('-') => {
-                let message = format!("there is no node {}", shown(number.value, 40));
+                let message = format!("there is no node {}", shown(number.value, NUMBER_SHOWN_MAX));
                 self.report("E0201", path, bytes(value), message, "nodes are numbered from 1".into());
             }
             (Kind::Target { .. }, Value::NumberLit(number)) => {
@@ -152,13 +162,8 @@ impl Checker<'_> {
         let name = property.name.as_str();
         match variants.iter().find(|variant| variant.name == name) {
             None => {
-                return self.unknown_variant(
-                    (name, Some(&property.value)),
-                    key(property),
-                    form,
-                    variants,
-                    path,
-                );
+                let content = Some(&property.value);
+                return self.unknown_variant(name, content, key(property), form, variants, path);
             }
             // A plain string would be short for `constant`, but this one is a range.
             Some(_)
@@ -185,13 +190,8 @@ impl Checker<'_> {
             if variants.iter().all(|variant| variant.name != name) {
                 let section = if self.is_trial { None } else { right_section(surplus, path) };
                 let help = followed_by(format!("{} takes exactly one field", form.noun), section);
-                self.report(
-                    "E0105",
-                    &path.key(name),
-                    key(surplus),
-                    format!("unknown field {}", quoted(name)),
-                    help,
-                );
+                let message = format!("unknown field {}", quoted(name));
+                self.report("E0105", &path.key(name), key(surplus), message, help);
                 continue;
             }
             let message = format!("expected {}, found more than one in the same object", form.noun);
@@ -210,7 +210,7 @@ impl Checker<'_> {
         path: &Path<'_>,
     ) {
         match variants.iter().find(|variant| variant.name == name) {
-            None => self.unknown_variant((name, None), span, form, variants, path),
+            None => self.unknown_variant(name, None, span, form, variants, path),
             Some(Variant { content: None, .. }) => {}
             Some(variant) => {
                 let message = format!("{} needs a value", quoted(name));
@@ -221,21 +221,22 @@ impl Checker<'_> {
 
     fn unknown_variant(
         &mut self,
-        (name, content): (&str, Option<&Value<'_>>),
+        name: &str,
+        content: Option<&Value<'_>>,
         span: Range<usize>,
         form: &SchemaNode,
         variants: &[Variant],
         path: &Path<'_>,
     ) {
         let names = || variants.iter().map(|variant| variant.name.as_str());
-        let holder = variants
+        let variant_with_such_field = variants
             .iter()
             .find(|variant| variant.content.as_ref().and_then(|content| content.under(name)).is_some());
-        let known = if form.schema_name == "Action" { action_for(name) } else { "" };
+        let meant_action = if form.schema_name == "Action" { action_for(name) } else { "" };
         let custom_kind_hint =
-            || format!("write a custom kind as `{{ \"other\": \"{}\" }}`", shown(name, 200));
-        let help = match (nearest(name, names()), holder) {
-            _ if !known.is_empty() => format!("write `{known}`"),
+            || format!("write a custom kind as `{{ \"other\": \"{}\" }}`", shown(name, NAME_SHOWN_MAX));
+        let help = match (nearest(name, names()), variant_with_such_field) {
+            _ if !meant_action.is_empty() => format!("write `{meant_action}`"),
             (Some(near), _) if form.schema_name == "MessageKind" => {
                 format!("did you mean Raft's {}? If not, {}", quoted(near), custom_kind_hint())
             }
@@ -259,16 +260,16 @@ impl Checker<'_> {
         field: Option<&Field>,
         path: &Path<'_>,
     ) {
-        // An integer in JSON. -0 is refused: serde reads it as a float.
-        let whole = digits.bytes().skip(1).all(|byte| byte.is_ascii_digit()) && digits != "-0";
-        if !whole {
+        // Skip the first byte, which may be a minus sign. Refuse -0, because serde reads it as a float.
+        let is_whole = digits.bytes().skip(1).all(|byte| byte.is_ascii_digit()) && digits != "-0";
+        if !is_whole {
             return self.wrong_type(value, form, field, path);
         }
         if digits.parse::<i128>().is_ok_and(|number| (min..=max).contains(&number)) {
             return;
         }
         let subject = field.map_or("this number".into(), |field| quoted(&field.name));
-        let message = format!("{subject} cannot be {}", shown(digits, 40));
+        let message = format!("{subject} cannot be {}", shown(digits, NUMBER_SHOWN_MAX));
         let bound = if digits.starts_with('-') {
             format!("use at least {min}")
         } else {
@@ -280,8 +281,10 @@ impl Checker<'_> {
 
     fn duration(&mut self, text: &str, span: Range<usize>, path: &Path<'_>) {
         let Err(why) = text.parse::<Span>() else { return };
-        let bare = !text.is_empty() && text.len() < 10 && text.bytes().all(|byte| byte.is_ascii_digit());
-        let (message, help) = if bare {
+        let lacks_unit = !text.is_empty()
+            && text.len() <= HINTED_NUMBER_MAX
+            && text.bytes().all(|byte| byte.is_ascii_digit());
+        let (message, help) = if lacks_unit {
             (
                 format!("\"{text}\" has no unit"),
                 format!("write \"{text}ms\" or \"{text}s\" (ns, us, ms, s, min, h)"),
@@ -295,7 +298,7 @@ impl Checker<'_> {
     fn probability(&mut self, digits: &str, span: Range<usize>, path: &Path<'_>) {
         let number = digits.parse().expect("the number of a JSON tree");
         let Err(help) = Ppm::from_fraction(number) else { return };
-        let message = format!("a probability cannot be {}", shown(digits, 40));
+        let message = format!("a probability cannot be {}", shown(digits, NUMBER_SHOWN_MAX));
         self.report("E0109", path, span, message, help);
     }
 
@@ -320,7 +323,7 @@ impl Checker<'_> {
     fn wrong_type(&mut self, value: &Value<'_>, form: &SchemaNode, field: Option<&Field>, path: &Path<'_>) {
         let found = match value {
             Value::StringLit(text) => format!("the string {}", quoted(&text.value)),
-            Value::NumberLit(number) => format!("the number {}", shown(number.value, 40)),
+            Value::NumberLit(number) => format!("the number {}", shown(number.value, NUMBER_SHOWN_MAX)),
             Value::BooleanLit(boolean) => format!("`{}`", boolean.value),
             Value::Object(_) => "an object".into(),
             Value::Array(_) => "a list".into(),
@@ -331,7 +334,7 @@ impl Checker<'_> {
             _ => form.noun.clone(),
         };
         let example = match (&form.kind, value) {
-            (Kind::Duration, Value::NumberLit(number)) if number.value.len() < 10 => {
+            (Kind::Duration, Value::NumberLit(number)) if number.value.len() <= HINTED_NUMBER_MAX => {
                 format!("write a number and a unit in double quotes: \"{0}ms\" or \"{0}s\"", number.value)
             }
             // The most common mistake: a single value instead of a list.
@@ -384,7 +387,9 @@ fn meant_field<'f>(
     if let Some(holder) = holder {
         return Some((holder, format!("move it into `{0}`: `\"{0}\": {{ \"{name}\": ... }}`", holder.name)));
     }
-    field_for(&property.value, free).filter(|_| right_section(property, path).is_none()).map(described)
+    // Guess from the value only if no other section would take the field as it is.
+    let field = field_for(&property.value, free)?;
+    right_section(property, path).is_none().then(|| described(field))
 }
 
 /// Says where the unknown variant would be valid, if anywhere, and then lists the `names` that are valid here.
@@ -400,7 +405,10 @@ fn help_without_a_variant(
         .or_else(|| list_for(content?, &path.to_string()));
     let here = nearest_of_many(name, names)
         .unwrap_or_else(|| format!("{} is {}", form.noun, alternatives(names.iter().copied())));
-    elsewhere.map_or_else(|| here.clone(), |elsewhere| format!("{elsewhere}; {here}"))
+    match elsewhere {
+        Some(elsewhere) => format!("{elsewhere}; {here}"),
+        None => here,
+    }
 }
 
 /// Lists the fields that are valid here, and then names any section that would accept the unknown one.
@@ -427,7 +435,7 @@ fn right_section(property: &ObjectProp<'_>, path: &Path<'_>) -> Option<String> {
             "only `pause` and a nemesis take `for`: to end any other fault, add a later event".into(),
         );
     }
-    // A field of a rule or an event is about that element, and would mean something else outside of its list.
+    // Inside a list, suggest only sections of that list. A field of a rule or an event would mean something else outside.
     let list = path.split_once('[').map_or("", |(list, _)| list);
     let mut sections = schema_tree::scenario().sections_with(name, "");
     sections.retain(|(section, form)| section.starts_with(list) && fits(&property.value, form));
@@ -438,14 +446,17 @@ fn right_section(property: &ObjectProp<'_>, path: &Path<'_>) -> Option<String> {
 fn belongs_in(name: &str, sections: &[(String, &SchemaNode)]) -> Option<String> {
     let place = match sections.first()?.0.as_str() {
         "" => "at the top level of the scenario".into(),
-        _ if 4 < sections.len() => return None,
+        _ if HINTED_SECTIONS_MAX < sections.len() => return None,
         _ => format!("in {}", alternatives(sections.iter().map(|(section, _)| section.as_str()))),
     };
     Some(format!("{} belongs {place}", quoted(name)))
 }
 
 fn followed_by(help: String, more: Option<String>) -> String {
-    more.map_or_else(|| help.clone(), |more| format!("{help}; {more}"))
+    match more {
+        Some(more) => format!("{help}; {more}"),
+        None => help,
+    }
 }
 
 /// Whether the schema `form` would accept `value`.

@@ -16,15 +16,16 @@ pub fn warnings_about(unused: &Unused, scenario: &Scenario, file: &Diagnostics) 
     }
     let (name, text) = file.file();
     let mut tree = json_syntax::tree(name, text).ok()?;
+    // Rewrite the tree as reading the file did, so that the scenario's paths lead to the right places.
     normalize(&mut tree, schema_tree::scenario(), &mut Diagnostics::new(name, text));
     node_roles::replace(&mut tree, schema_tree::scenario(), unused.roles, &mut Diagnostics::new(name, text));
     let mut warnings = Diagnostics::new(name, text);
-    let mut places = Vec::new();
+    let mut warned_spans = Vec::new();
     for part in unused.parts.iter().take(LIMIT) {
         let problem = problem(unused, *part, scenario);
         let span = json_path::locate(&tree, &problem.path);
-        if !places.contains(&span) {
-            places.push(span.clone());
+        if !warned_spans.contains(&span) {
+            warned_spans.push(span.clone());
             warnings.warn(problem, span);
         }
     }
@@ -32,14 +33,15 @@ pub fn warnings_about(unused: &Unused, scenario: &Scenario, file: &Diagnostics) 
 }
 
 fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
-    let place = |position, message, help| place_problem(scenario, position, message, help);
     match part {
-        UnusedPart::PlaceGone(position) => place(
+        UnusedPart::PlaceGone(position) => place_problem(
+            scenario,
             position,
             "the place of this stall no longer exists: no program has the function",
             "if the function was renamed, use its new name; until then, the seed picks an arbitrary place",
         ),
-        UnusedPart::PlaceNotReached(position) => place(
+        UnusedPart::PlaceNotReached(position) => place_problem(
+            scenario,
             position,
             "no thread stalled at this place in",
             "if a sweep reports this too, the test no longer reaches that code",

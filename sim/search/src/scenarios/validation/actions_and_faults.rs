@@ -9,6 +9,9 @@ use seaworthy_engine::scenarios::model::{Action, Fault, Field, Messages, Nemesis
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_shared_types::{TestKind, template_of};
 
+/// The length to which a message shortens the application's reason for refusing a command.
+const REASON_SHOWN_MAX: usize = 300;
+
 impl Validator<'_> {
     pub(super) fn timeline(&mut self) {
         let root = Path::ROOT.key("timeline");
@@ -29,7 +32,9 @@ impl Validator<'_> {
         let name = action.key();
         let path = path.key(&name);
         for (key, field) in action.clone().fields() {
-            self.field(&if key.is_empty() { path } else { path.key(key) }, field);
+            // A field without a key is the action's whole value, as in `"crash": [1]`.
+            let field_path = if key.is_empty() { path } else { path.key(key) };
+            self.field(&field_path, field);
         }
         for mistake in action.mistakes() {
             let field = path.key(mistake.key);
@@ -85,7 +90,7 @@ impl Validator<'_> {
 
     fn operator_command(&mut self, path: &Path<'_>, command: &str) {
         let declared = self.system.declaration.operator_commands();
-        // A system without any does not support the action, which is reported as such.
+        // If the system declares no commands, the action is reported elsewhere as unsupported.
         if !declared.is_empty() && !declared.iter().any(|name| name == command) {
             let message = format!("there is no operator command {}", quoted(command));
             let help = format!("{} declares: {}", self.system.name, declared.join(", "));
@@ -127,12 +132,8 @@ impl Validator<'_> {
                 self.target(&path, *target);
                 if seen.iter().any(|other| other.is_always(*target)) {
                     let message = format!("{} is listed twice", target.in_message());
-                    self.report(
-                        "E0206",
-                        &path,
-                        message,
-                        "list it in only one of `add`, `learn` and `remove`",
-                    );
+                    let help = "list it in only one of `add`, `learn` and `remove`";
+                    self.report("E0206", &path, message, help);
                 }
                 seen.push(*target);
             }
@@ -150,36 +151,30 @@ impl Validator<'_> {
     /// Checks the client of a scripted operation. The lowest numbers are reserved for the workload's clients.
     fn client(&mut self, path: &Path<'_>, client: u32) {
         let workload_clients = self.scenario.workload.as_ref().map_or(0, |workload| workload.clients);
-        let free = workload_clients.saturating_add(1);
+        let first_free = workload_clients.saturating_add(1);
+        let help = || format!("use a number from {first_free} to {MAX_CLIENT}");
         if client == 0 || client > MAX_CLIENT {
             let message = format!("there is no client {client}");
-            self.report("E0202", path, message, format!("use a number from {free} to {MAX_CLIENT}"));
+            self.report("E0202", path, message, help());
         } else if client <= workload_clients {
             let message = format!("client {client} belongs to the workload");
-            let help = format!("use a number from {free} to {MAX_CLIENT}");
-            self.report("E0202", path, message, help);
+            self.report("E0202", path, message, help());
         }
     }
 
     /// Refuses a role that no node can have in a cluster of this size.
     pub(super) fn target(&mut self, path: &Path<'_>, target: Target) {
         let nodes = self.scenario.cluster.servers();
-        let mut needs = |what: &str, least: u64| {
-            if nodes < least {
-                let message = format!("a cluster of {} has no {what}", count(nodes, "node"));
-                self.report(
-                    "E0205",
-                    path,
-                    message,
-                    format!("choose another target, or use at least {least} nodes"),
-                );
-            }
+        let (role, nodes_min): (&str, u64) = match target {
+            Target::Node(number) => return self.node(path, number),
+            Target::AFollower | Target::Followers => ("followers", 2),
+            Target::AMinority => ("minority", 3),
+            Target::Named(_) | Target::Leader | Target::Any | Target::AMajority | Target::All => return,
         };
-        match target {
-            Target::Node(number) => self.node(path, number),
-            Target::AFollower | Target::Followers => needs("followers", 2),
-            Target::AMinority => needs("minority", 3),
-            Target::Named(_) | Target::Leader | Target::Any | Target::AMajority | Target::All => {}
+        if nodes < nodes_min {
+            let message = format!("a cluster of {} has no {role}", count(nodes, "node"));
+            let help = format!("choose another target, or use at least {nodes_min} nodes");
+            self.report("E0205", path, message, help);
         }
     }
 
@@ -275,7 +270,7 @@ impl Validator<'_> {
         if !self.system.declaration.workloads().is_empty() {
             self.command_of_workload(path, command);
         } else if let Err(why) = self.system.commands.check(command) {
-            self.report("E0203", path, shown(&why, 300), self.system.commands.help());
+            self.report("E0203", path, shown(&why, REASON_SHOWN_MAX), self.system.commands.help());
         }
     }
 }

@@ -48,7 +48,7 @@ impl Validator<'_> {
             let path = root.index(position);
             self.initial_member(&path.key("node"), disk.node);
             self.once(&path.key("node"), &mut seen, disk.node);
-            self.initial(&path, disk);
+            self.initial_disk(&path, disk);
         }
         self.log_matching(&root, &cluster.initial);
     }
@@ -60,8 +60,9 @@ impl Validator<'_> {
             self.initial_member(&path, *number);
             self.once(&path, &mut seen, *number);
         }
-        let learners = seen.iter().filter(|number| (1..=cluster.nodes).contains(*number)).count() as u64;
-        if 0 < cluster.nodes && learners == cluster.nodes {
+        let existing_learners =
+            seen.iter().filter(|number| (1..=cluster.nodes).contains(*number)).count() as u64;
+        if 0 < cluster.nodes && existing_learners == cluster.nodes {
             self.report(
                 "E0216",
                 root,
@@ -74,14 +75,10 @@ impl Validator<'_> {
     /// Rejects a node that does not exist, and a spare, whose disk is empty at the start.
     fn initial_member(&mut self, path: &Path<'_>, number: u64) {
         let Cluster { nodes, spares, .. } = self.scenario.cluster;
-        if nodes < number && number - nodes <= spares {
-            let help = format!("use a number from 1 to {nodes}");
-            self.report(
-                "E0201",
-                path,
-                format!("node {number} is a spare, so it is not an initial member"),
-                help,
-            );
+        let is_spare = nodes < number && number - nodes <= spares;
+        if is_spare {
+            let message = format!("node {number} is a spare, so it is not an initial member");
+            self.report("E0201", path, message, format!("use a number from 1 to {nodes}"));
         } else {
             self.node(path, number);
         }
@@ -124,9 +121,9 @@ impl Validator<'_> {
         }
     }
 
-    fn initial(&mut self, path: &Path<'_>, disk: &InitialDisk) {
+    fn initial_disk(&mut self, path: &Path<'_>, disk: &InitialDisk) {
         let InitialDisk { term, vote, log, .. } = disk;
-        // The run counts up from this term, and must not overflow.
+        // Limit the term to 32 bits, so that the run can count up from it without overflowing.
         self.range(&path.key("term"), *term, 0, u64::from(u32::MAX) - 1);
         if let Some(vote) = vote {
             self.node(&path.key("vote"), *vote);
@@ -169,8 +166,9 @@ impl Validator<'_> {
             for other in &disks[..position] {
                 let mut pairs = disk.log.iter().zip(&other.log);
                 let Some(differ) = pairs.position(|(left, right)| left != right) else { continue };
-                let Some(agree) = pairs.position(|(left, right)| left == right) else { continue };
-                let agree = differ + 1 + agree;
+                // The search continues after the first difference.
+                let Some(skipped) = pairs.position(|(left, right)| left == right) else { continue };
+                let agree = differ + 1 + skipped;
                 let path = root.index(position);
                 let message = format!(
                     "nodes {} and {} agree on index {} (term {}) but not on index {} before it (terms {} and {})",

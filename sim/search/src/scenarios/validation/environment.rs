@@ -8,7 +8,8 @@ use seaworthy_engine::scenarios::scalar::Target;
 use std::collections::BTreeSet;
 
 /// The lowest and highest drift of a clock, in parts per million.
-const DRIFT: (i64, i64) = (-500_000, 1_000_000);
+const MIN_DRIFT: i64 = -500_000;
+const MAX_DRIFT: i64 = 1_000_000;
 
 /// The largest sector in bytes. Every batch of records takes at least one sector.
 const MAX_SECTOR: u64 = 64 << 10;
@@ -95,10 +96,9 @@ impl Validator<'_> {
             self.node(&path.key("node"), clock.node);
             self.once(&path.key("node"), &mut seen, clock.node);
             self.bounded(&path.key("offset"), clock.offset);
-            let (slowest, fastest) = DRIFT;
-            if clock.drift_ppm < slowest || clock.drift_ppm > fastest {
+            if !(MIN_DRIFT..=MAX_DRIFT).contains(&clock.drift_ppm) {
                 let message = format!("`drift_ppm` cannot be {}", clock.drift_ppm);
-                let help = format!("use a value from {slowest} (half speed) to {fastest} (double speed)");
+                let help = format!("use a value from {MIN_DRIFT} (half speed) to {MAX_DRIFT} (double speed)");
                 self.report("E0208", &path.key("drift_ppm"), message, help);
             }
         }
@@ -122,8 +122,10 @@ impl Validator<'_> {
 
     /// Checks a rule's `from` or `to`. A rule is matched against each message afresh, so it cannot use a random choice
     /// of nodes.
-    fn end_of_rule(&mut self, path: &Path<'_>, target: Target) {
-        if !target.is_always(target) {
+    fn sender_or_receiver(&mut self, path: &Path<'_>, target: Target) {
+        // Only a random choice can select other nodes than the same target does elsewhere.
+        let is_random_choice = !target.is_always(target);
+        if is_random_choice {
             let message = format!("a rule cannot select {}, which is a random choice", target.in_message());
             let help = "use a node number, \"leader\", \"followers\" or a name from `wait_until`";
             return self.report("E0215", path, message, help);
@@ -149,7 +151,7 @@ impl Validator<'_> {
         let Rule { from, to, kind, term, with_entries, nth, after, before, verdict } = rule;
         for (name, node) in [("from", from), ("to", to)] {
             if let Some(node) = node {
-                self.end_of_rule(&path.key(name), *node);
+                self.sender_or_receiver(&path.key(name), *node);
             }
         }
         if let (Some(from), Some(to)) = (from, to) {
@@ -163,9 +165,9 @@ impl Validator<'_> {
             let help = "use 1 for the first message, or leave `nth` out to match all";
             self.report("E0215", &path.key("nth"), "messages are counted from 1", help);
         }
-        if *with_entries == Some(true)
-            && kind.is_some_and(|kind| !matches!(kind, MessageKind::AppendEntries | MessageKind::Other(_)))
-        {
+        let may_have_entries =
+            matches!(kind, None | Some(MessageKind::AppendEntries | MessageKind::Other(_)));
+        if *with_entries == Some(true) && !may_have_entries {
             let help = "only `AppendEntries` carries entries";
             self.report("E0215", &path.key("with_entries"), "messages of this kind have no entries", help);
         }

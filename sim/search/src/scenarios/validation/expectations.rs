@@ -22,7 +22,7 @@ impl Validator<'_> {
         let root = Path::ROOT.key("expect");
         let expectations = &self.scenario.expect;
         self.at_most(&root, expectations.len(), MAX_TIMELINE_EVENTS);
-        let mut violated = None;
+        let mut expects_violation_already = false;
         for (position, expectation) in expectations.iter().enumerate() {
             let path = root.index(position);
             if let Some(at) = expectation.at {
@@ -34,8 +34,8 @@ impl Validator<'_> {
             }
             self.predicate(&path, expectation);
             if let Predicate::Violated(property) = expectation.that {
-                self.violated(&path, expectation.at, property, violated.is_some());
-                violated = Some(property);
+                self.violated(&path, expectation.at, property, expects_violation_already);
+                expects_violation_already = true;
             }
         }
     }
@@ -70,10 +70,10 @@ impl Validator<'_> {
                 self.node(&that.key("snapshot_at_least").key("node"), *node);
             }
             Predicate::AnsweredAtLeast(operations) => {
-                self.answers(&that.key("answered_at_least"), expectation.at, *operations);
+                self.number_of_answers(&that.key("answered_at_least"), expectation.at, *operations);
             }
             Predicate::Answered { client, .. } => {
-                self.answered(&that.key("answered").key("client"), expectation.at, *client);
+                self.answered_client(&that.key("answered").key("client"), expectation.at, *client);
             }
             Predicate::AnsweredWithin(_)
                 if self.scenario.workload.is_none() && self.invocations(expectation.at).next().is_none() =>
@@ -131,24 +131,22 @@ impl Validator<'_> {
     }
 
     /// Rejects an expectation of more answers than the scenario issues operations.
-    fn answers(&mut self, path: &Path<'_>, at: Option<Span>, operations: u64) {
+    fn number_of_answers(&mut self, path: &Path<'_>, at: Option<Span>, operations: u64) {
         let asked = self.invocations(at).count() as u64;
         if self.scenario.workload.is_none() && operations > asked {
             let message = format!("{} cannot be answered", count(operations, "operation"));
-            let help = format!(
-                "{} issued by then: add `invoke` actions or a `workload`",
-                match asked {
-                    0 => "no operation is".into(),
-                    1 => "only one operation is".into(),
-                    _ => format!("only {asked} operations are"),
-                }
-            );
+            let how_many = match asked {
+                0 => "no operation is".into(),
+                1 => "only one operation is".into(),
+                _ => format!("only {asked} operations are"),
+            };
+            let help = format!("{how_many} issued by then: add `invoke` actions or a `workload`");
             self.report("E0211", path, message, help);
         }
     }
 
     /// Rejects an expected answer for a client that has issued no operation.
-    fn answered(&mut self, path: &Path<'_>, at: Option<Span>, client: u32) {
+    fn answered_client(&mut self, path: &Path<'_>, at: Option<Span>, client: u32) {
         let workload_clients = self.scenario.workload.as_ref().map_or(0, |workload| workload.clients);
         if client == 0 || client > MAX_CLIENT {
             let message = format!("there is no client {client}");
@@ -164,7 +162,7 @@ impl Validator<'_> {
         }
     }
 
-    /// Yields the client of each operation that the timeline issues up to time `at`.
+    /// Yields the client of each operation that the timeline issues up to time `at`, or during the whole run.
     fn invocations(&self, at: Option<Span>) -> impl Iterator<Item = u32> {
         let until = at.unwrap_or(self.scenario.duration);
         self.scenario.timeline.iter().filter(move |event| event.at <= until).filter_map(|event| {

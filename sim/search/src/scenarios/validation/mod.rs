@@ -135,7 +135,9 @@ impl Validator<'_> {
             self.report("E0217", &Path::ROOT.key("claim"), message, help);
         }
         self.positive(&Path::ROOT.key("duration"), *duration);
-        if let Some(within) = liveness.within.filter(|_| liveness.check) {
+        if liveness.check
+            && let Some(within) = liveness.within
+        {
             self.positive(&Path::ROOT.key("liveness").key("within"), within);
         }
     }
@@ -145,7 +147,7 @@ impl Validator<'_> {
         let name = &self.system.name;
         let capabilities = &self.system.declaration.capabilities;
         let cluster = &self.scenario.cluster;
-        // A cluster without any voter is wrong for every system, and is reported as such.
+        // Both checks skip a cluster without voters. That is wrong for every system, and is reported elsewhere.
         let voters = cluster.nodes.saturating_sub(cluster.learners.len() as u64);
         if (1..capabilities.min_voters).contains(&voters) {
             let message = format!("{name} needs at least {}", count(capabilities.min_voters, "voter"));
@@ -197,6 +199,7 @@ impl Validator<'_> {
             Need::Fault(kind) if !self.system.declaration.has_machine() && kind.facts().needs_machine() => {
                 (format!("the fault `{}`, which is only for a system file", kind.name()), "remove this")
             }
+            // `None` sorts first, so a fault that names no revision never matches here.
             Need::Fault(kind) if kind.facts().first_revision > server.map(|server| server.revision) => (
                 format!("the fault `{}`, which its SDK does not implement", kind.name()),
                 "remove this, or rebuild the server with this version's SDK",
@@ -262,11 +265,13 @@ impl Validator<'_> {
                 1 => "the cluster has one node, number 1".to_owned(),
                 _ => format!("the cluster has {}, numbered from 1 to {nodes}", count(nodes, "node")),
             };
-            let spares = number.saturating_sub(self.scenario.cluster.nodes);
+            let spares_needed = number.saturating_sub(self.scenario.cluster.nodes);
             let can_grow =
                 self.system.has(Feature::MembershipChanges) || self.system.declaration.changes_members();
             if can_grow && (1..=MAX_NODES).contains(&number) {
-                help += &format!("; for a node that joins later, write `\"spares\": {spares}` in `cluster`");
+                help += &format!(
+                    "; for a node that joins later, write `\"spares\": {spares_needed}` in `cluster`"
+                );
             }
             self.report("E0201", path, format!("there is no node {number}"), help);
         }
@@ -328,6 +333,7 @@ impl Validator<'_> {
     fn range(&mut self, path: &Path<'_>, number: u64, min: u64, max: u64) {
         if number < min || number > max {
             let message = format!("{} cannot be {number}", path.name());
+            // A maximum near the limit of a 32-bit number or above only prevents overflow, so the hint leaves it out.
             let has_real_maximum = max < u64::from(u32::MAX) - 1;
             let help = if has_real_maximum {
                 format!("use a value from {min} to {max}")
@@ -346,37 +352,36 @@ impl Validator<'_> {
     }
 
     fn distribution(&mut self, path: &Path<'_>, distribution: &Distribution) {
-        let mut ascending = |kind: &str, bounds: &[(&str, Span)]| {
-            let path = path.key(kind);
-            for pair in bounds.windows(2) {
-                let [(low, least), (high, most)] = pair else { unreachable!("windows of two") };
-                if least > most {
-                    let message = format!("`{low}` ({least}) is greater than `{high}` ({most})");
-                    let help = format!("`{low}` must not exceed `{high}`; are they swapped?");
-                    self.report("E0209", &path.key(low), message, help);
-                }
-            }
-        };
         match distribution {
             Distribution::Constant(_) => {}
-            Distribution::Uniform { min, max } => ascending("uniform", &[("min", *min), ("max", *max)]),
+            Distribution::Uniform { min, max } => {
+                self.ascending(&path.key("uniform"), &[("min", *min), ("max", *max)])
+            }
             Distribution::LogNormal { median, p99 } => {
-                ascending("log_normal", &[("median", *median), ("p99", *p99)]);
+                let path = path.key("log_normal");
+                self.ascending(&path, &[("median", *median), ("p99", *p99)]);
                 if *median == Span::ZERO {
-                    let path = path.key("log_normal");
-                    self.report(
-                        "E0208",
-                        &path.key("median"),
-                        "`median` must be longer than zero",
-                        "for example, \"2ms\"",
-                    );
+                    let message = "`median` must be longer than zero";
+                    self.report("E0208", &path.key("median"), message, "for example, \"2ms\"");
                 }
             }
             Distribution::HeavyTail { min, max, tail, .. } => {
-                ascending("heavy_tail", &[("min", *min), ("max", *max), ("tail", *tail)]);
+                self.ascending(&path.key("heavy_tail"), &[("min", *min), ("max", *max), ("tail", *tail)]);
             }
         }
         self.bounded(path, longest(distribution));
+    }
+
+    /// Refuses the named bounds of a distribution unless they are in ascending order.
+    fn ascending(&mut self, path: &Path<'_>, bounds: &[(&str, Span)]) {
+        for pair in bounds.windows(2) {
+            let [(low_name, low), (high_name, high)] = pair else { unreachable!("windows of two") };
+            if low > high {
+                let message = format!("`{low_name}` ({low}) is greater than `{high_name}` ({high})");
+                let help = format!("`{low_name}` must not exceed `{high_name}`; are they swapped?");
+                self.report("E0209", &path.key(low_name), message, help);
+            }
+        }
     }
 }
 

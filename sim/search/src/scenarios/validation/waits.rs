@@ -18,7 +18,9 @@ impl Validator<'_> {
             }
         }
         self.positive(&path.key("within"), wait.within);
-        if let Some(name) = wait.name.as_ref().filter(|_| wait.named().is_none()) {
+        if let Some(name) = &wait.name
+            && wait.named().is_none()
+        {
             self.report(
                 "E0106",
                 &path.key("name"),
@@ -52,9 +54,12 @@ impl Validator<'_> {
         events.sort_shared_by_key(|(_, event)| event.at);
         let mut given = Vec::new();
         for (position, event) in events {
-            let mut unknown = None;
+            let mut unknown: Option<String> = None;
+            // This only visits the targets, to find the first unknown name.
             event.action.map_targets(&mut |target| {
-                unknown = unknown.take().or(target.name().filter(|name| !given.contains(name)));
+                if unknown.is_none() {
+                    unknown = target.name().filter(|name| !given.contains(name));
+                }
                 vec![target]
             });
             if let Some(name) = unknown {

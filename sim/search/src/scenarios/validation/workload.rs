@@ -12,6 +12,10 @@ use seaworthy_history::workloads::OPERATIONS;
 
 /// How many attempts an operation may make when none of them can succeed.
 const HOPELESS_ATTEMPTS_MAX: u64 = 10_000;
+/// An attempt with a shorter timeout than this is hopeless, unless the network is just as fast.
+const ORDINARY_TIMEOUT_MIN: Span = Span::millis(1);
+/// The length to which a message shortens the description of a command's mistake.
+const MISTAKE_SHOWN_MAX: usize = 300;
 const CLIENTS_MAX: u64 = 64;
 const STORE_KEYS_MAX: u64 = 1000;
 /// The maximum number of keys in a server's operations.
@@ -21,7 +25,7 @@ const SERVER_KEYS_MAX: u64 = 26;
 /// short timeout is fine if the network is just as fast, and so is a network that is too slow for an ordinary timeout.
 fn is_flood(workload: &Workload, client_latency: &Distribution) -> bool {
     let attempt = workload.attempt_timeout;
-    let is_hopeless = attempt < Span::millis(1) && attempt < longest(client_latency);
+    let is_hopeless = attempt < ORDINARY_TIMEOUT_MIN && attempt < longest(client_latency);
     let attempts = workload.operation_timeout.0.checked_div(attempt.0);
     is_hopeless && attempts.is_some_and(|count| HOPELESS_ATTEMPTS_MAX < count)
 }
@@ -107,10 +111,10 @@ impl Validator<'_> {
     }
 
     fn value_size(&mut self, path: &Path<'_>, size: u64) {
-        if let Some(most) = self.system.declaration.server.as_ref().map(|server| server.max_value_size)
-            && most < size
+        if let Some(server) = &self.system.declaration.server
+            && server.max_value_size < size
         {
-            let help = format!("use at most {most}, the server's `max_value_size`");
+            let help = format!("use at most {}, the server's `max_value_size`", server.max_value_size);
             self.report("E0208", path, format!("a value of {size} bytes is too large"), help);
         }
     }
@@ -120,7 +124,8 @@ impl Validator<'_> {
         let workloads = self.system.declaration.workloads();
         let mistake = match Command::parse(text) {
             Ok(mut command) if workloads.iter().any(|workload| workload.has(&command)) => {
-                let sizes = command.values_mut().into_iter().filter_map(|value| Some(without_size(value)?.1));
+                let values = command.values_mut().into_iter();
+                let sizes = values.filter_map(|value| without_size(value).map(|(_, size)| size));
                 return self.value_size(path, sizes.max().unwrap_or(0));
             }
             Ok(Command::Subscribe { .. }) if self.system.checks(Property::LOG) => {
@@ -137,7 +142,7 @@ impl Validator<'_> {
             Some(example) => format!("for example, {example}"),
             None => format!("write an object whose `type` is one of: {}", types.join(", ")),
         };
-        self.report("E0203", path, shown(&mistake, 300), help);
+        self.report("E0203", path, shown(&mistake, MISTAKE_SHOWN_MAX), help);
     }
 
     fn timeouts_of_clients(&mut self, root: &Path<'_>, workload: &Workload) {
